@@ -1,4 +1,4 @@
-// Compiles everything to dist/, then bundles the program, which starts much faster from a few files than from hundreds.
+// Compiles everything to dist/, then bundles the program, which starts much faster from one file than from hundreds.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -20,6 +20,8 @@ const shared = {
   bundle: true,
   platform: 'node',
   target: 'node20',
+  format: 'cjs',
+  define: { 'import.meta.url': 'bundleUrl' },
   external,
   alias: { 'string-width': './scripts/text-width.js' },
   // Halves the source to parse at each start. Keeps names, so that stack traces stay readable.
@@ -30,19 +32,27 @@ const shared = {
   legalComments: 'none',
   logLevel: 'warning',
 }
-// Split into several files, since V8 needs more memory to compile a large one, and an idle broker would keep it.
+const bundleUrl = "const bundleUrl = require('node:url').pathToFileURL(__filename).href;"
+// One function, which bin/load-program.js compiles and calls.
 await build({
   ...shared,
-  format: 'esm',
-  splitting: true,
+  banner: { js: `(function (require, __filename) { 'use strict'; ${bundleUrl}` },
+  footer: { js: '})' },
+  supported: { 'dynamic-import': false },
   entryPoints: ['dist/src/cli/main.js'],
-  outdir: 'dist/program',
+  outfile: 'dist/program/main.js',
 })
+// Without the environment, whose KAFKA_* variables could name a real data directory or cluster.
+const { TMPDIR, TEMP, SystemRoot } = process.env
+const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port', '0', '--topic', 'first:1'], {
+  env: { TMPDIR, TEMP, SystemRoot },
+  timeout: 30_000,
+})
+if (cached.status !== 0)
+  process.stderr.write(`no compile cache was written, so the program starts slower:\n${cached.stderr}`)
 await build({
   ...shared,
-  format: 'cjs',
-  define: { 'import.meta.url': 'bundleUrl' },
-  banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
+  banner: { js: bundleUrl },
   entryPoints: ['dist/src/index.js'],
   outfile: 'dist/index.cjs',
 })
