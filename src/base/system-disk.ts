@@ -4,6 +4,7 @@ import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } fro
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './system-descriptors.ts'
 import { takeLock } from './system-lock.ts'
 import { removeDirectory, removeFile } from './system-removal.ts'
+import { afterRead, stepBytes } from './system-steps.ts'
 
 /** Returns the disk port for the file systems of this machine. */
 export function createSystemDisk(): Disk {
@@ -133,9 +134,6 @@ function isDirectory(file: string): boolean {
   return fs.statSync(file, { throwIfNoEntry: false })?.isDirectory() ?? false
 }
 
-/** A longer read would keep a processor from the event loop for up to a millisecond. */
-const MAX_READ_BYTES = 128 * 1024
-
 class SystemFile implements DiskFile {
   readonly path: string
   readonly #fd: number
@@ -191,15 +189,16 @@ class SystemFile implements DiskFile {
 
   readAsync(position: number, into: Uint8Array): Promise<number> {
     return new Promise((resolve, reject) => {
-      const step = (done: number): void => {
-        const length = Math.min(into.length - done, MAX_READ_BYTES)
+      const step = (done: number, waitedMs: number): void => {
+        const startedMs = performance.now()
+        const length = Math.min(into.length - done, stepBytes(waitedMs))
         fs.read(this.#fd, into, done, length, position + done, (error, read) => {
           if (error) reject(diskError('read', this.path, error))
-          else if (read === 0 || done + read === into.length) resolve(done + read)
-          else step(done + read)
+          else if (read === 0 || done + read === into.length) afterRead(done + read, () => resolve(done + read))
+          else step(done + read, performance.now() - startedMs)
         })
       }
-      step(0)
+      step(0, 0)
     })
   }
 

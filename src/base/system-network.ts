@@ -9,7 +9,11 @@ import {
 } from './network.ts'
 import { descriptorLimitText, isFullOfConnections } from './system-descriptors.ts'
 import { portHolder } from './system-port-holder.ts'
+import { SocketWriter } from './system-socket-writer.ts'
+import { noteReceived, stepBytes } from './system-steps.ts'
 
+/** Number of sockets that have begun to read. */
+let readers = 0
 /** Number of open accepted connections of this process. */
 let connections = 0
 /** Time of the last refusal for lack of descriptors. */
@@ -80,7 +84,8 @@ export const systemNetwork: Network = {
 
 /** On Windows a read starts before data is available, so each socket would need its own buffer. */
 const READS_IN_PLACE = process.platform !== 'win32'
-const SCRATCH_BYTES = 64 * 1024
+/** Takes the five requests of 16 KiB that a Java producer has in flight, in one read. */
+const SCRATCH_BYTES = 96 * 1024
 let scratch: Buffer | undefined
 
 /**
@@ -88,7 +93,7 @@ let scratch: Buffer | undefined
  * receiver's buffer if it has one, else to a buffer shared by all sockets, which is only valid during the call.
  */
 class ReadTarget {
-  handlers: SocketHandlers | undefined
+  handlers: Pick<SocketHandlers, 'onData' | 'space'> | undefined
   paused = false
 
   readonly buffer = (): Buffer => {
@@ -144,12 +149,14 @@ class SystemSocket implements Socket {
   readonly remote: HostPort
   readonly local: HostPort
   readonly #socket: net.Socket
+  readonly #writer: SocketWriter
   readonly #readTarget: ReadTarget | undefined
   #error: Error | undefined
 
   /** @param readTarget the `onread` option of the socket */
   constructor(socket: net.Socket, readTarget?: ReadTarget) {
     this.#socket = socket
+    this.#writer = new SocketWriter(socket, stepBytes)
     this.#readTarget = readTarget
     this.remote = { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 }
     this.local = { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 }
@@ -165,32 +172,27 @@ class SystemSocket implements Socket {
       setImmediate(() => handlers.onClose(this.#error))
       return
     }
-    if (this.#readTarget === undefined) socket.on('data', (chunk: Buffer) => handlers.onData(chunk))
-    else this.#readTarget.handlers = handlers
+    const reader = ++readers
+    const onData = (chunk: Buffer) => {
+      noteReceived(reader)
+      handlers.onData(chunk)
+    }
+    if (this.#readTarget === undefined) socket.on('data', onData)
+    else this.#readTarget.handlers = { onData, space: () => handlers.space?.() }
+    this.#writer.onDrain = () => handlers.onDrain()
     socket.on('drain', () => handlers.onDrain())
     // The peer sends no more data; queued data is still sent to it.
-    socket.on('end', () => socket.destroySoon())
+    socket.on('end', () => this.end())
     socket.on('close', () => handlers.onClose(this.#error))
     socket.resume()
   }
 
   write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
-    const socket = this.#socket
-    if (socket.destroyed || socket.writableEnded) return true
-    const done = onTaken === undefined ? undefined : (error?: Error | null) => void (error || onTaken())
-    if (chunks.length === 1) {
-      socket.write(chunks[0]!, done)
-    } else {
-      const last = chunks.length - 1
-      socket.cork()
-      chunks.forEach((chunk, place) => void socket.write(chunk, place === last ? done : undefined))
-      socket.uncork()
-    }
-    return socket.writableLength < socket.writableHighWaterMark
+    return this.#writer.write(chunks, onTaken)
   }
 
   get queuedBytes(): number {
-    return this.#socket.writableLength
+    return this.#writer.queuedBytes
   }
 
   pause(): void {
@@ -204,7 +206,7 @@ class SystemSocket implements Socket {
   }
 
   end(): void {
-    this.#socket.destroySoon()
+    this.#writer.end()
   }
 
   destroy(): void {
