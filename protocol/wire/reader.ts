@@ -1,5 +1,5 @@
 import { DecodeError } from '../errors.ts'
-import { uuidFromBytes, ZERO_UUID } from './uuid.ts'
+import { uuidFromBytes } from './uuid.ts'
 
 /** Limit for arrays whose elements take no bytes: the remaining bytes say nothing about their number. */
 export const MAX_EMPTY_ELEMENTS = 1024
@@ -8,6 +8,8 @@ export const MAX_EMPTY_ELEMENTS = 1024
 const MAX_STRING_BYTES = 0x7fff
 
 const TWO_POW_32 = 4294967296
+/** Joins the halves of a bigint, without arithmetic that allocates. */
+const INT64 = new DataView(new ArrayBuffer(8))
 /** Long.MAX_VALUE, which Java programs send for "no limit", is read as this: greater than any offset or timestamp. */
 export const INT53_UNBOUNDED = 2 ** 63
 
@@ -21,7 +23,6 @@ export class Reader {
   position: number
   /** One past the last byte that may be read. */
   readonly end: number
-  #view: DataView | undefined
 
   constructor(buffer: Buffer, position = 0, end = buffer.length) {
     this.buffer = buffer
@@ -62,9 +63,10 @@ export class Reader {
   }
 
   int64(): bigint {
-    const at = this.#take(8)
-    this.#view ??= new DataView(this.buffer.buffer, this.buffer.byteOffset, this.buffer.length)
-    return this.#view.getBigInt64(at)
+    if (this.remaining < 8) this.#underflow(8)
+    INT64.setInt32(0, this.int32())
+    INT64.setInt32(4, this.int32())
+    return INT64.getBigInt64(0)
   }
 
   /**
@@ -89,9 +91,7 @@ export class Reader {
   }
 
   uuid(): string {
-    const at = this.#take(16)
-    if (this.buffer[at] === 0 && this.#isZero(at, 16)) return ZERO_UUID
-    return uuidFromBytes(this.buffer, at)
+    return uuidFromBytes(this.buffer, this.#take(16))
   }
 
   /** Reads an unsigned 32-bit varint, at most five bytes. */
@@ -251,10 +251,5 @@ export class Reader {
   #compactText(length: number): string {
     if (length > MAX_STRING_BYTES) throw new DecodeError(`string of ${length} bytes, the limit is ${MAX_STRING_BYTES}`)
     return this.#text(length)
-  }
-
-  #isZero(at: number, length: number): boolean {
-    for (let i = 0; i < length; i++) if (this.buffer[at + i] !== 0) return false
-    return true
   }
 }

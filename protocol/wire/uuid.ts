@@ -14,8 +14,46 @@ const TEXT = /^[A-Za-z0-9_-]{21}[AQgw]$/
 /** Returns whether the text is a UUID in Kafka's form. The last character holds only two bits. */
 export const isUuid = (text: string): boolean => TEXT.test(text)
 
+const UUID_BYTES = 16
+const UUID_CHARACTERS = 22
+
+/**
+ * The last UUID read for each value of the last byte. Requests repeat a few topic ids, and the same string needs neither
+ * a call into native code nor a new hash when it is looked up.
+ */
+const recentBytes = new Uint8Array(256 * UUID_BYTES)
+const recentTexts = new Array<string>(256).fill(ZERO_UUID)
+
 /** Returns the 16 bytes at `offset` as text. */
-export const uuidFromBytes = (bytes: Buffer, offset = 0): string => bytes.toString('base64url', offset, offset + 16)
+export function uuidFromBytes(bytes: Buffer, offset = 0): string {
+  const slot = bytes[offset + UUID_BYTES - 1]!
+  let differences = 0
+  for (let i = 0, at = slot * UUID_BYTES; i < UUID_BYTES; i++, at++) {
+    differences |= recentBytes[at]! ^ bytes[offset + i]!
+    recentBytes[at] = bytes[offset + i]!
+  }
+  if (differences !== 0) recentTexts[slot] = bytes.toString('base64url', offset, offset + UUID_BYTES)
+  return recentTexts[slot]!
+}
+
+const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
+const DIGITS = Int8Array.from({ length: 128 }, (_, code) => ALPHABET.indexOf(String.fromCharCode(code)))
+
+/** Writes the text as 16 bytes at `offset`. Returns false if it is not a UUID in Kafka's form. */
+export function writeUuid(text: string, into: Uint8Array, offset: number): boolean {
+  if (text.length !== UUID_CHARACTERS) return false
+  let bits = 0
+  for (let i = 0, count = 0, at = offset; i < UUID_CHARACTERS; i++) {
+    const digit = DIGITS[text.charCodeAt(i)] ?? -1
+    if (digit < 0) return false
+    bits = (bits << 6) | digit
+    count += 6
+    if (count < 8) continue
+    count -= 8
+    into[at++] = bits >>> count
+  }
+  return (bits & 0xf) === 0
+}
 
 /** Returns the text as 16 bytes. Throws RangeError on anything but a UUID in Kafka's form. */
 export function uuidToBytes(text: string): Buffer {

@@ -1,6 +1,6 @@
 import { EncodeError } from '../errors.ts'
 import { INT53_UNBOUNDED } from './reader.ts'
-import { isUuid, ZERO_UUID } from './uuid.ts'
+import { writeUuid } from './uuid.ts'
 
 /** Byte values of at least this size become chunks of their own, without a copy. Copying smaller ones is faster. */
 export const BY_REFERENCE_BYTES = 1024
@@ -10,6 +10,8 @@ const MAX_INT16_LENGTH = 32767
 /** Up to this length a loop over ASCII characters is faster than the call into native code. */
 const SHORT_TEXT = 24
 const TWO_POW_32 = 4294967296
+/** Splits a bigint into its halves, without arithmetic that allocates. */
+const INT64 = new DataView(new ArrayBuffer(8))
 
 /**
  * Writes Kafka's primitive types into a list of chunks, for a vectored write. A value outside its type's range throws
@@ -19,7 +21,6 @@ export class Writer {
   readonly #chunks: Buffer[] = []
   #chunkBytes = 0
   #buffer: Buffer
-  #view: DataView | undefined
   /** Start of the part of #buffer that is not yet among the chunks. */
   #start = 0
   #position = 0
@@ -76,10 +77,9 @@ export class Writer {
 
   int64(value: bigint): void {
     if (typeof value !== 'bigint' || BigInt.asIntN(64, value) !== value) outOfRange('int64', value)
-    const at = this.#take(8)
-    const buffer = this.#buffer
-    this.#view ??= new DataView(buffer.buffer, buffer.byteOffset, buffer.length)
-    this.#view.setBigInt64(at, value)
+    INT64.setBigInt64(0, value)
+    this.#put32(INT64.getInt32(0))
+    this.#put32(INT64.getInt32(4))
   }
 
   /** Writes a number as int64; the counterpart of Reader.int53. */
@@ -106,9 +106,7 @@ export class Writer {
 
   uuid(value: string): void {
     const at = this.#take(16)
-    if (value === ZERO_UUID) this.#buffer.fill(0, at, at + 16)
-    else if (typeof value !== 'string' || !isUuid(value)) outOfRange('uuid', value)
-    else this.#buffer.write(value, at, 16, 'base64url')
+    if (typeof value !== 'string' || !writeUuid(value, this.#buffer, at)) outOfRange('uuid', value)
   }
 
   uvarint(value: number): void {
@@ -252,7 +250,6 @@ export class Writer {
   #takeInNewChunk(size: number): number {
     this.#cut()
     this.#buffer = Buffer.allocUnsafe(Math.max(size, Math.min(this.#buffer.length * 2, MAX_CHUNK_BYTES)))
-    this.#view = undefined
     this.#start = 0
     this.#position = size
     return 0

@@ -132,22 +132,24 @@ const failed = (topic: string, topicId: string, partition: number, errorCode: Er
 
 function response(services: Services, results: ProduceResult[], { apiVersion, connection }: RequestContext): Response {
   const namesLeaders = apiVersion >= CURRENT_LEADER_SINCE
-  const leaders = results.flatMap(({ currentLeader }) =>
-    currentLeader && namesLeaders ? [currentLeader.leaderId] : [],
-  )
+  const leaders: number[] = []
+  for (const { currentLeader } of results) if (currentLeader && namesLeaders) leaders.push(currentLeader.leaderId)
   return {
     responses: groupByTopic(results).map(({ topic, topicId, items }) => ({
       name: topic,
       topicId,
-      partitionResponses: items.map(({ partition, recordErrors, currentLeader, ...result }) => ({
-        index: partition,
+      partitionResponses: items.map((result) => ({
+        index: result.partition,
         errorCode: result.errorCode,
         baseOffset: result.baseOffset,
         logAppendTimeMs: result.logAppendTimeMs,
         logStartOffset: result.logStartOffset,
-        recordErrors: recordErrors.map(({ batchIndex, message }) => ({ batchIndex, batchIndexErrorMessage: message })),
+        recordErrors: result.recordErrors.map(({ batchIndex, message }) => ({
+          batchIndex,
+          batchIndexErrorMessage: message,
+        })),
         errorMessage: result.errorMessage,
-        ...(currentLeader && namesLeaders ? { currentLeader } : {}),
+        currentLeader: namesLeaders ? result.currentLeader : undefined,
       })),
     })),
     nodeEndpoints: nodeEndpoints(services.image(), leaders, connection.listener),

@@ -14,15 +14,13 @@
  */
 import { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { FetchPartitionResult, PartitionName } from '../replica/types.ts'
 import { EVERYTHING, mayOnCluster, type Right, rightTo, split } from './authorize.ts'
-import { distinct } from './distinct.ts'
+import { sessionRequest } from './fetch-session-request.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { nodeEndpoints } from './topics.ts'
 
-type Request = FetchRequest
 type Response = typeof FetchResponse.Input
 
 const CURRENT_LEADER_SINCE = 12
@@ -36,7 +34,8 @@ export const fetch = (services: Services) =>
 
     async handle(request, context) {
       const replicaId = context.apiVersion >= 15 ? request.replicaState.replicaId : request.replicaId
-      const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, context))
+      const byTopicId = context.apiVersion >= TOPIC_IDS_SINCE
+      const session = services.fetchSessions.begin(sessionRequest(services, request, replicaId, byTopicId))
       if (session.errorCode !== ErrorCode.NONE) return { ...session.build([]), responses: [] }
       const [partitions, refused] = split(session.partitions, rightToRead(services, replicaId, context), ({ topic }) =>
         topic === '' && replicaId < 0 ? undefined : topic,
@@ -95,29 +94,6 @@ const forbidden = ({ topic, topicId, partition }: PartitionName): FetchPartition
   records: [],
 })
 
-function sessionRequest(services: Services, request: Request, replicaId: number, { apiVersion }: RequestContext) {
-  const byTopicId = apiVersion >= TOPIC_IDS_SINCE
-  const nameOf = (topicId: string) => services.image().topics.byId.get(topicId)?.name ?? ''
-  const named = (topic: string, topicId: string) =>
-    byTopicId ? { topic: nameOf(topicId), topicId } : { topic, topicId: ZERO_UUID }
-  return {
-    sessionId: request.sessionId,
-    sessionEpoch: request.sessionEpoch,
-    byTopicId,
-    fromFollower: replicaId >= 0,
-    partitions: distinct(
-      request.topics.flatMap(({ topic, topicId, partitions }) =>
-        partitions.map((partition) => ({ ...named(topic, topicId), ...partition })),
-      ),
-      ({ topic, topicId, partition }) => `${topicId}:${topic}:${partition}`,
-    ),
-    forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
-      partitions.map((partition) => ({ ...named(topic, topicId), partition })),
-    ),
-    nameOf,
-  }
-}
-
 function response(
   services: Services,
   answer: {
@@ -142,8 +118,8 @@ function response(
         abortedTransactions: aborted(result.abortedTransactions),
         preferredReadReplica: result.preferredReadReplica,
         records: result.records,
-        ...(result.divergingEpoch ? { divergingEpoch: result.divergingEpoch } : {}),
-        ...(result.currentLeader && apiVersion >= CURRENT_LEADER_SINCE ? { currentLeader: result.currentLeader } : {}),
+        divergingEpoch: result.divergingEpoch,
+        currentLeader: apiVersion >= CURRENT_LEADER_SINCE ? result.currentLeader : undefined,
       }
     }),
   }))

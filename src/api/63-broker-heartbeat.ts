@@ -17,6 +17,6 @@ export const brokerHeartbeat = (services: Services) =>
     versions: [0, 2],
     requiredClusterAccess: 'CLUSTER_ACTION',
     listeners: ['controller'],
-    handle: (request) => services.controller.brokerHeartbeat(request),
+    handle: (request, { connection }) => services.controller.brokerHeartbeat(request, connection),
     refuse: (_request, errorCode) => ({ throttleTimeMs: 0, errorCode, shouldShutDown: false }),
   })

@@ -31,6 +31,9 @@ export function topicNaming(
 export function groupByTopic<R extends { topic: string; topicId?: string }>(
   results: readonly R[],
 ): { topic: string; topicId: string; items: R[] }[] {
+  const [first] = results
+  if (first && results.every(({ topic, topicId }) => topic === first.topic && topicId === first.topicId))
+    return [{ topic: first.topic, topicId: first.topicId ?? ZERO_UUID, items: [...results] }]
   const groups = new Map<string, { topic: string; topicId: string; items: R[] }>()
   for (const result of results) {
     const { topic, topicId = ZERO_UUID } = result
@@ -76,6 +79,7 @@ export function liveBrokers(image: MetadataImage, listener: string) {
 
 /** Returns the addresses of the leaders in a response, each once (KIP-951). */
 export function nodeEndpoints(image: MetadataImage, nodeIds: readonly number[], listener: string) {
+  if (nodeIds.length === 0) return []
   return [...new Set(nodeIds)].flatMap((nodeId) => {
     const endpoint = brokerEndpoint(image, nodeId, listener)
     return endpoint ? [{ nodeId, ...endpoint }] : []

@@ -23,6 +23,8 @@ export interface ClientConnection {
   /** Set by ApiVersions v3 and later (KIP-511). */
   softwareName?: string
   softwareVersion?: string
+  /** Undefined for requests that have no connection of their own. */
+  readonly isOpen?: boolean
 }
 
 /** Returns whether another node has opened the connection. */

@@ -1,4 +1,5 @@
 import type { BrokerEpoch, Offset } from '../base/brand.ts'
+import type { ClientConnection } from '../base/request.ts'
 import { type BrokerImage, isActive, type MetadataImage } from '../metadata/image.ts'
 
 interface Session {
@@ -9,6 +10,8 @@ interface Session {
   metadataOffset: Offset
   /** Offset of the last record written for its controlled shutdown; undefined before the shutdown. */
   shutdownOffset: Offset | undefined
+  /** Of its last heartbeat. */
+  connection: ClientConnection | undefined
 }
 
 /**
@@ -35,13 +38,26 @@ export class BrokerSessions {
     }
   }
 
-  contact(brokerId: number, epoch: BrokerEpoch, nowMs: number, metadataOffset: Offset = -1): void {
+  contact(
+    brokerId: number,
+    epoch: BrokerEpoch,
+    nowMs: number,
+    metadataOffset: Offset = -1,
+    connection?: ClientConnection,
+  ): void {
     const session = this.#sessions.get(brokerId)
     if (session?.epoch === epoch) {
       session.lastContactMs = nowMs
+      session.connection = connection
       session.metadataOffset = Math.max(session.metadataOffset, metadataOffset)
     } else {
-      this.#sessions.set(brokerId, { epoch, lastContactMs: nowMs, metadataOffset, shutdownOffset: undefined })
+      this.#sessions.set(brokerId, {
+        epoch,
+        lastContactMs: nowMs,
+        metadataOffset,
+        shutdownOffset: undefined,
+        connection,
+      })
     }
   }
 
@@ -52,6 +68,11 @@ export class BrokerSessions {
   isLive({ id, epoch }: BrokerImage, nowMs: number): boolean {
     const session = this.#sessions.get(id)
     return session?.epoch === epoch && nowMs - session.lastContactMs < this.#timeoutMs
+  }
+
+  /** Returns whether the connection of a broker's last heartbeat is open, which it is not after its process has ended. */
+  isConnected(brokerId: number): boolean {
+    return this.#sessions.get(brokerId)?.connection?.isOpen ?? false
   }
 
   /** Ends the session of a broker that has shut down: its id can register again at once. */

@@ -48,6 +48,10 @@ export const controllerConfig = configTable({
     internal: true,
     doc: 'Milliseconds between unclean elections for partitions without a leader, where the topic allows them.',
   }),
+  'odradek.fast.failover.enable': boolean({
+    default: true,
+    doc: 'Whether the controller fences a broker as soon as its port refuses connections, before its session expires.',
+  }),
   'odradek.rebalance.enable': boolean({
     default: false,
     doc: 'Whether replicas and leaders are rebalanced after a broker has joined or has been gone for the delay.',

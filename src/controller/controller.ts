@@ -40,6 +40,7 @@ import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import type { Logger } from '../base/logger.ts'
 import { PeriodicTasks } from '../base/periodic-tasks.ts'
 import type { System } from '../base/ports.ts'
+import type { ClientConnection } from '../base/request.ts'
 import type { BrokerImage, MetadataImage } from '../metadata/image.ts'
 import { record } from '../metadata/record.ts'
 import { alterConfigs, incrementalAlterConfigs } from './alter-configs.ts'
@@ -317,12 +318,15 @@ export class Controller {
     })
   }
 
-  brokerHeartbeat(request: BrokerHeartbeatRequest): Promise<Input<typeof BrokerHeartbeatResponse>> {
+  brokerHeartbeat(
+    request: BrokerHeartbeatRequest,
+    connection?: ClientConnection,
+  ): Promise<Input<typeof BrokerHeartbeatResponse>> {
     const { brokerId } = request
     const { config, image, system, nodeId, logger } = this.#options
     if (BigInt(this.image.cluster.brokers.get(brokerId)?.epoch ?? -1) === request.brokerEpoch) {
       const nowMs = system.clock.monotonicMs()
-      this.#sessions.contact(brokerId, Number(request.brokerEpoch), nowMs, request.currentMetadataOffset)
+      this.#sessions.contact(brokerId, Number(request.brokerEpoch), nowMs, request.currentMetadataOffset, connection)
     }
     return this.#decisions.run(({ nextOffset }) => {
       const wasLive = this.image.cluster.brokers.get(brokerId)?.fenced === false
@@ -359,16 +363,32 @@ export class Controller {
    * at once.
    */
   async fenceSilentBroker(): Promise<boolean> {
-    const { config, system, logger } = this.#options
+    const { config, system } = this.#options
     const silent = this.#sessions.silentBroker(this.image, system.clock.monotonicMs())
     if (silent === undefined) return false
-    logger.warn(`fencing broker ${silent.id}: no heartbeat for ${config['broker.session.timeout.ms']} ms`)
-    await this.#decisions.run(() => ({
-      records: fenceBroker(this.image, silent, config),
+    await this.#fence(silent, `no heartbeat for ${config['broker.session.timeout.ms']} ms`)
+    return true
+  }
+
+  /**
+   * Fences a broker whose port has refused a connection, and ends its session, so that its next process can register
+   * at once. Does nothing if the broker is still connected to this controller, or has sent a heartbeat or registered
+   * again since `askedMs`.
+   */
+  async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
+    const broker = this.image.cluster.brokers.get(id)
+    if (broker?.epoch !== epoch || broker.fenced || this.#sessions.isConnected(id)) return
+    if (this.#sessions.endStale(broker, askedMs)) await this.#fence(broker, 'its port refuses connections')
+  }
+
+  #fence(broker: BrokerImage, reason: string): Promise<void> {
+    const { config, logger } = this.#options
+    logger.warn(`fencing broker ${broker.id}: ${reason}`)
+    return this.#decisions.run(() => ({
+      records: fenceBroker(this.image, broker, config),
       response: undefined,
       mayBeSplit: true,
     }))
-    return true
   }
 
   alterPartition(request: AlterPartitionRequest, version: number): Promise<Input<typeof AlterPartitionResponse>> {

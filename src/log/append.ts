@@ -12,7 +12,7 @@ export interface LeaderAppend extends ProducerChecks {
   /** Wall clock. */
   nowMs: number
   /** Version of the Produce request, for origin client. */
-  version?: number
+  version?: number | undefined
   /** Result of `scanInPieces` for a batch too large to be decompressed at once. */
   scan?: RecordScan | undefined
 }

@@ -13,8 +13,8 @@ const TOUCH_INTERVAL_MS = 1000
 
 /** Batches up to this size are copied, so that neighbours share one buffer, one write and one slice to send. */
 const ALWAYS_COPY_BYTES = 4 * 1024
-/** Batches of at least this size are never copied. */
-const NEVER_COPY_BYTES = 16 * 1024
+/** Batches of at least this size are never copied. Full batches of the Java client are just below 16 KiB. */
+const NEVER_COPY_BYTES = 12 * 1024
 /** A batch of a size in between is copied if its slab is more than this many times larger. */
 const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024

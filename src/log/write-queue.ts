@@ -27,7 +27,7 @@ export class WriteQueue {
       last.lastOffset = lastOffset
     } else {
       hold(kept.chunk.buffer)
-      this.#queued.push({ segment, position, lastOffset, ...kept })
+      this.#queued.push({ segment, position, lastOffset, chunk: kept.chunk, start: kept.start, end: kept.end })
     }
   }
 

@@ -135,6 +135,10 @@ export class Connection implements ClientConnection {
     })
   }
 
+  get isOpen(): boolean {
+    return this.#state === 'open'
+  }
+
   /** Memory of this connection: requests in flight and read ahead, unsent responses. */
   get bufferedBytes(): number {
     return this.#frames.bufferedBytes + this.#bytesInFlight + this.#outbox.bytes

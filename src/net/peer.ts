@@ -7,6 +7,7 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { type HostPort, NetworkError, type Socket } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { NODE_SOFTWARE_NAME } from '../base/request.ts'
+import { release, type SlabPool } from '../base/slabs.ts'
 import type { Timer } from '../base/time.ts'
 import { FrameError, FrameReader } from './frames.ts'
 import { formatHostPort } from './listener.ts'
@@ -31,6 +32,8 @@ export interface PeerOptions {
   software?: { name: string; version: string }
   /** Credentials for a listener with SASL. */
   login?: SaslClientAuthenticator | undefined
+  /** Memory for large responses. With it, the bytes in a response are valid until the next `send`, unless held. */
+  slabs?: SlabPool
   connectTimeoutMs?: number
   /** Time from `send` to the response. */
   requestTimeoutMs?: number
@@ -69,7 +72,9 @@ export class Peer {
   readonly #options: PeerOptions
   readonly #socket: Socket
   readonly #outbox: Outbox
-  readonly #frames = new FrameReader(MAX_RESPONSE_BYTES)
+  readonly #frames: FrameReader
+  /** Frames of the responses that `send` has returned, if they are in slabs. */
+  readonly #returned: Buffer[] = []
   readonly #pending: Pending[] = []
   readonly #waiting: { send: () => void; reject: (error: unknown) => void }[] = []
   readonly #closeHooks: (() => void)[] = []
@@ -104,6 +109,7 @@ export class Peer {
     this.#options = options
     this.address = options.address
     this.#socket = socket
+    this.#frames = new FrameReader(MAX_RESPONSE_BYTES, options.slabs)
     this.#outbox = new Outbox(socket)
     socket.handle({
       onData: (chunk) => this.#receive(chunk),
@@ -148,7 +154,9 @@ export class Peer {
     options: SendOptions = {},
   ): Promise<ApiOf<Key>['response']['T']> {
     const version = options.version ?? this.versionFor(key)
+    while (this.#returned.length > 0) release(this.#returned.pop()!)
     const frame = await this.#exchange(apiByKey(key), version, body, options.timeoutMs)
+    if (this.#options.slabs !== undefined) this.#returned.push(frame)
     return this.#decode(apiByKey(key), version, frame)
   }
 
@@ -369,6 +377,7 @@ export class Peer {
   #fail(error: PeerError): void {
     if (this.#closed !== undefined) return
     this.#closed = error
+    this.#frames.clear()
     this.#authenticationTimer?.cancel()
     for (const pending of this.#pending.splice(0)) pending.settle({ error })
     for (const { reject } of this.#waiting.splice(0)) reject(error)

@@ -255,7 +255,7 @@ export class Node {
       const { controller, client, events } = components
       events.close()
       client.close()
-      controller?.role.resign()
+      controller?.stop()
       if (handOver) await this.#quorum!.shutdown()
     }
     await this.#controllerServer?.close()

@@ -60,6 +60,8 @@ export class Partition {
   readonly topic: string
   readonly topicId: string
   readonly index: number
+  /** Its `partitionKey`. */
+  readonly key: string
   config: TopicConfig
   /** Set while the replica moves to another log directory. */
   future: FutureCopy | undefined
@@ -87,6 +89,7 @@ export class Partition {
     this.topic = log.topic
     this.topicId = log.topicId
     this.index = log.partition
+    this.key = partitionKey(this)
     this.#log = log
     this.config = config
     this.#writtenEnd = log.logEndOffset

@@ -9,7 +9,10 @@ import type { BrokerEpoch } from '../base/brand.ts'
  * `replica.socket.timeout.ms`; the fetcher then closes the connection and opens another.
  */
 export interface LeaderLink {
-  /** `version` follows from metadata.version: every broker registered at that level supports it. */
+  /**
+   * The records of the response are valid until the next call, unless held (base/slabs.ts).
+   * @param version follows from metadata.version: every broker registered at that level supports it
+   */
   fetch(request: typeof FetchRequest.Input, version: number): Promise<FetchResponse>
   listOffsets(request: typeof ListOffsetsRequest.Input, version: number): Promise<ListOffsetsResponse>
   /** Closes the connection. Pending calls reject. */

@@ -98,7 +98,10 @@ class ReplicationQuota {
 
   /** Returns whether the topic config lists this broker's replica of the partition. */
   isListed({ index, config }: Partition): boolean {
-    const listed = config[`${this.#side}.replication.throttled.replicas`]
+    const listed =
+      this.#side === 'leader'
+        ? config['leader.replication.throttled.replicas']
+        : config['follower.replication.throttled.replicas']
     if (listed.length === 0) return false
     return listed[0] === '*' || listed.includes(`${index}:${this.#brokerId}`)
   }

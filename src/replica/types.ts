@@ -84,6 +84,9 @@ export interface FetchPartition extends PartitionName {
   /** The follower's log start offset; -1 for consumers. */
   logStartOffset: number
   partitionMaxBytes: number
+  /** In an incremental fetch: the values that its session has last sent. */
+  sentHighWatermark?: number
+  sentLogStartOffset?: number
 }
 
 export interface FetchPartitionResult extends PartitionName {

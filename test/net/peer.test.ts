@@ -2,6 +2,7 @@ import t from 'tap'
 import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
 import { encodeResponse } from '../../protocol/frame.ts'
 import type { IncomingRequest, Reply } from '../../src/base/request.ts'
+import { SlabPool } from '../../src/base/slabs.ts'
 import { Peer, PeerError, type PeerOptions } from '../../src/net/peer.ts'
 import { apiVersionsReply, memoryServer } from './harness.ts'
 
@@ -225,4 +226,18 @@ t.test('the error for an oversized response does not name a configuration key of
   connecting.catch(() => {})
   await time.run(0)
   await t.rejects(connecting, { message: /sent a frame of 600000000 bytes; the limit is 536870912;/ })
+})
+
+t.test('the slab of a response is released by the next request, and not before', async (t) => {
+  const { open, settle } = await world((request) => metadataReply(request, 'x'.repeat(30_000)))
+  const slabs = new SlabPool({ poison: true })
+  const peer = await open({ slabs })
+  const first = peer.send(API_KEY.METADATA, { topics: null })
+  await settle()
+  await first
+  t.equal(slabs.freeBytes, 0)
+  const second = peer.send(API_KEY.METADATA, { topics: null })
+  t.equal(slabs.freeBytes, 32_768)
+  await settle()
+  t.equal((await second).clusterId, 'x'.repeat(30_000))
 })

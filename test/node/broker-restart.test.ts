@@ -11,7 +11,8 @@ for (const [what, controllers] of [
   ['a node with both roles', undefined],
 ] as const) {
   t.test(`${what} that was killed registers again without waiting for its old session`, async (t) => {
-    const c = await scenario(t, controllers === undefined ? {} : { controllers })
+    const config = { 'odradek.fast.failover.enable': 'false' }
+    const c = await scenario(t, controllers === undefined ? { config } : { config, controllers })
     const { epoch } = c.image.cluster.brokers.get(2)!
     c.node(2).kill('written')
     await c.run(500)

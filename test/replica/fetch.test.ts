@@ -499,3 +499,23 @@ t.test('a parked fetch never misses an append', async () => {
     { numRuns: 40 },
   )
 })
+
+t.test('a partition of a session has a result only if something is new', async (t) => {
+  const w = world({ partitions: 4 })
+  for (const partition of [1, 2]) await w.produce(batchOf(1000), { partition })
+  const sent = { sentHighWatermark: 0, sentLogStartOffset: 0 }
+  const results = await w.fetch([
+    { ...sent, partition: 0 },
+    { ...sent, partition: 1, sentHighWatermark: 1 },
+    { ...sent, partition: 2, fetchOffset: 1 },
+    { ...sent, partition: 3, fetchOffset: 7 },
+  ])
+  t.same(
+    results.map(({ partition, errorCode, records }) => [partition, errorCode, size(records)]),
+    [
+      [1, ErrorCode.NONE, 1000],
+      [2, ErrorCode.NONE, 0],
+      [3, ErrorCode.OFFSET_OUT_OF_RANGE, 0],
+    ],
+  )
+})

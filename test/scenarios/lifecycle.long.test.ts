@@ -30,7 +30,7 @@ t.test('a node of another cluster is refused and changes nothing (F20)', async (
 })
 
 t.test('a second process with the same node id waits until the session of the first ends (F21)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
+  const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
   const epoch = c.image.cluster.brokers.get(1)!.epoch
   const { errorCode } = await register(c, registration(1))
   t.equal(errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)

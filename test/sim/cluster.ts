@@ -58,6 +58,7 @@ export function planCluster(
     'controller.quorum.fetch.max.bytes': pick(1_048_576, 400, 1),
     'controller.quorum.fetch.snapshot.max.bytes': pick(1_048_576, 700),
     'metadata.max.idle.interval.ms': pick(500, 1000, 3000),
+    'odradek.fast.failover.enable': pick(true, true, true, false),
     'num.replica.fetchers': pick(1, 2),
     ...(hasTransactions && {
       'transaction.state.log.num.partitions': '2',

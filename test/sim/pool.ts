@@ -29,8 +29,19 @@ export interface PoolOptions {
   report(report: SeedReport): boolean
 }
 
-/** Limit for one seed, in real time. */
-const HUNG_MS = 120_000
+/** Limit for one seed, in seconds of real time. They are counted one by one, so that a sweep can be suspended. */
+const HUNG_SECONDS = 120
+
+/**
+ * Faults cause thousands of errors whose stacks are never read; a seed that is run alone has them. Much that a seed
+ * allocates dies with it, so a large young generation saves copies.
+ */
+const WORKER_FLAGS = [
+  '--stack-trace-limit=0',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--no-flush-bytecode',
+]
 
 const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
 
@@ -42,7 +53,7 @@ export async function runPool({ jobs, tasks, worker = WORKER, report }: PoolOpti
   const one = async () => {
     let child: ChildProcess | undefined
     for (let task = next(); task !== undefined; task = next()) {
-      child ??= fork(worker, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+      child ??= fork(worker, { execArgv: WORKER_FLAGS, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
       const outcome = await run(child, task)
       if (outcome.violation?.kind === 'crash') {
         child.kill('SIGKILL')
@@ -58,7 +69,7 @@ export async function runPool({ jobs, tasks, worker = WORKER, report }: PoolOpti
 function run(child: ChildProcess, task: SeedTask): Promise<SeedReport> {
   return new Promise((resolve) => {
     const settle = (report: SeedReport) => {
-      clearTimeout(limit)
+      clearInterval(limit)
       child.removeAllListeners()
       resolve(report)
     }
@@ -71,7 +82,10 @@ function run(child: ChildProcess, task: SeedTask): Promise<SeedReport> {
         crashPoints: 0,
         violation: { kind: 'crash', message },
       })
-    const limit = setTimeout(() => lost(`the worker has not finished after ${HUNG_MS} ms`), HUNG_MS)
+    let seconds = 0
+    const limit = setInterval(() => {
+      if (++seconds === HUNG_SECONDS) lost(`the worker has not finished after ${HUNG_SECONDS} s`)
+    }, 1000)
     child.once('exit', (code) => lost(`the worker exited with code ${code}`))
     child.once('message', settle)
     child.send(task)

@@ -43,6 +43,8 @@ export class SimNode {
   readonly id: number
   readonly host: string
   readonly flags: Readonly<Record<string, string>>
+  /** Log directories; the first one contains the metadata log. */
+  readonly dirs: readonly string[]
   disk: MemoryDisk
   state: State = 'down'
   /** Lost power, and possibly unsynced data, and is not yet in every ISR again. */
@@ -77,6 +79,7 @@ export class SimNode {
     const { random, time } = world
     this.#world = world
     this.flags = flags
+    this.dirs = flags['log.dirs']!.split(',')
     this.#clusterId = clusterId
     this.#features = features
     this.id = id
@@ -111,11 +114,6 @@ export class SimNode {
    */
   mayBeEmpty(dir: string): boolean {
     return dir !== this.dirs[0] || !this.flags['process.roles']!.includes('controller')
-  }
-
-  /** Log directories; the first one contains the metadata log. */
-  get dirs(): readonly string[] {
-    return this.flags['log.dirs']!.split(',')
   }
 
   /** Id of the directory with the metadata log; undefined if it was never formatted. */

@@ -1,20 +1,25 @@
+import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { Program, run } from '../node/broker-process.ts'
+import { Program, ROOT, run } from '../node/broker-process.ts'
 import { expect } from './content.ts'
 import { type NodeProgram, ODRADEK } from './nodes.ts'
 
 const CLUSTER_ID = 'bWl4ZWQtY2x1c3Rlci0wMQ'
 
-/**
- * The programs of a cluster in which the nodes with the ids `apache` run Apache Kafka. Its jars are in the directory
- * APACHE_KAFKA_JARS.
- */
+/** Returns the directory APACHE_KAFKA_JARS, or else that of compat/apache, to which Maven downloads them if need be. */
+export function apacheKafkaJars(): string {
+  if (process.env.APACHE_KAFKA_JARS !== undefined) return process.env.APACHE_KAFKA_JARS
+  const cwd = join(ROOT, 'compat/apache')
+  execFileSync('bash', ['-ec', 'source ../lib/jars.sh; download_jars target/jars >&2'], { cwd, stdio: 'inherit' })
+  return join(cwd, 'target/jars')
+}
+
+/** Returns the programs of a cluster in which the nodes with the ids `apache` run Apache Kafka. */
 export function programsOf(
   apache: readonly number[],
   jvmFlags: readonly string[] = ['-Xmx512M'],
 ): (id: number) => NodeProgram {
-  const jars = process.env.APACHE_KAFKA_JARS
-  if (jars === undefined) throw new Error('set APACHE_KAFKA_JARS to the directory with the jars of Apache Kafka')
+  const jars = apacheKafkaJars()
   return (id) => (apache.includes(id) ? apacheKafka(jars, jvmFlags) : formatted)
 }
 
@@ -40,6 +45,7 @@ function apacheKafka(jars: string, jvmFlags: readonly string[]): NodeProgram {
       const { code } = await tool.exited
       expect(code === 0, () => `kafka-storage format: ${tool.stderr}`)
     },
+    stopCode: 143,
     start: (file, prefix) => new Program({ command: java, args: ['kafka.Kafka', file], prefix }),
     ready: (program) => program.waitFor('it was ready', ({ stderr }) => stderr.includes('Kafka Server started')),
   }

@@ -1,15 +1,15 @@
 // Long tests of the real program under load and failures. The printed seed repeats a run.
 //   npm run soak -- kill --count 200 [--seed 7] [--keep]
 //   npm run soak -- cluster|rolling|fourth --minutes 10 [--seed 7] [--keep]
-//   npm run soak -- controller --count 10 [--layout combined|separate]
+//   npm run soak -- controller|failover --count 10 [--layout combined|separate]
 //   npm run soak -- minority|unclean|isolated
-//   npm run soak -- mixed      with nodes of Apache Kafka; APACHE_KAFKA_JARS is the directory with its jars, see
-//                              compat/apache/run.sh
+//   npm run soak -- mixed      with nodes of Apache Kafka, which needs Java and Maven
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { clusterSoak } from './cluster.ts'
 import { controllerSoak } from './controller.ts'
+import { failoverSoak } from './failover.ts'
 import { fourthSoak } from './fourth.ts'
 import { isolatedSoak } from './isolated.ts'
 import { killSoak } from './kill.ts'
@@ -45,6 +45,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   cluster: () => clusterSoak(run(10)),
   rolling: () => rollingSoak(run(2)),
   controller: () => controllerSoak(run(1), Number(values.count ?? 10)),
+  failover: () => failoverSoak(run(1), count),
   fourth: () => fourthSoak(run(1)),
   isolated: () => isolatedSoak(run(1)),
   minority: () => minoritySoak(run(1)),

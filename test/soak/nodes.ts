@@ -19,6 +19,8 @@ export type Role = 'broker' | 'controller'
 export interface NodeProgram {
   /** Formats the log directories; called before the first start. */
   format?(file: string): Promise<void>
+  /** Exit code after a clean stop by SIGTERM. Default 0. */
+  readonly stopCode?: number
   start(file: string, prefix: readonly string[]): Program
   ready(program: Program): Promise<unknown>
 }
@@ -116,13 +118,16 @@ export class SoakNode {
     this.#keepLog()
   }
 
-  /** Stops the node with SIGTERM. It must exit with code 0. */
+  /** Stops the node with SIGTERM. It must stop cleanly. */
   async stop(): Promise<void> {
     const program = this.#program!
     program.signal('SIGTERM')
     const { code, signal } = await within(STOP_WITHIN_MS, `node ${this.id} did not stop`, program.exited)
     this.#keepLog()
-    expect(code === 0, () => `node ${this.id} exited with ${code ?? signal} after SIGTERM:\n${program.stderr}`)
+    expect(
+      code === (this.#runner.stopCode ?? 0),
+      () => `node ${this.id} exited with ${code ?? signal} after SIGTERM:\n${program.stderr}`,
+    )
   }
 
   end(): void {

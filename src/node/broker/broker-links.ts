@@ -1,5 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import type { System } from '../../base/ports.ts'
+import type { SlabPool } from '../../base/slabs.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { Peer } from '../../net/peer.ts'
 import type { SaslClientAuthenticator } from '../../net/sasl-client-authenticator.ts'
@@ -14,11 +15,20 @@ export interface BrokerLinksOptions {
   readonly config: { readonly 'replica.socket.timeout.ms': number }
   /** Undefined if the inter-broker listener does not use SASL. */
   readonly login?: SaslClientAuthenticator | undefined
+  readonly slabs: SlabPool
   image(): MetadataImage
 }
 
 /** Returns the connections of followers to leaders. */
-export function brokerLinks({ system, nodeId, listener, config, login, image }: BrokerLinksOptions): LeaderLinks {
+export function brokerLinks({
+  system,
+  nodeId,
+  listener,
+  config,
+  login,
+  slabs,
+  image,
+}: BrokerLinksOptions): LeaderLinks {
   return {
     async connect(brokerId) {
       const address = brokerAddress(image(), brokerId, listener)
@@ -28,6 +38,7 @@ export function brokerLinks({ system, nodeId, listener, config, login, image }: 
         address: { host: address.host, port: address.port },
         clientId: `broker-${nodeId}-fetcher`,
         login,
+        slabs,
         connectTimeoutMs: timeoutMs,
         requestTimeoutMs: timeoutMs,
       })

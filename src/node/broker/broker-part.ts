@@ -252,6 +252,7 @@ export class BrokerPart {
           listener: listeners.interBroker,
           config: values,
           login: logins.toBrokers,
+          slabs: logs.environment.slabs,
           image: () => quorum.loader.image,
         }),
         controller: this.#client,

@@ -11,6 +11,7 @@ import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
+import { BrokerWatch } from './broker-watch.ts'
 import { ControllerRegistration } from './controller-registration.ts'
 import { ControllerRole } from './controller-role.ts'
 import { hasEnded } from './former-broker.ts'
@@ -30,11 +31,13 @@ export class ControllerPart {
   readonly dispatch: Dispatch
   readonly #api: Dispatcher
   readonly #resources: NodeResources
+  readonly #watch: BrokerWatch
 
   constructor(options: ControllerPartOptions) {
     const { resources, services, client } = options
     this.#resources = resources
     this.role = controllerRole(options)
+    this.#watch = watchBrokers(resources, this.role)
     this.#api = new Dispatcher(services, 'controller')
     this.dispatch = reportFailedAssertions(this.#api.dispatch, resources.onFatal)
     if (resources.controllerListeners.length > 0) keepRegistered(resources, client)
@@ -43,8 +46,13 @@ export class ControllerPart {
   /** To be called before the quorum starts: from then on this node can become the active controller. */
   start(): void {
     const { quorum } = this.#resources
-    quorum.onClaim((epoch) => void this.role.claim(epoch))
+    quorum.onClaim((epoch) => void this.role.claim(epoch).then(() => this.#watch.retry()))
     quorum.onResign(() => this.role.resign())
+  }
+
+  stop(): void {
+    this.#watch.close()
+    this.role.resign()
   }
 
   /** Handles a request from this process, without the network. */
@@ -96,6 +104,27 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         image,
       }),
   })
+}
+
+/** Watches the brokers once the image is current: older registrations may have addresses that others use now. */
+function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role: ControllerRole): BrokerWatch {
+  const { values } = setup.config
+  const watch = new BrokerWatch({
+    system,
+    nodeId: values['node.id'],
+    // A node without the broker role has no such listener itself.
+    listener: listeners.interBroker || (values['inter.broker.listener.name']?.toUpperCase() ?? 'PLAINTEXT'),
+    onRefused: (broker, askedMs) => {
+      // The controller reports its own failures. If its term has ended, the next one tries the broker again.
+      if (role.isActive) role.controller.fenceEndedBroker(broker, askedMs).catch(() => {})
+    },
+  })
+  if (!values['odradek.fast.failover.enable']) return watch
+  void quorum.caughtUp().then(() => {
+    watch.apply(quorum.loader.image)
+    quorum.loader.subscribe((_delta, image) => watch.apply(image))
+  })
+  return watch
 }
 
 /** Registers this controller (KIP-919) whenever the metadata image lacks its registration. */

@@ -23,7 +23,7 @@ export class FetchSessionClient {
   #id = NO_SESSION
   #epoch = INITIAL_EPOCH
   /** All partitions of the session, as the leader knows them after the last request. */
-  #asked = new Map<string, AskedPartition>()
+  #asked: ReadonlyMap<string, AskedPartition> = new Map()
 
   /** Returns what the session last asked for a partition, in the last request or an earlier one. */
   asked(key: string): AskedPartition | undefined {
@@ -34,18 +34,23 @@ export class FetchSessionClient {
     return this.#asked.keys()
   }
 
-  /** Builds the session fields of the next request. `wanted`: all partitions to fetch, the most urgent first. */
+  /**
+   * Builds the session fields of the next request.
+   * @param wanted all partitions to fetch, the most urgent first; must not change afterwards
+   */
   request(wanted: ReadonlyMap<string, AskedPartition>): SessionFields {
     const before = this.#asked
-    this.#asked = new Map(wanted)
-    const header = { sessionId: this.#id, sessionEpoch: this.#epoch }
-    if (this.#epoch === INITIAL_EPOCH) return { ...header, topics: byTopic(wanted.values()), forgottenTopicsData: [] }
-    const changed = [...wanted].filter(([key, partition]) => !isSame(before.get(key), partition))
-    const gone = [...before].filter(([key]) => !wanted.has(key))
+    this.#asked = wanted
+    const isFull = this.#epoch === INITIAL_EPOCH
+    const changed: AskedPartition[] = []
+    const gone: AskedPartition[] = []
+    for (const [key, partition] of wanted) if (isFull || !isSame(before.get(key), partition)) changed.push(partition)
+    if (!isFull) for (const [key, partition] of before) if (!wanted.has(key)) gone.push(partition)
     return {
-      ...header,
-      topics: byTopic(changed.map(([, partition]) => partition)),
-      forgottenTopicsData: forgotten(gone.map(([, partition]) => partition)),
+      sessionId: this.#id,
+      sessionEpoch: this.#epoch,
+      topics: byTopic(changed),
+      forgottenTopicsData: forgotten(gone),
     }
   }
 
@@ -89,13 +94,28 @@ type Topics = SessionFields['topics']
 /** Groups consecutive partitions of one topic; their order decides which get bytes first. */
 function byTopic(partitions: Iterable<AskedPartition>): Topics {
   const topics: { topicId: string; partitions: Topics[number]['partitions'][number][] }[] = []
-  for (const { topicId, index, maxBytes, ...asked } of partitions) {
+  for (const {
+    topicId,
+    index,
+    maxBytes,
+    fetchOffset,
+    currentLeaderEpoch,
+    lastFetchedEpoch,
+    logStartOffset,
+  } of partitions) {
     let topic = topics.at(-1)
     if (topic?.topicId !== topicId) {
       topic = { topicId, partitions: [] }
       topics.push(topic)
     }
-    topic.partitions.push({ partition: index, partitionMaxBytes: maxBytes, ...asked })
+    topic.partitions.push({
+      partition: index,
+      partitionMaxBytes: maxBytes,
+      fetchOffset,
+      currentLeaderEpoch,
+      lastFetchedEpoch,
+      logStartOffset,
+    })
   }
   return topics
 }

@@ -30,6 +30,8 @@ export class FetchState<Target extends FetchTarget = Partition> {
   lag: number | undefined
   /** Monotonic time before which the partition is not fetched. */
   readyAtMs = Number.NEGATIVE_INFINITY
+  /** Number of responses which said that the leader does not know its leadership yet. */
+  earlyFetches = 0
 
   /** May truncate the log; throws if its disk fails. */
   constructor(partition: Target) {

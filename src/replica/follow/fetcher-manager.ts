@@ -1,6 +1,6 @@
 import { javaHash } from '../../base/hash.ts'
 import { NO_LEADER } from '../../metadata/image.ts'
-import { type Partition, partitionKey } from '../partition.ts'
+import type { Partition } from '../partition.ts'
 import { Fetcher, type FetcherContext } from './fetcher.ts'
 
 /** Fetchers of this broker: up to `num.replica.fetchers` for each leader, created on demand. */
@@ -13,7 +13,7 @@ export class FetcherManager {
   #closed = false
 
   constructor(context: Omit<FetcherContext, 'failed'>) {
-    this.#context = { ...context, failed: (partition) => this.#failed.set(partitionKey(partition), partition) }
+    this.#context = { ...context, failed: (partition) => this.#failed.set(partition.key, partition) }
     this.#fetchersPerLeader = context.config['num.replica.fetchers']
   }
 
@@ -79,7 +79,7 @@ export class FetcherManager {
   }
 
   #remove(partition: Partition): void {
-    this.#failed.delete(partitionKey(partition))
+    this.#failed.delete(partition.key)
     for (const fetcher of this.#fetchers.values()) if (fetcher.remove(partition)) return
   }
 

@@ -9,7 +9,8 @@ import type { LogWriter } from '../log-writer.ts'
 import { type Partition, partitionKey } from '../partition.ts'
 import type { LeaderLink, ReplicationPorts } from '../ports.ts'
 import type { ReplicationTraffic } from '../replication-traffic.ts'
-import { FetchSessionClient } from './fetch-session-client.ts'
+import { FetchInterrupter } from './fetch-interrupter.ts'
+import { type AskedPartition, FetchSessionClient } from './fetch-session-client.ts'
 import { FetchState } from './fetch-state.ts'
 import { reactionTo, type Truncation, truncationForDivergence, truncationOutOfRange } from './follower.ts'
 import { fetchVersion } from './inter-broker-versions.ts'
@@ -51,6 +52,7 @@ export class Fetcher {
   /** Partitions in the order of the requests. Those that received records move to the end, so that all get bytes. */
   readonly #states = new Map<string, FetchState>()
   readonly #session = new FetchSessionClient()
+  readonly #interrupter: FetchInterrupter
   readonly #logger: Logger
   #link: LeaderLink | undefined
   #wake: (() => void) | undefined
@@ -60,6 +62,7 @@ export class Fetcher {
     this.leaderId = leaderId
     this.#context = context
     this.#logger = context.logger.child({ leader: leaderId, fetcher: index })
+    this.#interrupter = new FetchInterrupter(context.timers, () => this.#link?.close())
     // Not awaited: a failed assertion becomes an unhandled rejection, which stops the process.
     void this.#run()
   }
@@ -89,12 +92,13 @@ export class Fetcher {
   add(partition: Partition): void {
     try {
       const state = new FetchState(partition)
-      this.#states.set(partitionKey(partition), state)
+      this.#states.set(partition.key, state)
       if (!isWritten(state)) this.#writeBeforeFetch(state)
     } catch (error) {
       this.#fail(partition, error)
       return
     }
+    this.#interrupter.partitionAdded()
     this.#wake?.()
   }
 
@@ -117,7 +121,7 @@ export class Fetcher {
    * here.
    */
   remove(partition: Partition): boolean {
-    return this.#states.delete(partitionKey(partition))
+    return this.#states.delete(partition.key)
   }
 
   close(): void {
@@ -130,18 +134,19 @@ export class Fetcher {
 
   async #run(): Promise<void> {
     while (!this.#closed) {
-      const wanted = this.#readyPartitions()
-      if (wanted.size === 0) await this.#pause()
-      else await this.#fetchOnce(wanted)
+      const nowMs = this.#context.clock.monotonicMs()
+      const wanted = this.#readyPartitions(nowMs)
+      const waitMs = this.#untilReadyMs(wanted, nowMs)
+      if (wanted.size === 0) await this.#pause(waitMs)
+      else await this.#fetchOnce(wanted, waitMs)
     }
   }
 
   /** Returns the partitions that can be fetched now, by key. */
-  #readyPartitions() {
-    const { clock, traffic } = this.#context
-    const nowMs = clock.monotonicMs()
+  #readyPartitions(nowMs: number): Map<string, AskedPartition> {
+    const { traffic } = this.#context
     const maxBytes = this.#context.config['replica.fetch.max.bytes']
-    const wanted = new Map<string, ReturnType<typeof askedOf>>()
+    const wanted = new Map<string, AskedPartition>()
     for (const [key, state] of this.#states) {
       const { partition } = state
       // The log directory failed, or this broker is becoming the leader.
@@ -153,16 +158,21 @@ export class Fetcher {
     return wanted
   }
 
-  /** Waits until a partition is added, or the first backoff ends. */
-  #pause(): Promise<void> {
-    const { clock, timers } = this.#context
-    const backoffMs = this.#context.config['replica.fetch.backoff.ms']
-    const nowMs = clock.monotonicMs()
+  /** Returns the time until a partition that is not among `wanted` may be fetched again. */
+  #untilReadyMs(wanted: ReadonlyMap<string, AskedPartition>, nowMs: number): number {
     let waitMs = Number.POSITIVE_INFINITY
-    for (const { readyAtMs } of this.#states.values()) {
+    if (wanted.size === this.#states.size) return waitMs
+    const backoffMs = Math.max(this.#context.config['replica.fetch.backoff.ms'], FIRST_BACKOFF_MS)
+    for (const [key, { readyAtMs }] of this.#states) {
       // A partition that is ready and not fetched is held back by the quota.
-      waitMs = Math.min(waitMs, readyAtMs > nowMs ? readyAtMs - nowMs : backoffMs)
+      if (!wanted.has(key)) waitMs = Math.min(waitMs, readyAtMs > nowMs ? Math.ceil(readyAtMs - nowMs) : backoffMs)
     }
+    return waitMs
+  }
+
+  /** Waits until a partition is added, or the first backoff ends. */
+  #pause(waitMs: number): Promise<void> {
+    const { timers } = this.#context
     return new Promise((resolve) => {
       const timer = waitMs === Number.POSITIVE_INFINITY ? undefined : timers.after(waitMs, () => this.#wake?.())
       this.#wake = () => {
@@ -173,13 +183,18 @@ export class Fetcher {
     })
   }
 
-  async #fetchOnce(wanted: ReadonlyMap<string, ReturnType<typeof askedOf>>): Promise<void> {
+  async #fetchOnce(wanted: ReadonlyMap<string, AskedPartition>, waitMs: number): Promise<void> {
     let response: FetchResponse
+    // The first fetch of a connection does not wait: it opens the session, and `wanted` may be outdated by then.
+    const maxWaitMs = this.#link === undefined ? 0 : Math.min(this.#context.config['replica.fetch.wait.max.ms'], waitMs)
+    this.#interrupter.fetchStarted(maxWaitMs > 0 && this.maxLag === 0)
     try {
-      response = await this.#send(wanted)
+      response = await this.#send(wanted, maxWaitMs)
     } catch (error) {
       this.#connectionLost(error)
       return
+    } finally {
+      this.#interrupter.fetchEnded()
     }
     if (this.#closed) return
     const code = this.#session.accept(response)
@@ -187,19 +202,24 @@ export class Fetcher {
     else if (!SESSION_ERRORS.has(code)) this.#backOffAll(`leader answered ${errorName(code)}`)
   }
 
-  async #send(wanted: ReadonlyMap<string, ReturnType<typeof askedOf>>): Promise<FetchResponse> {
+  async #send(wanted: ReadonlyMap<string, AskedPartition>, maxWaitMs: number): Promise<FetchResponse> {
     const { brokerId, ports, metadataVersion } = this.#context
     const config = this.#context.config
     const link = await this.#connect()
     const version = fetchVersion(metadataVersion())
-    const own = { replicaId: brokerId, replicaEpoch: BigInt(ports.brokerEpoch()) }
+    const hasState = version >= REPLICA_STATE_SINCE
+    const { sessionId, sessionEpoch, topics, forgottenTopicsData } = this.#session.request(wanted)
     return link.fetch(
       {
-        ...(version >= REPLICA_STATE_SINCE ? { replicaState: own } : { replicaId: brokerId }),
-        maxWaitMs: config['replica.fetch.wait.max.ms'],
+        replicaId: hasState ? -1 : brokerId,
+        replicaState: hasState ? { replicaId: brokerId, replicaEpoch: BigInt(ports.brokerEpoch()) } : NO_REPLICA_STATE,
+        maxWaitMs,
         minBytes: config['replica.fetch.min.bytes'],
         maxBytes: config['replica.fetch.response.max.bytes'],
-        ...this.#session.request(wanted),
+        sessionId,
+        sessionEpoch,
+        topics,
+        forgottenTopicsData,
       },
       version,
     )
@@ -219,7 +239,8 @@ export class Fetcher {
     this.#link = undefined
     this.#session.failed()
     if (error instanceof AssertionFailure) throw error
-    if (!this.#closed) this.#backOffAll(error instanceof Error ? error.message : String(error))
+    if (this.#closed || this.#interrupter.isInterrupted) return
+    this.#backOffAll(error instanceof Error ? error.message : String(error))
   }
 
   #backOffAll(reason: string): void {
@@ -227,8 +248,9 @@ export class Fetcher {
     for (const state of this.#states.values()) this.#backOff(state)
   }
 
-  #backOff(state: FetchState): void {
-    state.readyAtMs = this.#context.clock.monotonicMs() + this.#context.config['replica.fetch.backoff.ms']
+  #backOff(state: FetchState, atMostMs = Number.POSITIVE_INFINITY): void {
+    const { clock, config } = this.#context
+    state.readyAtMs = clock.monotonicMs() + Math.min(config['replica.fetch.backoff.ms'], atMostMs)
   }
 
   async #handleResponse(response: FetchResponse): Promise<void> {
@@ -271,13 +293,14 @@ export class Fetcher {
 
   #isCurrent(state: FetchState): boolean {
     const { partition } = state
-    return this.#states.get(partitionKey(partition)) === state && partition.state === 'follower'
+    return this.#states.get(partition.key) === state && partition.state === 'follower'
   }
 
   #handleError(state: FetchState, code: ErrorCode) {
     const { partition } = state
     const reaction = reactionTo(code, partition.leaderEpoch === state.leaderEpoch)
     if (reaction === 'fail') this.#fail(partition, new ProtocolError(code))
+    else if (LEADER_NOT_READY.has(code)) this.#backOff(state, FIRST_BACKOFF_MS * 2 ** state.earlyFetches++)
     else if (reaction === 'retry') this.#backOff(state)
     return reaction
   }
@@ -318,7 +341,7 @@ export class Fetcher {
       return false
     }
     barrier.add(partition)
-    const key = partitionKey(partition)
+    const key = partition.key
     this.#states.delete(key)
     this.#states.set(key, state)
     this.#context.traffic.received(partition, records.length)
@@ -373,14 +396,29 @@ const SESSION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
   ErrorCode.INVALID_FETCH_SESSION_EPOCH,
 ])
+/**
+ * A new leader may get its metadata a moment after its followers. Writes with acks=all wait for them, so their backoff
+ * starts short and doubles. In Apache Kafka it is always replica.fetch.backoff.ms.
+ */
+const LEADER_NOT_READY: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+])
+const FIRST_BACKOFF_MS = 10
 /** Data was damaged in transit or at the leader: fetched again after the backoff. */
 const RETRIABLE_DAMAGE: ReadonlySet<number> = new Set([ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_RECORD])
 /** First Fetch version that sends the replica id with its broker epoch (KIP-903). */
 const REPLICA_STATE_SINCE = 15
+const NO_REPLICA_STATE = { replicaId: -1, replicaEpoch: -1n }
 
 const isWritten = ({ partition, fetchOffset }: FetchState): boolean => partition.writtenEnd >= fetchOffset
 
-function askedOf({ partition, fetchOffset, leaderEpoch, lastFetchedEpoch }: FetchState, maxBytes: number) {
+function askedOf(
+  { partition, fetchOffset, leaderEpoch, lastFetchedEpoch }: FetchState,
+  maxBytes: number,
+): AskedPartition {
   const { topicId, index, log } = partition
   const { logStartOffset } = log
   return { topicId, index, fetchOffset, currentLeaderEpoch: leaderEpoch, lastFetchedEpoch, logStartOffset, maxBytes }

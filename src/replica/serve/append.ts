@@ -34,10 +34,10 @@ export function append(manager: ReplicaManager, request: AppendRequest): Promise
 }
 
 export function failAll(entries: readonly ProduceEntry[], code: ErrorCode): Promise<ProduceResult[]> {
-  return Promise.resolve(entries.map((entry) => resultOf(entry, code, { errorMessage: errorMessage(code) })))
+  return Promise.resolve(entries.map((entry) => resultOf(entry, code, errorMessage(code))))
 }
 
-function resultOf(entry: ProduceEntry, errorCode: ErrorCode, more: Partial<ProduceResult> = {}): ProduceResult {
+function resultOf(entry: ProduceEntry, errorCode: ErrorCode, message: string | null = null): ProduceResult {
   return {
     topic: entry.topic,
     topicId: entry.topicId,
@@ -47,8 +47,7 @@ function resultOf(entry: ProduceEntry, errorCode: ErrorCode, more: Partial<Produ
     logAppendTimeMs: -1,
     logStartOffset: -1,
     recordErrors: [],
-    errorMessage: null,
-    ...more,
+    errorMessage: message,
   }
 }
 
@@ -101,7 +100,7 @@ export class ProduceOperation implements WriteWaiter {
 
   /** Sets the error of an entry that is not appended. */
   refuse(entry: ProduceEntry, position: number, code: ErrorCode, message: string | null): void {
-    const result = resultOf(entry, code, { errorMessage: message })
+    const result = resultOf(entry, code, message)
     if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addCurrentLeader(result)
     this.#setResult(result, entry, position)
   }
@@ -176,17 +175,16 @@ export class ProduceOperation implements WriteWaiter {
     const info = partition.log.appendAsLeader(entry.records, {
       leaderEpoch: partition.leaderEpoch,
       origin,
-      ...(origin === 'client' ? { version: apiVersion } : {}),
+      version: origin === 'client' ? apiVersion : undefined,
       nowMs: this.#manager.clock.wallMs(),
       scan,
       verification: entry.verification,
       transactionVersion: this.#request.transactionVersion,
     })
-    const result = resultOf(entry, ErrorCode.NONE, {
-      baseOffset: info.firstOffset,
-      logAppendTimeMs: info.logAppendTimeMs,
-      logStartOffset: info.logStartOffset,
-    })
+    const result = resultOf(entry, ErrorCode.NONE)
+    result.baseOffset = info.firstOffset
+    result.logAppendTimeMs = info.logAppendTimeMs
+    result.logStartOffset = info.logStartOffset
     // A message set of v0 to v2 without a complete message: nothing was appended.
     if (info.firstOffset < 0) return result
     const messages = info.lastOffset - info.firstOffset + 1

@@ -121,7 +121,7 @@ class ReadPass {
           return this.#from(place + 1)
         })
       }
-      this.#take(read)
+      if (read !== undefined) this.#take(read)
     }
     return this.#outcome
   }
@@ -144,7 +144,8 @@ class ReadPass {
     outcome.results.push(old ? downConvertResult(result, this.#asked[outcome.results.length]!, this.#request) : result)
   }
 
-  #read(asked: FetchPartition): FetchPartitionResult | Promise<FetchPartitionResult> {
+  /** Returns undefined if a fetch session has sent all that there is to say about the partition. */
+  #read(asked: FetchPartition): FetchPartitionResult | Promise<FetchPartitionResult> | undefined {
     const request = this.#request
     const partition = this.#manager.find(asked)
     if (typeof partition === 'number') {
@@ -160,27 +161,34 @@ class ReadPass {
     if (request.apiVersion < SINCE.storedBytes && partition.config['compression.type'] === 'zstd') {
       return this.#refuse(asked, ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
     }
-
-    const result = emptyResult(asked, partition)
-    result.preferredReadReplica = this.#preferred(partition, asked)
-    if (result.preferredReadReplica !== NO_PREFERENCE) return result
+    const preferredReadReplica = this.#preferred(partition, asked)
+    if (preferredReadReplica !== NO_PREFERENCE) return { ...emptyResult(asked, partition), preferredReadReplica }
     const { logStartOffset, logEndOffset } = partition.log
     const diverging = divergence(partition, asked)
     if (diverging === 'out of range') return this.#refuse(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
-    if (diverging !== undefined) {
-      result.divergingEpoch = diverging
-      return result
-    }
+    if (diverging !== undefined) return { ...emptyResult(asked, partition), divergingEpoch: diverging }
     if (asked.fetchOffset < logStartOffset || asked.fetchOffset > logEndOffset) {
       return this.#refuse(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
     }
-    const committed = request.isolationLevel === READ_COMMITTED && !isFollower(request)
-    if (committed) result.abortedTransactions = []
-    const upTo = readBound(partition, request)
-    const hasBytes = asked.fetchOffset < upTo && !isThrottled(this.#manager, partition, request)
-    const read = hasBytes ? this.#readLog(partition, asked, upTo, committed, result) : result
+    const read = this.#readInRange(partition, asked)
     this.#updateFollower(partition, asked, logEndOffset)
     return read
+  }
+
+  #readInRange(
+    partition: Partition,
+    asked: FetchPartition,
+  ): FetchPartitionResult | Promise<FetchPartitionResult> | undefined {
+    const request = this.#request
+    const upTo = readBound(partition, request)
+    const hasBytes = asked.fetchOffset < upTo && !isThrottled(this.#manager, partition, request)
+    const isKnown =
+      asked.sentHighWatermark === partition.highWatermark && asked.sentLogStartOffset === partition.log.logStartOffset
+    if (isKnown && !hasBytes) return undefined
+    const result = emptyResult(asked, partition)
+    const committed = request.isolationLevel === READ_COMMITTED && !isFollower(request)
+    if (committed) result.abortedTransactions = []
+    return hasBytes ? this.#readLog(partition, asked, upTo, committed, result) : result
   }
 
   #check(partition: Partition, asked: FetchPartition): ErrorCode {

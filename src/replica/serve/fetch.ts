@@ -9,8 +9,8 @@ import type { DelayedOperation } from './purgatory.ts'
 
 /**
  * Reads from partitions on this broker, in the given order. Resolves as soon as there are `minBytes`, an error or a
- * diverging epoch; after `maxWaitMs` with the records available. Results are in the order of `partitions`. Their
- * records are slices of the log's memory: do not write to them.
+ * diverging epoch; after `maxWaitMs` with the records available. Results are in the order of `partitions`; one of a
+ * fetch session has none if nothing is new. Their records are slices of the log's memory: do not write to them.
  */
 export function fetch(
   manager: ReplicaManager,
@@ -19,6 +19,7 @@ export function fetch(
 ): Promise<FetchPartitionResult[]> {
   const maxBytes = Math.min(asked.maxBytes, manager.config['fetch.max.bytes'])
   const request = { ...asked, maxBytes, minBytes: Math.min(asked.minBytes, maxBytes) }
+  manager.clientTraffic.fetchRequests += partitions.length
   const outcome = readAll(manager, request, partitions, true)
   const answered =
     outcome instanceof Promise
@@ -33,7 +34,6 @@ function counted(
   results: FetchPartitionResult[],
 ): FetchPartitionResult[] {
   const { traffic, clientTraffic } = manager
-  clientTraffic.fetchRequests += results.length
   for (const result of results) {
     if (result.errorCode !== ErrorCode.NONE) clientTraffic.failedFetchRequests += 1
     if (result.records.length === 0) continue

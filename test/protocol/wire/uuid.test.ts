@@ -1,12 +1,22 @@
+import fc from 'fast-check'
 import t from 'tap'
-import { isUuid, ONE_UUID, uuidFromBytes, uuidFromRandom, uuidToBytes, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import {
+  isUuid,
+  ONE_UUID,
+  uuidFromBytes,
+  uuidFromRandom,
+  uuidToBytes,
+  writeUuid,
+  ZERO_UUID,
+} from '../../../protocol/wire/uuid.ts'
 
 t.test('UUIDs are converted between text and bytes, and invalid text is refused', (t) => {
   t.equal(uuidFromBytes(Buffer.alloc(16)), ZERO_UUID)
   t.equal(uuidFromBytes(Buffer.from('ff00000000000000000000000000000001', 'hex'), 1), ONE_UUID)
   t.same(uuidToBytes(`${'_'.repeat(21)}w`), Buffer.alloc(16, 0xff))
-  for (const text of ['', 'A', `${ZERO_UUID}A`, '!'.repeat(22), 'AAAAAAAAAAAAAAAAAAAAAB']) {
+  for (const text of ['', 'A', `${ZERO_UUID}A`, '!'.repeat(22), `Ł${'A'.repeat(21)}`, 'AAAAAAAAAAAAAAAAAAAAAB']) {
     t.equal(isUuid(text), false, text)
+    t.equal(writeUuid(text, Buffer.alloc(16), 0), false, text)
     t.throws(() => uuidToBytes(text), RangeError)
   }
   t.end()
@@ -19,4 +29,19 @@ t.test('a random UUID is of version 4 and never begins with a dash', (t) => {
   t.equal(bytes[6]! >>> 4, 4)
   t.equal(bytes[8]! >>> 6, 2)
   t.end()
+})
+
+t.test('UUIDs that differ in any one bit are read and written as base64url has them', async (t) => {
+  const property = fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (given) => {
+    const bytes = Buffer.from(given)
+    const written = Buffer.alloc(17)
+    for (let bit = 0; bit < 128; bit++) {
+      bytes[bit >> 3]! ^= 1 << (bit & 7)
+      const text = bytes.toString('base64url')
+      if (uuidFromBytes(bytes) !== text || uuidFromBytes(bytes) !== text) return false
+      if (!writeUuid(text, written, 1) || !written.subarray(1).equals(bytes)) return false
+    }
+    return true
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
 })

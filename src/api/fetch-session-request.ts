@@ -1,0 +1,49 @@
+import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
+import type { SessionPartition, SessionRequest } from '../replica/fetch-session/session.ts'
+import { distinct } from './distinct.ts'
+import type { Services } from './services.ts'
+
+/** Returns the part of a Fetch request that its session needs: each partition once, with the name of its topic. */
+export function sessionRequest(
+  services: Services,
+  request: FetchRequest,
+  replicaId: number,
+  byTopicId: boolean,
+): SessionRequest {
+  const nameOf = (topicId: string) => services.image().topics.byId.get(topicId)?.name ?? ''
+  const partitions: SessionPartition[] = []
+  // A version has either names or ids. The other field has its default, '' or ZERO_UUID.
+  for (const { topic: name, topicId, partitions: asked } of request.topics) {
+    const topic = byTopicId ? nameOf(topicId) : name
+    for (const {
+      partition,
+      fetchOffset,
+      currentLeaderEpoch,
+      lastFetchedEpoch,
+      logStartOffset,
+      partitionMaxBytes,
+    } of asked) {
+      partitions.push({
+        topic,
+        topicId,
+        partition,
+        fetchOffset,
+        currentLeaderEpoch,
+        lastFetchedEpoch,
+        logStartOffset,
+        partitionMaxBytes,
+      })
+    }
+  }
+  return {
+    sessionId: request.sessionId,
+    sessionEpoch: request.sessionEpoch,
+    byTopicId,
+    fromFollower: replicaId >= 0,
+    partitions: distinct(partitions, ({ topic, topicId, partition }) => `${topicId}:${topic}:${partition}`),
+    forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
+      partitions.map((partition) => ({ topic: byTopicId ? nameOf(topicId) : topic, topicId, partition })),
+    ),
+    nameOf,
+  }
+}

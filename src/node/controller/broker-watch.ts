@@ -1,0 +1,130 @@
+import { type HostPort, NetworkError, type Socket } from '../../base/network.ts'
+import type { System } from '../../base/ports.ts'
+import type { Timer } from '../../base/time.ts'
+import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
+
+const CONNECT_MS = 2000
+/** Short, since a process that is being killed may still accept a connection, and then reset it. */
+const FIRST_RETRY_MS = 5
+const LAST_RETRY_MS = 30_000
+/** After a connection that lasted this long, the pauses between attempts begin anew. */
+const STABLE_MS = 1000
+
+export interface BrokerWatchOptions {
+  readonly system: Pick<System, 'network' | 'timers' | 'clock'>
+  readonly nodeId: number
+  /** Name of the inter-broker listener. A broker that has several listeners, and none of this name, is not watched. */
+  readonly listener: string
+  /** Called if a broker's address refuses connections. `askedMs` is the monotonic time at which the attempt began. */
+  onRefused(broker: BrokerImage, askedMs: number): void
+}
+
+/**
+ * Notices that the process of a broker has ended (ADR 11): keeps an idle connection to each unfenced broker, and
+ * connects again when that closes. Runs on standby controllers too, since the broker may be the active controller.
+ */
+export class BrokerWatch {
+  readonly #options: BrokerWatchOptions
+  readonly #watched = new Map<number, WatchedBroker>()
+  #isClosed = false
+
+  constructor(options: BrokerWatchOptions) {
+    this.#options = options
+  }
+
+  apply({ cluster: { brokers } }: MetadataImage): void {
+    if (this.#isClosed) return
+    for (const [id, watched] of this.#watched) {
+      const broker = brokers.get(id)
+      if (broker?.epoch === watched.broker.epoch && !broker.fenced) continue
+      watched.close()
+      this.#watched.delete(id)
+    }
+    const { nodeId, listener } = this.#options
+    for (const broker of brokers.values()) {
+      if (broker.fenced || broker.id === nodeId || this.#watched.has(broker.id)) continue
+      const address = broker.endpoints.find(({ name }) => name === listener || broker.endpoints.length === 1)
+      if (address !== undefined) this.#watched.set(broker.id, new WatchedBroker(broker, address, this.#options))
+    }
+  }
+
+  /** Tries the brokers without a connection now, instead of after their pause. */
+  retry(): void {
+    for (const watched of this.#watched.values()) watched.retry()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const watched of this.#watched.values()) watched.close()
+    this.#watched.clear()
+  }
+}
+
+/** The connection to one broker, from its unfencing until it is fenced or registers again. */
+class WatchedBroker {
+  readonly broker: BrokerImage
+  readonly #address: HostPort
+  readonly #options: BrokerWatchOptions
+  #socket: Socket | undefined
+  #pause: Timer | undefined
+  #retryMs = FIRST_RETRY_MS
+  /** Until then a refusal proves nothing: a firewall may be in the way, or the address be that of another machine here. */
+  #wasReached = false
+  #isClosed = false
+
+  constructor(broker: BrokerImage, { host, port }: HostPort, options: BrokerWatchOptions) {
+    this.broker = broker
+    this.#address = { host, port }
+    this.#options = options
+    void this.#connect()
+  }
+
+  retry(): void {
+    if (this.#pause === undefined) return
+    this.#pause.cancel()
+    this.#pause = undefined
+    void this.#connect()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#pause?.cancel()
+    this.#socket?.destroy()
+  }
+
+  async #connect(): Promise<void> {
+    const { system, onRefused } = this.#options
+    const askedMs = system.clock.monotonicMs()
+    try {
+      this.#keep(await system.network.connect(this.#address, { timeoutMs: CONNECT_MS }))
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      if (error.code === 'ECONNREFUSED' && this.#wasReached && !this.#isClosed) onRefused(this.broker, askedMs)
+      this.#retryLater()
+    }
+  }
+
+  #keep(socket: Socket): void {
+    const { clock } = this.#options.system
+    const connectedMs = clock.monotonicMs()
+    if (!this.#wasReached) this.#retryMs = FIRST_RETRY_MS
+    this.#wasReached = true
+    this.#socket = socket
+    socket.handle({
+      onData: () => {},
+      onDrain: () => {},
+      onClose: () => {
+        this.#socket = undefined
+        if (clock.monotonicMs() - connectedMs >= STABLE_MS) this.#retryMs = FIRST_RETRY_MS
+        this.#retryLater()
+      },
+    })
+    if (this.#isClosed) socket.destroy()
+  }
+
+  #retryLater(): void {
+    if (this.#isClosed) return
+    this.#pause = this.#options.system.timers.after(this.#retryMs, () => this.retry())
+    this.#retryMs = Math.min(2 * this.#retryMs, LAST_RETRY_MS)
+  }
+}

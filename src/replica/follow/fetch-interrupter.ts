@@ -1,0 +1,47 @@
+import type { Timer, Timers } from '../../base/time.ts'
+
+/** A leader that has records usually answers within this time. */
+const ANSWER_MS = 50
+
+/**
+ * Gives up a fetch that waits at the leader when its fetcher gets another partition, whose writes with acks=all would
+ * otherwise wait for up to replica.fetch.wait.max.ms.
+ */
+export class FetchInterrupter {
+  readonly #timers: Timers
+  readonly #interrupt: () => void
+  #timer: Timer | undefined
+  #mayInterrupt = false
+  #isInterrupted = false
+
+  /** @param interrupt makes the fetch under way fail */
+  constructor(timers: Timers, interrupt: () => void) {
+    this.#timers = timers
+    this.#interrupt = interrupt
+  }
+
+  /** Whether the latest fetch was given up. */
+  get isInterrupted(): boolean {
+    return this.#isInterrupted
+  }
+
+  /** @param mayWait false if the leader answers at once, however long the response takes to arrive */
+  fetchStarted(mayWait: boolean): void {
+    this.#mayInterrupt = mayWait
+    this.#isInterrupted = false
+  }
+
+  fetchEnded(): void {
+    this.#mayInterrupt = false
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  partitionAdded(): void {
+    if (!this.#mayInterrupt) return
+    this.#timer ??= this.#timers.after(ANSWER_MS, () => {
+      this.#isInterrupted = true
+      this.#interrupt()
+    })
+  }
+}

@@ -1,0 +1,74 @@
+import t from 'tap'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { type ScenarioCluster, scenario } from '../scenarios/cluster.ts'
+
+// All times are simulated. broker.session.timeout.ms is 9 seconds, and heartbeats come every 2.
+const FAST_MS = 1000
+const BEFORE_TIMEOUT_MS = 6000
+
+const isFenced = (c: ScenarioCluster, id: number) => c.hasController && c.image.cluster.brokers.get(id)!.fenced
+
+t.test('writes go on soon after their leader was killed, although its followers wait for other records', async (t) => {
+  const c = await scenario(t, {
+    controllers: 1,
+    config: { 'replica.fetch.wait.max.ms': '20000', 'replica.fetch.backoff.ms': '20000' },
+    topics: {
+      t: {
+        replicas: [
+          [1, 2, 3],
+          [2, 3, 1],
+        ],
+      },
+    },
+  })
+  await c.outcome(c.produce(2, ['other'], { index: 1 }))
+  await c.outcome(c.produce(1, ['before']))
+  // The follower learns of the new leader before that itself.
+  c.world.extraLatencyMs.set('n101 n2', 100)
+  c.node(1).kill('written')
+  await c.until(() => c.replica(2).isLeader, 'broker 2 leads', FAST_MS)
+  t.match(await c.outcome(c.produce(2, ['after']), FAST_MS), { errorCode: ErrorCode.NONE })
+  t.same(await c.read(2), ['before', 'after'])
+})
+
+t.test('a killed node that was the active controller is fenced by the next one', async (t) => {
+  const c = await scenario(t)
+  const { id } = c.active
+  c.node(id).kill('written')
+  t.ok((await c.until(() => isFenced(c, id), 'the broker is fenced')) < FAST_MS)
+})
+
+t.test('a broker is still watched after its idle connections were closed', async (t) => {
+  const c = await scenario(t, { controllers: 1, config: { 'connections.max.idle.ms': '3000' } })
+  await c.run(60_000)
+  t.same(c.partitionChanges, [])
+  c.node(1).kill('written')
+  t.ok((await c.until(() => isFenced(c, 1), 'the broker is fenced')) < FAST_MS)
+})
+
+t.test('a broker whose connections break, and then time out, keeps its session', async (t) => {
+  const c = await scenario(t, { controllers: 1 })
+  c.world.network.reset('n101', 'n1')
+  c.cut(1, [101])
+  t.ok((await c.until(() => isFenced(c, 1), 'the broker is fenced')) > BEFORE_TIMEOUT_MS)
+})
+
+t.test('a live broker whose address has always refused the controller is not fenced', async (t) => {
+  const nodeConfig = (id: number) => (id === 3 ? { 'advertised.listeners': 'PLAINTEXT://n3:19092' } : {})
+  const c = await scenario(t, { controllers: 1, nodeConfig })
+  await c.run(60_000)
+  t.same(c.partitionChanges, [])
+})
+
+t.test('a broker that is connected to the controller is not fenced when its client port closes', async (t) => {
+  const c = await scenario(t, { controllers: 1 })
+  await c.outcome(c.components(3).broker!.server.close())
+  await c.run(60_000)
+  t.same(c.partitionChanges, [])
+})
+
+t.test('odradek.fast.failover.enable=false leaves a killed broker its session', async (t) => {
+  const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
+  c.node(1).kill('written')
+  t.ok((await c.until(() => isFenced(c, 1), 'the broker is fenced')) > BEFORE_TIMEOUT_MS)
+})
