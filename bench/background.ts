@@ -1,10 +1,12 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../protocol/api/index.ts'
 import { buildBatch } from '../protocol/records/build.ts'
-import { residentMiB, runReader, type StartedBroker, startLoad, withBroker } from './child.ts'
+import { type Part, residentMiB, type StartedBroker, startPart, withBroker } from './child.ts'
 import { Connection } from './connection.ts'
-import { type Percentiles, percentilesOf, rounded } from './latency.ts'
+import { percentilesOf, rounded } from './latency.ts'
 import type { LoadResult } from './load.ts'
 import type { Settings } from './main.ts'
 import { round } from './numbers.ts'
@@ -20,92 +22,116 @@ const WRITES = 2
 const KEYED = 'keyed'
 const TOPIC_RESOURCE = 2
 const SET = 0
-const SAMPLE_MS = 50
+const SAMPLE_MS = 200
 /** Between two measurements, so that one does not see the end of the other. */
-const SETTLE_MS = 3000
-const IDLE_MS = 10_000
+const SETTLE_MS = 500
+const IDLE_MS = 4000
+/** Enough for V8 to have compiled the path of a request, in the broker and in the producer. */
+const WARM_UP_REQUESTS = 30_000
 /** What a network of 1 Gbit/s carries in a second. */
 const GIGABIT_BYTES = 125 * MB
 
 /**
- * Measures the latency of a producer at a constant rate while the broker does nothing else, while it serves a consumer
- * that reads old records over a network of 1 Gbit/s, or as fast as loopback allows, and while it compacts them. Also the
- * memory of the broker.
+ * Measures the latency of a producer at a constant rate, and the memory of the broker: while the broker does nothing
+ * else; while a consumer reads old records as fast as it can, from the page cache and from the disk; while it reads at
+ * 1 Gbit/s; and while they are compacted. The first three take turns, and their percentiles are over all rounds.
  */
-export async function background(settings: Settings): Promise<object> {
-  const { megabytes, perSecond } = settings
+export async function background({ megabytes, perSecond, rounds }: Settings): Promise<object> {
   const measure = async (broker: StartedBroker, dir: string) => {
     await createTopic(broker.address, KEYED, 1)
     await createTopic(broker.address, 'latency', 1)
-    const topic = await fill(broker.address, megabytes)
-    const load = startLoad<Lap>({
+    const reader = startPart('reader', await fill(broker.address, megabytes))
+    const load = startPart<Lap>('load', {
       address: broker.address,
       request: produceRequest('latency', 1, batchOf(1024, 900)).toString('base64'),
       requests: Number.MAX_SAFE_INTEGER,
-      warmUpRequests: perSecond,
+      warmUpRequests: WARM_UP_REQUESTS,
       connections: 1,
       inFlight: 1,
       perSecond,
       check: { apiKey: 0, version: PRODUCE_VERSION },
     })
-    const during = (work: () => Promise<unknown>) => measured(broker, load, work)
-    const idle = await during(() => new Promise((resolve) => setTimeout(resolve, IDLE_MS)))
-    const read = (bytesPerSecond: number) => () => runReader({ ...topic, bytesPerSecond })
-    const reading = await during(read(GIGABIT_BYTES))
-    const readingFast = await during(read(Number.MAX_VALUE))
-    const compacting = await during(async () => {
+    const phases = new Phases(broker, load)
+    const read = () => reader.ask(Number.MAX_VALUE)
+    await sleep(IDLE_MS)
+    await load.ask('lap')
+    await read()
+    await read()
+    for (let round = 0; round < rounds; round++) {
+      const isEvicted = evictFromPageCache(join(dir, `${KEYED}-0`))
+      await phases.measure('idle', () => sleep(IDLE_MS))
+      if (isEvicted) await phases.measure('readingDisk', read)
+      await phases.measure('readingCache', read)
+    }
+    await phases.measure('readingGigabit', () => reader.ask(GIGABIT_BYTES))
+    await phases.measure('compacting', async () => {
       await allowCompaction(broker.address)
       await untilCompacted(dir)
     })
-    await load.stop()
-    const ratio = (busy: Measured) => round(busy.latency.p99 / idle.latency.p99, 2)
-    return {
-      perSecond,
-      megabytes,
-      idle: shown(idle),
-      reading: { ...shown(reading), p99Ratio: ratio(reading) },
-      readingFast: { ...shown(readingFast), p99Ratio: ratio(readingFast) },
-      compacting: { ...shown(compacting), p99Ratio: ratio(compacting) },
-    }
+    await Promise.all([load.stop(), reader.stop()])
+    return { perSecond, megabytes, ...phases.summary() }
   }
   return withBroker(measure, ['-c', 'log.cleaner.backoff.ms=100', '-c', 'log.segment.bytes=104857600'])
 }
 
 type Lap = Pick<LoadResult, 'latenciesMs' | 'lateMs'>
 
-interface Measured {
-  readonly seconds: number
-  readonly latency: Percentiles
-  readonly maxMiB: number
+/** Collects what the producer measures, by the kind of work that runs beside it. */
+class Phases {
+  readonly #broker: StartedBroker
+  readonly #load: Part<Lap>
+  readonly #laps = new Map<string, (Lap & { seconds: number; maxMiB: number })[]>()
+
+  constructor(broker: StartedBroker, load: Part<Lap>) {
+    this.#broker = broker
+    this.#load = load
+  }
+
+  async measure(name: string, work: () => Promise<unknown>): Promise<void> {
+    await sleep(SETTLE_MS)
+    await this.#load.ask('lap')
+    const startedAt = performance.now()
+    let maxMiB = 0
+    const sampling = setInterval(() => {
+      maxMiB = Math.max(maxMiB, residentMiB(this.#broker.pid) ?? 0)
+    }, SAMPLE_MS)
+    await work()
+    const lap = { ...(await this.#load.ask('lap')), seconds: (performance.now() - startedAt) / 1000, maxMiB }
+    clearInterval(sampling)
+    this.#laps.set(name, [...(this.#laps.get(name) ?? []), lap])
+  }
+
+  summary(): object {
+    const over = (laps: readonly Lap[]) =>
+      percentilesOf({
+        latenciesMs: laps.flatMap((lap) => lap.latenciesMs),
+        lateMs: Math.max(...laps.map((lap) => lap.lateMs)),
+      })
+    const idle = over(this.#laps.get('idle')!)
+    return Object.fromEntries(
+      [...this.#laps].map(([name, laps]) => [
+        name,
+        {
+          seconds: laps.map(({ seconds }) => round(seconds, 1)),
+          ...rounded(over(laps)),
+          p99MsByRound: laps.map((lap) => round(percentilesOf(lap).p99, 2)),
+          maxMiB: round(Math.max(...laps.map(({ maxMiB }) => maxMiB)), 0),
+          p99Ratio: round(over(laps).p99 / idle.p99, 2),
+        },
+      ]),
+    )
+  }
 }
 
-const shown = ({ seconds, latency, maxMiB }: Measured) => ({
-  seconds: round(seconds, 1),
-  ...rounded(latency),
-  maxMiB: round(maxMiB, 0),
-})
-
-/** Measures the producer while `work` runs. */
-async function measured(
-  broker: StartedBroker,
-  load: { lap(): Promise<Lap> },
-  work: () => Promise<unknown>,
-): Promise<Measured> {
-  await new Promise((resolve) => setTimeout(resolve, SETTLE_MS))
-  await load.lap()
-  const startedAt = performance.now()
-  let maxMiB = 0
-  const sampling = setInterval(() => {
-    maxMiB = Math.max(maxMiB, residentMiB(broker.pid) ?? 0)
-  }, SAMPLE_MS)
-  await work()
-  const latency = percentilesOf(await load.lap())
-  clearInterval(sampling)
-  return { seconds: (performance.now() - startedAt) / 1000, latency, maxMiB }
+/** Writes the segments of a log to the disk and removes them from memory. Returns false without GNU dd. */
+function evictFromPageCache(dir: string): boolean {
+  const evict = (name: string) =>
+    spawnSync('dd', [`of=${join(dir, name)}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'])
+  return readdirSync(dir).every((name) => !name.endsWith('.log') || evict(name).status === 0)
 }
 
 /** Writes batches of one size, whose keys repeat after half of them. Returns how to read them. */
-async function fill(address: string, megabytes: number): Promise<Omit<ReaderOptions, 'bytesPerSecond'>> {
+async function fill(address: string, megabytes: number): Promise<ReaderOptions> {
   const connection = await Connection.open(address)
   const records = Math.ceil((megabytes * MB) / (RECORD_BYTES * BATCH_RECORDS)) * BATCH_RECORDS
   let batchBytes = 0
@@ -140,6 +166,6 @@ async function allowCompaction(address: string): Promise<void> {
 async function untilCompacted(dir: string): Promise<void> {
   const checkpoint = join(dir, 'cleaner-offset-checkpoint')
   while (!existsSync(checkpoint) || !readFileSync(checkpoint, 'utf8').includes(`${KEYED} 0 `)) {
-    await new Promise((resolve) => setTimeout(resolve, 100))
+    await sleep(100)
   }
 }

@@ -98,18 +98,20 @@ export function startRaw(kind: 'sink' | 'pump' | 'echo', options: object): Promi
 /** Runs the load generator in its own process, and returns its measurements. */
 export const runLoad = <Result>(options: object): Promise<Result> => answerOf(forkPart('load', options))
 
-/** Starts a load generator that runs at a constant rate until it is stopped. */
-export function startLoad<Lap>(options: object): { lap(): Promise<Lap>; stop(): Promise<void> } {
-  const child = forkPart('load', options)
-  const lap = () => {
-    child.send('lap')
-    return answerOf<Lap>(child)
-  }
-  return { lap, stop: () => endOf(child, 'SIGKILL') }
+export interface Part<Answer> {
+  ask(message: string | number): Promise<Answer>
+  stop(): Promise<void>
 }
 
-/** Reads a topic once, in its own process. */
-export const runReader = (options: object): Promise<unknown> => answerOf(forkPart('reader', options))
+/** Starts load.ts or reader.ts in a process that answers each message, until it is stopped. */
+export function startPart<Answer>(name: 'load' | 'reader', options: object): Part<Answer> {
+  const child = forkPart(name, options)
+  const ask = (message: string | number) => {
+    child.send(message)
+    return answerOf<Answer>(child)
+  }
+  return { ask, stop: () => endOf(child, 'SIGKILL') }
+}
 
 function forkPart(name: string, options: object): ChildProcess {
   const child = fork(fileURLToPath(new URL(`./${name}.js`, import.meta.url)))
@@ -130,8 +132,8 @@ function answerOf<Result>(child: ChildProcess): Promise<Result> {
 }
 
 /** Returns the CPU time of a process so far, in seconds; null without /proc or for an unknown process. */
-export function cpuSeconds(pid: number | null): number | null {
-  const fields = procFile(pid, 'stat')
+export function cpuSeconds(pid: number | null, { mainThread = false } = {}): number | null {
+  const fields = procFile(pid, mainThread ? `task/${pid}/stat` : 'stat')
     ?.replace(/^.*\) /s, '')
     .split(' ')
   // utime and stime are fields 14 and 15 of stat(5), in clock ticks of 1/100 s. The regular expression removes two.

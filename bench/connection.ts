@@ -1,8 +1,10 @@
+import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { type ApiKey, type ApiOf, apiByKey } from '../protocol/api/index.ts'
+import { API_KEY, type ApiKey, type ApiOf, apiByKey } from '../protocol/api/index.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
 
 const SIZE_BYTES = 4
+const FIRST_BUFFER_BYTES = 16 * 1024
 
 export function hostAndPort(address: string): { host: string; port: number } {
   const colon = address.lastIndexOf(':')
@@ -11,41 +13,51 @@ export function hostAndPort(address: string): { host: string; port: number } {
 
 /**
  * A minimal connection: writes bytes, and passes complete frames (without their size) to a callback. Used for brokers
- * and for the raw servers, so that all measurements include the same cost of the client.
+ * and for the raw servers, so that all measurements include the same cost of the client. That cost is small: all
+ * frames are read into one buffer, so that each is valid only until the next one arrives.
  */
 export class Connection {
   readonly #socket: Socket
   #onFrame: (frame: Buffer) => void = () => {}
-  #chunks: Buffer[] = []
+  #buffer = Buffer.allocUnsafeSlow(FIRST_BUFFER_BYTES)
   #buffered = 0
   #correlationId = 0
 
-  private constructor(socket: Socket) {
+  private constructor(address: string) {
+    const onread = {
+      buffer: () => this.#buffer.subarray(this.#buffered),
+      callback: (bytes: number) => this.#take(bytes),
+    }
+    const socket = connect({ ...hostAndPort(address), noDelay: true, onread })
     this.#socket = socket
-    socket.setNoDelay(true)
-    socket.on('data', (chunk: Buffer) => this.#take(chunk))
     socket.on('error', (error) => this.#fail(error))
     socket.on('close', () => this.#fail(new Error('the server closed the connection')))
   }
 
-  #failure: (error: Error) => void = (error) => {
-    throw error
-  }
+  #failure: (error: Error) => void = () => {}
   #closing = false
 
   #fail(error: Error): void {
     if (!this.#closing) this.#failure(error)
   }
 
-  static open(address: string): Promise<Connection> {
-    const socket = connect(hostAndPort(address))
-    return new Promise((resolve, reject) => {
-      socket.once('error', reject)
-      socket.once('connect', () => {
-        socket.removeAllListeners('error')
-        resolve(new Connection(socket))
-      })
-    })
+  static async open(address: string): Promise<Connection> {
+    const connection = new Connection(address)
+    await once(connection.#socket, 'connect')
+    connection.#failure = (error) => {
+      throw error
+    }
+    return connection
+  }
+
+  /** Opens connections to a broker, each when the last one is served: more at once could overflow its backlog. */
+  static async openMany(address: string, count: number): Promise<Connection[]> {
+    const connections: Connection[] = []
+    while (connections.length < count) {
+      connections.push(await Connection.open(address))
+      await connections.at(-1)!.call(API_KEY.API_VERSIONS, 0, {})
+    }
+    return connections
   }
 
   /** Replaces both callbacks. `onFailure` is called when the connection fails or ends. */
@@ -82,23 +94,19 @@ export class Connection {
     this.#socket.destroy()
   }
 
-  // A frame within one chunk, as most small ones, is a slice. Larger ones are concatenated once.
-  #take(chunk: Buffer): void {
-    this.#chunks.push(chunk)
-    this.#buffered += chunk.length
-    while (this.#buffered >= SIZE_BYTES) {
-      const end = SIZE_BYTES + this.#peekSize()
-      if (this.#buffered < end) return
-      const all = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks, this.#buffered)
-      const rest = all.subarray(end)
-      this.#chunks = rest.length > 0 ? [rest] : []
-      this.#buffered = rest.length
-      this.#onFrame(all.subarray(SIZE_BYTES, end))
+  #take(bytes: number): true {
+    const buffer = this.#buffer
+    const filled = this.#buffered + bytes
+    let start = 0
+    while (filled - start >= SIZE_BYTES) {
+      const frameBytes = SIZE_BYTES + buffer.readInt32BE(start)
+      if (frameBytes > buffer.length) this.#buffer = Buffer.allocUnsafeSlow(frameBytes)
+      if (start + frameBytes > filled) break
+      this.#onFrame(buffer.subarray(start + SIZE_BYTES, start + frameBytes))
+      start += frameBytes
     }
-  }
-
-  #peekSize(): number {
-    if (this.#chunks[0]!.length < SIZE_BYTES) this.#chunks = [Buffer.concat(this.#chunks)]
-    return this.#chunks[0]!.readInt32BE(0)
+    if (start > 0 || this.#buffer !== buffer) buffer.copy(this.#buffer, 0, start, filled)
+    this.#buffered = filled - start
+    return true
   }
 }

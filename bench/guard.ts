@@ -2,8 +2,8 @@ import { type Target, withBroker } from './child.ts'
 import { buildCommit } from './commit.ts'
 import type { Settings } from './main.ts'
 import { median, round } from './numbers.ts'
-import { BATCH_BYTES, fillForFetch, loadOf, PARTITIONS, type Row, run } from './throughput.ts'
-import { batchOf, createTopic, FETCH_VERSION, PRODUCE_VERSION, produceRequest } from './workload.ts'
+import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row, runFetch, runProduce } from './throughput.ts'
+import { batchOf, createTopic, produceRequest } from './workload.ts'
 
 const MAX_LOSS = 0.1
 const TOPIC = 'guard'
@@ -23,29 +23,23 @@ const WORKLOADS: Readonly<Record<string, Workload>> = {
       batchOf(SMALL_RECORD_BYTES, SMALL_RECORD_BYTES - 100),
     ),
   fetchTail: async (broker, settings) => {
-    const { tailRequest, answerBytes } = await fillForFetch(broker)
-    return fetch(broker, settings, tailRequest, answerBytes)
+    const { tailRequest, answerBytes } = await filled(broker)
+    return runFetch(broker, settings, tailRequest, answerBytes)
   },
   fetchOld: async (broker, settings) => {
-    const { oldRequest, oldAnswerBytes } = await fillForFetch(broker)
-    return fetch(broker, settings, oldRequest, oldAnswerBytes)
+    const { oldRequest, oldAnswerBytes } = await filled(broker)
+    return runFetch(broker, settings, oldRequest, oldAnswerBytes)
   },
 }
 
 async function produce(broker: Target, settings: Settings, partitions: number, batch: Buffer): Promise<Row> {
   await createTopic(broker.address, TOPIC, partitions)
-  const request = produceRequest(TOPIC, partitions, batch)
-  const check = { apiKey: 0, version: PRODUCE_VERSION } as const
-  return run(
-    broker,
-    { ...loadOf(settings, request.length), request: request.toString('base64'), check },
-    request.length,
-  )
+  return runProduce(broker, settings, produceRequest(TOPIC, partitions, batch))
 }
 
-function fetch(broker: Target, settings: Settings, request: Buffer, answerBytes: number): Promise<Row> {
-  const check = { apiKey: 1, version: FETCH_VERSION } as const
-  return run(broker, { ...loadOf(settings, answerBytes), request: request.toString('base64'), check }, answerBytes)
+async function filled(broker: Target): ReturnType<typeof fillForFetch> {
+  await createTopic(broker.address, TOPIC, PARTITIONS)
+  return fillForFetch(broker, TOPIC)
 }
 
 /** Two runs of each version. */

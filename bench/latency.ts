@@ -57,7 +57,7 @@ export async function latency(settings: Settings): Promise<object> {
   }
 }
 
-export type Percentiles = { p50: number; p99: number; p999: number; max: number; generatorLate: number }
+type Percentiles = { p50: number; p99: number; p999: number; max: number; generatorLate: number }
 
 const measure = async (options: LoadOptions): Promise<Percentiles> => percentilesOf(await runLoad<LoadResult>(options))
 

@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { background } from './background.ts'
-import { compare } from './compare.ts'
+import { compare } from './compare/compare.ts'
+import { cores } from './cores/cores.ts'
 import { guard } from './guard.ts'
 import { latency } from './latency.ts'
 import { table } from './numbers.ts'
@@ -9,16 +10,15 @@ import { start } from './start.ts'
 import { fetch, produce } from './throughput.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|all [options]
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
                     compares this build with another commit; exits with 1 if it is slower
        npm run bench -- compare [PART OF A NAME ...] [options]
-                    compares with Apache Kafka: the medians of both, and of their ratio
+                    compares with Apache Kafka and kfake; without names, writes the table of docs/performance.md
 
   --json               print the result as JSON
   --rounds N           number of rounds, whose median is reported (default: 11 for start, else 5)
-  --megabytes N        produce, fetch: MB per round (default: 1000); background: MB to compact and to read (default: 2000);
-                       guard: 300
+  --megabytes N        MB per round (default: 1000; guard: 300); background: MB to compact and to read (default: 2000)
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
@@ -26,8 +26,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|tra
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
 
-transactions and compare need Java, and the jars that compat/apache/run.sh has downloaded:
-APACHE_KAFKA_JARS=compat/apache/target/jars
+cores needs taskset. transactions and compare need a JDK and Maven, which downloads Apache Kafka;
+compare needs Go for kfake.
 `
 
 export interface Settings {
@@ -47,7 +47,7 @@ export interface Settings {
 
 /** What needs nothing but this repository. */
 const OWN = { start, produce, fetch, latency, background, reset }
-const VERBS = { ...OWN, transactions, guard, compare }
+const VERBS = { ...OWN, transactions, cores, guard, compare }
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({

@@ -4,8 +4,9 @@ import { hostAndPort } from './connection.ts'
 import { fetchRequest } from './workload.ts'
 
 /**
- * Reads the first partition of a topic from beginning to end. Consumers usually have machines of their own, so this one
- * takes as little as possible from broker and producer: it counts the bytes, and all batches have the same size.
+ * Reads the first partition of a topic from beginning to end for each message, which is the limit in bytes per second.
+ * Consumers usually have machines of their own, so this one takes as little as possible from broker and producer:
+ * it has the lowest priority, it only counts the bytes, and all batches have the same size.
  */
 export interface ReaderOptions {
   readonly address: string
@@ -13,8 +14,6 @@ export interface ReaderOptions {
   readonly endOffset: number
   readonly batchBytes: number
   readonly batchRecords: number
-  /** Number.MAX_VALUE for as fast as the broker sends. */
-  readonly bytesPerSecond: number
 }
 
 const FETCH_BYTES = 1 << 20
@@ -22,9 +21,10 @@ const READ_BYTES = 64 * 1024
 const SIZE_BYTES = 4
 
 const options = await new Promise<ReaderOptions>((resolve) => process.once('message', resolve))
-const { address, topic, endOffset, batchBytes, batchRecords, bytesPerSecond } = options
+const { address, topic, endOffset, batchBytes, batchRecords } = options
 setPriority(constants.priority.PRIORITY_LOW)
-const startedAt = performance.now()
+let startedAt = 0
+let bytesPerSecond = 0
 let bytes = 0
 let offset = 0
 /** Bytes of the response under way that have not arrived. */
@@ -35,7 +35,13 @@ const socket = connect({
   onread: { buffer: Buffer.allocUnsafe(READ_BYTES), callback: take },
 })
 const request = () => socket.write(fetchRequest(topic, [offset], FETCH_BYTES))
-socket.once('connect', request)
+process.on('message', (limit: number) => {
+  startedAt = performance.now()
+  bytesPerSecond = limit
+  bytes = 0
+  offset = 0
+  request()
+})
 
 function take(count: number, buffer: Uint8Array): boolean {
   if (missing === 0) {
@@ -47,7 +53,7 @@ function take(count: number, buffer: Uint8Array): boolean {
   missing -= count
   if (missing > 0) return true
   const aheadMs = (1000 * bytes) / bytesPerSecond - (performance.now() - startedAt)
-  if (offset >= endOffset) process.send!(bytes, () => process.exit(0))
+  if (offset >= endOffset) process.send!(bytes)
   else if (aheadMs < 1) request()
   else setTimeout(request, aheadMs)
   return true

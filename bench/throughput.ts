@@ -29,8 +29,10 @@ export interface Row {
   [key: string]: number | null
 }
 
+type Measured = Pick<Target, 'address' | 'pid'>
+
 /** Runs the load once against one target. `bytesPerRequest` is the amount of data that each request transfers. */
-export async function run(target: Target, load: Omit<LoadOptions, 'address'>, bytesPerRequest: number): Promise<Row> {
+async function run(target: Measured, load: Omit<LoadOptions, 'address'>, bytesPerRequest: number): Promise<Row> {
   const before = cpuSeconds(target.pid)
   const result = await runLoad<LoadResult>({ ...load, address: target.address })
   const after = cpuSeconds(target.pid)
@@ -42,6 +44,20 @@ export async function run(target: Target, load: Omit<LoadOptions, 'address'>, by
     cpuSecondsPerGb: before === null || after === null ? null : (after - before) / allGb,
     loadCpuSecondsPerGb: result.cpuSeconds / (bytes / 1e9),
   }
+}
+
+export function runProduce(broker: Measured, settings: Settings, request: Buffer): Promise<Row> {
+  const check = { apiKey: 0, version: PRODUCE_VERSION } as const
+  return run(
+    broker,
+    { ...loadOf(settings, request.length), request: request.toString('base64'), check },
+    request.length,
+  )
+}
+
+export function runFetch(broker: Measured, settings: Settings, request: Buffer, answerBytes: number): Promise<Row> {
+  const check = { apiKey: 1, version: FETCH_VERSION } as const
+  return run(broker, { ...loadOf(settings, answerBytes), request: request.toString('base64'), check }, answerBytes)
 }
 
 function summary(rows: readonly Row[]): object {
@@ -96,9 +112,7 @@ export async function produce(settings: Settings): Promise<object> {
     const broker = await ourTarget(settings, dir)
     const topic = `produce-${Date.now()}-${round}`
     await createTopic(broker.address, topic, PARTITIONS)
-    const request = produceRequest(topic, PARTITIONS, batch)
-    const check = { apiKey: 0, version: PRODUCE_VERSION } as const
-    rows.ours.push(await run(broker, { ...load, request: request.toString('base64'), check }, request.length))
+    rows.ours.push(await runProduce(broker, settings, produceRequest(topic, PARTITIONS, batch)))
     brokerMiB = residentMiB(broker.pid)
     await broker.stop()
     rmSync(join(dir, 'data'), { recursive: true, force: true })
@@ -134,16 +148,14 @@ export async function produce(settings: Settings): Promise<object> {
 }
 
 /** Converts the megabytes of a round to a number of requests. */
-export function loadOf({ megabytes, connections, inFlight }: Settings, requestBytes: number) {
+function loadOf({ megabytes, connections, inFlight }: Settings, requestBytes: number) {
   const requests = Math.ceil((megabytes * 1e6) / requestBytes)
   return { requests, warmUpRequests: Math.ceil(requests / 4), connections, inFlight }
 }
 
-/** Fills a new topic, and returns requests for its newest and its oldest batches with the size of their responses. */
-export async function fillForFetch(broker: Target) {
+/** Fills an empty topic, and returns requests for its newest and its oldest batches with the size of their responses. */
+export async function fillForFetch(broker: Measured, topic: string) {
   const batch = batchOf(BATCH_BYTES)
-  const topic = `fetch-${Date.now()}`
-  await createTopic(broker.address, topic, PARTITIONS)
   const fill = produceRequest(topic, PARTITIONS, batch)
   const fillRequests = Math.ceil((256 * MIB) / fill.length)
   await runLoad<LoadResult>({
@@ -182,15 +194,16 @@ export async function fetch(settings: Settings): Promise<object> {
   const broker = await ourTarget(settings, dir)
   const rows: { tail: Row[]; old: Row[]; raw: Row[] } = { tail: [], old: [], raw: [] }
   try {
-    const { tailRequest, answerBytes, oldRequest, oldAnswerBytes } = await fillForFetch(broker)
+    const topic = `fetch-${Date.now()}`
+    await createTopic(broker.address, topic, PARTITIONS)
+    const { tailRequest, answerBytes, oldRequest, oldAnswerBytes } = await fillForFetch(broker, topic)
     const load = loadOf(settings, answerBytes)
-    const check = { apiKey: 1, version: FETCH_VERSION } as const
     for (let round = 0; round < settings.rounds; round++) {
-      rows.tail.push(await run(broker, { ...load, request: tailRequest.toString('base64'), check }, answerBytes))
+      rows.tail.push(await runFetch(broker, settings, tailRequest, answerBytes))
       const pump = await startRaw('pump', { answerBytes })
       rows.raw.push(await run(pump, { ...load, request: tailRequest.toString('base64'), check: null }, answerBytes))
       await pump.stop()
-      rows.old.push(await run(broker, { ...load, request: oldRequest.toString('base64'), check }, oldAnswerBytes))
+      rows.old.push(await runFetch(broker, settings, oldRequest, oldAnswerBytes))
     }
     return {
       answerBytes,

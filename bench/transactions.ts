@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Program } from '../test/node/broker-process.ts'
+import { apacheKafkaJars } from '../test/soak/apache-kafka.ts'
 import { withBoth } from './both-brokers.ts'
 import type { Settings } from './main.ts'
 import { median, round } from './numbers.ts'
@@ -9,10 +10,7 @@ const TRANSACTIONS = 300
 const RECORDS = 30
 const SOURCE = fileURLToPath(new URL('../../bench/Transactions.java', import.meta.url))
 
-/**
- * Measures small transactions of Apache Kafka's Java client, on this broker and on Apache Kafka in turn. The jars are in
- * the directory APACHE_KAFKA_JARS.
- */
+/** Measures small transactions of Apache Kafka's Java client, on this broker and on Apache Kafka in turn. */
 export function transactions({ rounds }: Settings): Promise<object> {
   return withBoth({ count: 1 }, async (started) => {
     const times = await measure(
@@ -32,7 +30,7 @@ export function transactions({ rounds }: Settings): Promise<object> {
 /** Returns a row for each round, with the milliseconds that each broker has taken. */
 async function measure(rounds: number, brokers: readonly string[]): Promise<readonly (readonly number[])[]> {
   const args = [SOURCE, rounds, TRANSACTIONS, RECORDS, ...brokers].map(String)
-  const client = new Program({ command: ['java', '-cp', join(process.env.APACHE_KAFKA_JARS!, '*')], args })
+  const client = new Program({ command: ['java', '-cp', join(apacheKafkaJars(), '*')], args })
   const { code } = await client.exited
   if (code !== 0) throw new Error(`the Java client failed:\n${client.stderr}`)
   return client.stdout

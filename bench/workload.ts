@@ -1,3 +1,4 @@
+import type { CreateTopicsRequest } from '../protocol/api/19-create-topics.ts'
 import { API_KEY, apiByKey } from '../protocol/api/index.ts'
 import { encodeRequest } from '../protocol/frame.ts'
 import { buildBatch } from '../protocol/records/build.ts'
@@ -11,10 +12,23 @@ const PARTITION_MAX_BYTES = 64 * 1024 * 1024
 const TIMEOUT_MS = 30_000
 const RECORD_BYTES = 1024
 
-export async function createTopic(address: string, name: string, partitions: number): Promise<void> {
+export const createTopic = (address: string, name: string, partitions: number, replicationFactor = 1): Promise<void> =>
+  create(address, { name, numPartitions: partitions, replicationFactor, assignments: [], configs: [] }, partitions)
+
+/** Creates a topic with one partition on this broker. */
+export function createTopicOn(address: string, name: string, brokerId: number): Promise<void> {
+  const assignments = [{ partitionIndex: 0, brokerIds: [brokerId] }]
+  return create(address, { name, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }, 1)
+}
+
+async function create(
+  address: string,
+  topic: CreateTopicsRequest['topics'][number],
+  partitions: number,
+): Promise<void> {
+  const { name } = topic
   const connection = await Connection.open(address)
   try {
-    const topic = { name, numPartitions: partitions, replicationFactor: 1, assignments: [], configs: [] }
     const { topics } = await connection.call(API_KEY.CREATE_TOPICS, CREATE_TOPICS_VERSION, {
       topics: [topic],
       timeoutMs: TIMEOUT_MS,
@@ -27,8 +41,15 @@ export async function createTopic(address: string, name: string, partitions: num
   }
 }
 
+export async function deleteTopic(address: string, name: string): Promise<void> {
+  const connection = await Connection.open(address)
+  const { responses } = await connection.call(API_KEY.DELETE_TOPICS, 3, { topicNames: [name], timeoutMs: TIMEOUT_MS })
+  connection.close()
+  if (responses[0]!.errorCode !== 0) throw new Error(`DeleteTopics of ${name}: error ${responses[0]!.errorCode}`)
+}
+
 async function untilLed(connection: Connection, name: string, partitions: number): Promise<void> {
-  for (let attempt = 0; attempt < 200; attempt++) {
+  for (let attempt = 0; attempt < 2000; attempt++) {
     const { topics } = await connection.call(API_KEY.METADATA, 4, { topics: [{ name }], allowAutoTopicCreation: false })
     const led = topics[0]!.partitions.filter(({ errorCode }) => errorCode === 0).length
     if (led === partitions) return

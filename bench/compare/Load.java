@@ -2,9 +2,8 @@
 //   java -cp JARS Load.java
 // Reads commands from its input, with tabs between their words, and answers each with a line: the seconds it took, and
 // the 50th and 99th percentile of the time from a send to its answer in ms.
-//   topic    BOOTSTRAP TOPIC PARTITIONS REPLICAS
 //   produce  BOOTSTRAP TOPIC PARTITIONS PRODUCERS RECORDS BYTES PER_SECOND [KEY=VALUE ...]   PER_SECOND 0: no limit
-//   consume  BOOTSTRAP TOPIC PARTITIONS CONSUMERS BYTES                                      BYTES: of each consumer
+//   consume  BOOTSTRAP TOPIC PARTITIONS CONSUMERS RECORDS                                    RECORDS: of each consumer
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,8 +16,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -38,7 +35,6 @@ public class Load {
             var pairs = words.subList(3 + numbers.length, words.size());
             long start = System.nanoTime();
             double[] latencies = switch (words.get(0)) {
-                case "topic" -> create(words.get(1), words.get(2), numbers);
                 case "produce" -> produce(words.get(1), words.get(2), numbers, pairs);
                 case "consume" -> consume(words.get(1), words.get(2), numbers);
                 default -> throw new IllegalArgumentException(words.get(0));
@@ -53,20 +49,17 @@ public class Load {
         return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(share * sorted.length) - 1];
     }
 
-    static double[] create(String bootstrap, String topic, int[] numbers) throws Exception {
-        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-            admin.createTopics(List.of(new NewTopic(topic, numbers[0], (short) numbers[1]))).all().get();
-        }
-        return new double[0];
-    }
-
     static double[] produce(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
         int partitions = numbers[0], producers = numbers[1], records = numbers[2] / producers, perSecond = numbers[4];
         var config = new HashMap<String, Object>(Map.of("bootstrap.servers", bootstrap));
         for (String pair : pairs) config.put(pair.split("=")[0], pair.split("=")[1]);
         byte[][] values = new byte[VALUES][numbers[3]];
         var random = new Random(1);
-        for (byte[] value : values) random.nextBytes(value);
+        // Half of each value is zeros, so that compression has an effect.
+        for (byte[] value : values) {
+            random.nextBytes(value);
+            Arrays.fill(value, value.length / 2, value.length, (byte) 0);
+        }
         var parts = inParallel(producers, () -> {
             double[] latencies = new double[records];
             try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
@@ -76,7 +69,7 @@ public class Load {
                     int at = i;
                     long sent = System.nanoTime();
                     producer.send(new ProducerRecord<>(topic, i % partitions, null, values[i % VALUES]), (done, error) -> {
-                        if (error != null) throw new IllegalStateException(error);
+                        if (error != null) fail(error);
                         latencies[at] = (System.nanoTime() - sent) / 1e6;
                     });
                 }
@@ -84,6 +77,12 @@ public class Load {
             return latencies;
         });
         return parts.stream().flatMapToDouble(Arrays::stream).toArray();
+    }
+
+    // The producer would only log an exception of a callback.
+    static void fail(Exception error) {
+        error.printStackTrace();
+        Runtime.getRuntime().halt(1);
     }
 
     static void waitUntil(long nanos) {
@@ -97,9 +96,7 @@ public class Load {
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
                 consumer.assign(partitions);
                 consumer.seekToBeginning(partitions);
-                for (long bytes = 0; bytes < numbers[2]; ) {
-                    for (var record : consumer.poll(Duration.ofSeconds(1))) bytes += record.value().length;
-                }
+                for (int read = 0; read < numbers[2]; ) read += consumer.poll(Duration.ofSeconds(1)).count();
             }
             return null;
         });

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { Program } from '../test/node/broker-process.ts'
+import { Program, ROOT } from '../../test/node/broker-process.ts'
+import { apacheKafkaJars } from '../../test/soak/apache-kafka.ts'
 
-const SOURCE = fileURLToPath(new URL('../../bench/Load.java', import.meta.url))
+const SOURCE = join(ROOT, 'bench/compare/Load.java')
 
 export interface JavaResult {
   readonly seconds: number
@@ -17,9 +17,9 @@ export class JavaLoad {
   #answers = 0
 
   constructor() {
-    const jars = process.env.APACHE_KAFKA_JARS
-    if (jars === undefined) throw new Error('set APACHE_KAFKA_JARS to the directory with the jars of Apache Kafka')
-    this.#program = new Program({ command: ['java', '-Xmx1G', '-cp', join(jars, '*')], args: [SOURCE] })
+    const quiet = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'
+    const command = ['java', '-Xmx1G', '-Xms1G', quiet, '-cp', join(apacheKafkaJars(), '*')]
+    this.#program = new Program({ command, args: [SOURCE] })
   }
 
   /** Runs a command of Load.java. */

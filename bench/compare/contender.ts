@@ -1,0 +1,59 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { cpuSeconds, residentMiB } from '../child.ts'
+
+/** A running broker or cluster of one of the programs that are compared. */
+export interface Contender {
+  readonly bootstrap: readonly string[]
+  /** Its processes. */
+  readonly all: readonly { readonly pid: number }[]
+}
+
+/** What one run measured, by unit. */
+export type Figures = Readonly<Record<string, number>>
+
+const QUIET_MS = 200
+const QUIET_CPU_SECONDS = 0.03
+const MAX_SETTLING_MS = 20_000
+
+const sum = ({ all }: Contender, figure: (pid: number) => number | null): number =>
+  all.reduce((total, { pid }) => total + (figure(pid) ?? Number.NaN), 0)
+
+export const memoryOf = (contender: Contender): Figures => ({ MiB: sum(contender, residentMiB) })
+
+/** Measures the CPU time of all nodes during `work`, which transfers `bytes`. */
+export async function rated(
+  contender: Contender,
+  bytes: number,
+  work: () => Promise<{ seconds: number }>,
+): Promise<Figures> {
+  const before = sum(contender, cpuSeconds)
+  const { seconds } = await work()
+  return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (sum(contender, cpuSeconds) - before) / (bytes / 1e9) }
+}
+
+/** Waits until work in the background has ended, so that it does not count for the next measurement. */
+export async function settle(contender: Contender): Promise<void> {
+  for (let waitedMs = 0; waitedMs < MAX_SETTLING_MS; waitedMs += QUIET_MS) {
+    const before = sum(contender, cpuSeconds)
+    await sleep(QUIET_MS)
+    if (!(sum(contender, cpuSeconds) - before > QUIET_CPU_SECONDS)) return
+  }
+}
+
+/** Measures each contender once a round, and returns their figures by round. Another one begins each round. */
+export async function inTurns<T>(
+  contenders: readonly T[],
+  rounds: number,
+  measure: (contender: T) => Promise<Figures>,
+): Promise<Figures[][]> {
+  const measured: Figures[][] = []
+  for (let round = 0; round < rounds; round++) {
+    const figures: Figures[] = []
+    for (let turn = 0; turn < contenders.length; turn++) {
+      const at = (round + turn) % contenders.length
+      figures[at] = await measure(contenders[at]!)
+    }
+    measured.push(figures)
+  }
+  return measured
+}
