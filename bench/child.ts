@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 /** Child processes of a measurement. Each part runs in its own process, so that its CPU time can be measured. */
 
 const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
-const START_DEADLINE_MS = 20_000
+const START_DEADLINE_MS = 120_000
 
 export interface Target {
   readonly address: string
