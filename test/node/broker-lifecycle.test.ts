@@ -10,14 +10,17 @@ import { CLUSTER_ID, directoryOf } from '../controller/harness.ts'
 
 const SELF = 1
 
-/** Creates the lifecycle of a broker whose controller answers heartbeats with `heartbeat`. */
-function createLifecycle() {
+/** Creates the lifecycle of a broker whose controller answers heartbeats with `heartbeat`, after `answerMs`. */
+function createLifecycle({ answerMs = 0 } = {}) {
   const system = createMemorySystem(1)
   const warnings: LogFields[] = []
   const heartbeat = { errorCode: ErrorCode.NONE as number, isCaughtUp: true, shouldShutDown: false }
   const shutdownHeartbeats: number[] = []
-  const answerTo = ({ wantFence, wantShutDown }: { wantFence: boolean; wantShutDown: boolean }) => {
+  const heartbeats: number[] = []
+  const answerTo = async ({ wantFence, wantShutDown }: { wantFence: boolean; wantShutDown: boolean }) => {
     if (wantShutDown) shutdownHeartbeats.push(system.time.monotonicMs())
+    heartbeats.push(system.time.monotonicMs())
+    if (answerMs > 0) await new Promise<void>((resolve) => system.time.after(answerMs, resolve))
     return { ...heartbeat, isFenced: wantFence }
   }
   const channel = new ControllerChannel({
@@ -47,7 +50,7 @@ function createLifecycle() {
     offlineLogDirs: () => [],
     cordonedLogDirs: () => [],
   })
-  return { lifecycle, heartbeat, shutdownHeartbeats, warnings, time: system.time }
+  return { lifecycle, heartbeat, heartbeats, shutdownHeartbeats, warnings, time: system.time }
 }
 
 t.test('a running broker that was unregistered warns once that its heartbeats are refused', async (t) => {
@@ -66,6 +69,20 @@ t.test('a running broker that was unregistered warns once that its heartbeats ar
   await time.run(10_000)
   t.equal(warnings.length, 2, 'again after a heartbeat was accepted')
   lifecycle.stop()
+})
+
+t.test('the wait for a response counts towards the interval of heartbeats', async (t) => {
+  for (const [answerMs, intervalMs] of [
+    [1500, 2000],
+    [4000, 4000],
+  ] as const) {
+    const { lifecycle, heartbeats, time } = createLifecycle({ answerMs })
+    const joined = lifecycle.register([]).then(() => lifecycle.unfence())
+    await time.run(30_000)
+    await joined
+    t.equal(Math.round(heartbeats.at(-1)! - heartbeats.at(-2)!), intervalMs)
+    lifecycle.stop()
+  }
 })
 
 t.test('heartbeats of a controlled shutdown begin 50 ms apart and slow down to 500 ms', async (t) => {

@@ -227,7 +227,8 @@ export class BrokerLifecycle {
     this.#timer?.cancel()
     if (this.#reporting) return
     this.#reporting = true
-    const { channel, config, nodeId } = this.#options
+    const { channel, config, nodeId, system } = this.#options
+    const sentMs = system.clock.monotonicMs()
     const wantShutDown = this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN
     const response = await channel
       .send(
@@ -246,10 +247,10 @@ export class BrokerLifecycle {
       )
       .catch(timedOut)
     this.#reporting = false
-    this.#handleResponse(response, wantShutDown)
+    this.#handleResponse(response, wantShutDown, system.clock.monotonicMs() - sentMs)
   }
 
-  #handleResponse(response: HeartbeatResponse, wantedShutDown: boolean): void {
+  #handleResponse(response: HeartbeatResponse, wantedShutDown: boolean, tookMs: number): void {
     if (this.#state === BROKER_STATE.SHUTTING_DOWN) return
     this.#logRefusal(response.errorCode)
     if (response.errorCode === ErrorCode.NONE) {
@@ -268,7 +269,7 @@ export class BrokerLifecycle {
     // If the shutdown began during this heartbeat, the next one follows without a timer: timers are unreferenced, so the
     // process could end before it fires.
     if (this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN && !wantedShutDown) void this.#report()
-    else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(), () => void this.#report())
+    else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(tookMs), () => void this.#report())
   }
 
   /** Warns when the error changes, not at each heartbeat. A running broker that was unregistered is refused forever. */
@@ -280,10 +281,14 @@ export class BrokerLifecycle {
     this.#options.logger.warn('the controller refuses the heartbeats', { error: errorName(errorCode), epoch })
   }
 
-  #nextIntervalMs(): number {
+  /**
+   * A session is renewed when a heartbeat arrives, but the response waits until the quorum has committed earlier
+   * records. That time counts towards the interval, or a pause of the quorum would get healthy brokers fenced.
+   */
+  #nextIntervalMs(tookMs: number): number {
     const normalMs = this.#options.config['broker.heartbeat.interval.ms']
     if (this.#state === BROKER_STATE.STARTING) return STARTING_HEARTBEAT_MS
-    if (this.#state !== BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN) return normalMs
+    if (this.#state !== BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN) return Math.max(normalMs - tookMs, 0)
     const intervalMs = this.#shutdownIntervalMs
     this.#shutdownIntervalMs = Math.min(2 * intervalMs, LAST_SHUTDOWN_INTERVAL_MS)
     return Math.min(intervalMs, normalMs)
