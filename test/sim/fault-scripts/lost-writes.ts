@@ -12,12 +12,8 @@ export const lostWrites: FaultScript = function* (context) {
   if (roles === undefined) return
   const { leader, restarted, third, partition } = roles
   third.kill('written')
-  yield () =>
-    isrOf(partition()) ===
-    [leader, restarted]
-      .map(({ id }) => id)
-      .toSorted()
-      .join()
+  const both = [leader.id, restarted.id].toSorted().join()
+  yield () => isrOf(partition()) === both && hasOtherCopies(context, restarted, third)
   const before = epochOf(context, restarted)
   context.cut(leader, restarted)
   restarted.kill('synced')
@@ -57,6 +53,19 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
     }
   }
   return candidates.length === 0 ? undefined : candidates[random.below(candidates.length)]
+}
+
+/**
+ * Returns whether each partition of `restarted` has an in-sync replica besides these two nodes. If not, both restart
+ * uncleanly and no eligible replica is left; then the last leader is elected whatever it has lost, in Apache Kafka too.
+ */
+function hasOtherCopies({ controller }: ScriptContext, restarted: SimNode, third: SimNode): boolean {
+  const topics = controller?.components?.loader.image.topics.byId
+  if (topics === undefined) return false
+  return [...topics.values()]
+    .flatMap(({ partitions }) => [...partitions.values()])
+    .filter(({ replicas }) => replicas.includes(restarted.id))
+    .every(({ isr }) => isr.some((id) => id !== restarted.id && id !== third.id))
 }
 
 const isrOf = (partition: PartitionImage | undefined): string => partition?.isr.toSorted().join() ?? ''
