@@ -8,6 +8,7 @@ import { keyValue } from './options.ts'
 
 /** All brokers of a process share one thread, so more of them only slow each other down. */
 const MAX_BROKERS = 16
+const MAX_PROCESSES = 64
 
 interface StartArguments {
   port: number | undefined
@@ -21,6 +22,8 @@ interface StartArguments {
   metrics: string | undefined
   controls: string | undefined
   brokers: number
+  processes: number | undefined
+  child: boolean | undefined
   logLevel: LogLevel | undefined
   logFormat: 'text' | 'json' | undefined
 }
@@ -66,6 +69,12 @@ export const startCommand: CommandModule = {
         default: 1,
         describe: 'number of nodes to run in this process as one cluster, on consecutive ports',
       })
+      .option('processes', {
+        type: 'number',
+        describe:
+          'number of nodes of a configured cluster to run on this machine, each as a process, to use more cores',
+      })
+      .option('child', { type: 'boolean', hidden: true })
       .option('metrics', {
         type: 'string',
         describe: 'port on 127.0.0.1, or host:port, that serves GET /metrics and /health',
@@ -74,18 +83,14 @@ export const startCommand: CommandModule = {
         type: 'string',
         describe: 'like --metrics; tests also control the broker there: odradek control --help',
       })
-      .conflicts('controls', 'metrics')
+      .conflicts('controls', ['metrics', 'processes'])
       .option('node-id', { type: 'number', describe: 'id of this node [default: 1]' })
       .option('log-level', { alias: 'l', choices: LOG_LEVELS, describe: 'least severe level to log [default: info]' })
       .option('log-format', { choices: ['text', 'json'] as const, describe: 'format of log lines [default: text]' }),
   handler: async (parsed) => {
     const args = parsed as unknown as StartArguments
-    if (args.port !== undefined && (args.port < 0 || args.port > 65_535))
-      throw new CommandError(`--port must be from 0 to 65535, got ${args.port}.`)
-    if (!Number.isInteger(args.brokers) || args.brokers < 1 || args.brokers > MAX_BROKERS)
-      throw new CommandError(`--brokers must be from 1 to ${MAX_BROKERS}, got ${args.brokers}.`)
-    if (args.brokers > 1 && args.nodeId !== undefined)
-      throw new CommandError('--node-id cannot be combined with --brokers: leave out --node-id.')
+    check(args)
+    if (args.child) return (await machineProcesses()).startChildProcess()
     const file = args.config === undefined ? {} : readPropertiesFile(args.config)
     const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
     const options = {
@@ -105,10 +110,30 @@ export const startCommand: CommandModule = {
       ...given(args.logLevel, 'logLevel'),
       ...given(args.logFormat, 'logFormat'),
     }
+    if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
     // Imported here, so that the other commands start without loading the broker.
     const { startClusterProcess, startProcess } = await import('../node/process/process.ts')
     await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
   },
+}
+
+const machineProcesses = () => import('../node/process/machine-processes.ts')
+
+function check({ port, brokers, processes, nodeId, child }: StartArguments): void {
+  checkRange('port', port, 0, 65_535)
+  checkRange('brokers', brokers, 1, MAX_BROKERS)
+  checkRange('processes', processes, 1, MAX_PROCESSES)
+  if (brokers > 1 && nodeId !== undefined)
+    throw new CommandError('--node-id cannot be combined with --brokers: leave out --node-id.')
+  if (brokers > 1 && processes !== undefined)
+    throw new CommandError('--processes cannot be combined with --brokers: leave out one of them.')
+  if (child && process.send === undefined)
+    throw new CommandError('--child is only for processes that --processes starts.')
+}
+
+function checkRange(option: string, value: number | undefined, least: number, most: number): void {
+  if (value !== undefined && !(Number.isInteger(value) && value >= least && value <= most))
+    throw new CommandError(`--${option} must be from ${least} to ${most}, got ${value}.`)
 }
 
 function settings(pairs: readonly string[]): Record<string, string> {

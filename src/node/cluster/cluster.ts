@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import { KillableSystem } from '../../base/killable-system.ts'
 import type { Logger, LogLevel } from '../../base/logger.ts'
 import type { HostPort } from '../../base/network.ts'
@@ -12,6 +11,7 @@ import type { TestControls } from '../instruments/controls.ts'
 import { loopbackHost } from '../loopback.ts'
 import { parseAdminListener } from '../metrics/admin-server.ts'
 import { Node } from '../node.ts'
+import { nodeDirectory } from '../storage/data-dirs.ts'
 import { ClusterControls } from './cluster-controls.ts'
 import { NodeLinks } from './node-links.ts'
 
@@ -53,7 +53,7 @@ export class Cluster {
   constructor(system: System, setup: ClusterSetup, logger: Logger, onFatal: (error: Error, nodeId: number) => void) {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
     this.#freshClusterId = randomUuid(system.random)
-    this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup, i + 1))
+    this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
     const common = resolveConfig(setup.options).values
     const links = new NodeLinks(system.network, system.timers)
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
@@ -125,8 +125,6 @@ interface Ports {
   readonly controller: number
 }
 
-const nodeDirectory = ({ dataDir }: ClusterSetup, id: number): string => join(dataDir, `node-${id}`)
-
 /** @param common the settings for all nodes, of which each node needs its own ports */
 function nodeSetup(
   setup: ClusterSetup,
@@ -154,7 +152,7 @@ function nodeSetup(
   }
   // Defaults of a cluster: every source of settings overrides them.
   const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
-  const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup, id), logLevel })
+  const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
   return { ...made, topics: [], clusterId: setup.clusterId, freshClusterId }
 }
 

@@ -5,7 +5,7 @@ import type { Node } from '../node.ts'
 import { VERSION } from '../version.ts'
 
 /** Returns the text on standard output when the broker is ready: bootstrap address, listeners, data directory. */
-export function banner(broker: Node, setup: NodeSetup, readyMs: number): string {
+export function banner(broker: Node, setup: NodeSetup, readyMs: number, childLines: readonly string[] = []): string {
   const [first] = broker.listeners
   const controller = broker.controllerEndpoint
   const lines = [
@@ -20,10 +20,19 @@ export function banner(broker: Node, setup: NodeSetup, readyMs: number): string 
       ? 'data: a temporary directory, removed at exit (keep it with --data-dir)'
       : `data: ${setup.dataDirs.join(', ')}`,
     ...adminLine([broker]),
+    ...childLines,
     `ready in ${Math.round(readyMs)} ms`,
   ]
   return `${lines.join('\n')}\n`
 }
+
+/** Returns the line for a further node of `start --processes`, which is this process. */
+export const childLine = (broker: Node): string =>
+  [
+    `node ${broker.nodeId}: ${formatHostPort(broker.listeners[0]!.advertised)}`,
+    `pid ${process.pid}`,
+    ...adminLine([broker]),
+  ].join('  ')
 
 function adminLine(brokers: readonly Node[]): string[] {
   const urls = brokers.flatMap(({ adminAddress }) =>

@@ -10,6 +10,8 @@ const START_WITHIN_MS = 2000
 
 /** Stops the process cleanly after a signal, when its terminal closes, or when the npm that runs it has ended. */
 export class ProcessShutdown {
+  /** Runs before the stop of `stopWith`, and outside of its time limit. */
+  beforeStop: () => Promise<void> = async () => {}
   #stop: () => void = () => process.exit(0)
   #stoppingSinceMs: number | undefined
 
@@ -19,7 +21,12 @@ export class ProcessShutdown {
     if (!isUnderNohup()) process.on('SIGHUP', () => this.#onSignal())
     // Under nohup the signal is to be ignored, but Node.js restores its default action.
     else process.on('SIGHUP', () => {})
-    onNpmExit(() => this.#stoppingSinceMs === undefined && this.#onSignal())
+    onNpmExit(() => this.begin())
+  }
+
+  /** Does what a signal does, unless the process is stopping already. */
+  begin(): void {
+    if (this.#stoppingSinceMs === undefined) this.#onSignal()
   }
 
   /**
@@ -33,9 +40,10 @@ export class ProcessShutdown {
     withinMs: number,
     flushedLogs: () => number | undefined,
   ): void {
-    this.#stop = () => {
+    this.#stop = async () => {
+      await this.beforeStop()
       exitUnlessProgress(withinMs, flushedLogs)
-      void stopInOrder(starting, stop)
+      await stopInOrder(starting, stop)
     }
   }
 
@@ -71,7 +79,7 @@ async function stopInOrder(starting: Promise<void>, stop: () => Promise<void>): 
   }
   try {
     await stop()
-    process.exit(0)
+    process.exit()
   } catch (error) {
     process.stderr.write(`odradek: ${(error as Error).message}\n`)
     process.exit(1)

@@ -6,7 +6,7 @@ import { createLogger } from '../../base/system-logger.ts'
 import { ignoreWriteErrors } from '../../base/system-output.ts'
 import { QuorumError } from '../../quorum/quorum-error.ts'
 import { Cluster } from '../cluster/cluster.ts'
-import { DEFAULT_PORT, type StartOptions, setUp, setUpCluster } from '../config/options.ts'
+import { DEFAULT_PORT, type NodeSetup, type StartOptions, setUp, setUpCluster } from '../config/options.ts'
 import { Node } from '../node.ts'
 import { awaitDataDirs } from '../storage/data-dirs.ts'
 import { banner, clusterBanner } from './banner.ts'
@@ -24,6 +24,12 @@ export async function startProcess(options: StartOptions): Promise<void> {
   const setup = setUp(options)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
+  const node = await runNode(setup, logger, end)
+  ignoreWriteErrors(process.stdout).write(banner(node, setup, performance.now()))
+}
+
+/** Starts a node that stops with this process, and whose failure ends it. Resolves when it is ready. */
+export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShutdown): Promise<Node> {
   await awaitDataDirs(setup.dataDirs, logger)
 
   const fail = (error: Error) => {
@@ -45,8 +51,8 @@ export async function startProcess(options: StartOptions): Promise<void> {
     () => broker.flushedLogs,
   )
   await starting
-  ignoreWriteErrors(process.stdout).write(banner(broker, setup, performance.now()))
   for (const listener of broker.listeners) warnIfUnresolvable(listener.advertised.host, logger)
+  return broker
 }
 
 /** Runs a cluster as this process. Each node has its own directory in the data directory. */

@@ -1,3 +1,4 @@
+import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
@@ -7,8 +8,36 @@ import { LogDir } from '../../log/log-dir.ts'
 import { LogDirError } from '../../log/log-dirs.ts'
 import type { NodeSetup } from '../config/options.ts'
 
-/** Waits for directories that a node on another machine may still use. Its lock must not change for some seconds. */
+/** Returns the directory of one of several nodes that share `dir`. */
+export const nodeDirectory = (dir: string, nodeId: number): string => join(dir, `node-${nodeId}`)
+
+export const isFormatted = (dir: string): boolean => existsSync(join(dir, 'meta.properties'))
+
+/** A new node in a shared directory would take those of the other nodes for stray partitions of a topic `node`. */
+function refuseShared(dir: string): void {
+  if (isFormatted(dir)) return
+  const nodes = namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
+  if (nodes.length > 0)
+    throw new LogDirError(
+      `${dir} holds the directories of other nodes (${nodes.join(', ')}): start it as before, with --brokers or --processes.`,
+    )
+}
+
+/** A directory that cannot be read is created, or reported, when the node opens it. */
+function namesIn(dir: string): string[] {
+  try {
+    return readdirSync(dir)
+  } catch {
+    return []
+  }
+}
+
+/**
+ * Waits for directories that a node on another machine may still use. Its lock must not change for some seconds.
+ * @throws LogDirError for a directory that several nodes share
+ */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {
+  dirs.forEach(refuseShared)
   const waiting = dirs.map((dir) =>
     awaitLockState(join(dir, '.lock'), (holder) => {
       const seconds = HOLDER_GONE_AFTER_MS / 1000

@@ -1,0 +1,82 @@
+import { hostname } from 'node:os'
+import type { HostPort } from '../../base/network.ts'
+import { formatHostPort } from '../../net/listener.ts'
+import { parseAdminListener } from '../metrics/admin-server.ts'
+import { isFormatted, metadataDirOf, nodeDirectory } from '../storage/data-dirs.ts'
+import { type BrokerConfig, ConfigError } from './config.ts'
+import { isBroker, nodeListeners } from './listeners.ts'
+import { type NodeSetup, type StartOptions, setUp } from './options.ts'
+
+/** Distances between the nodes of one machine. They leave room for other machines' ids and other listeners' ports. */
+const ID_STEP = 1000
+const PORT_STEP = 100
+
+export interface MachineNodes {
+  /** The configured node, which the process that the user has started runs. */
+  readonly first: NodeSetup
+  /** Brokers without the controller role. */
+  readonly others: readonly StartOptions[]
+}
+
+/** Derives the nodes of `start --processes` from the configuration of the first one (ADR 12). Throws ConfigError. */
+export function machineNodes(options: StartOptions, count: number): MachineNodes {
+  const configured = setUp(options)
+  check(configured)
+  const { values } = configured.config
+  const { environment = {}, file = {} } = options
+  const { logLevel, logFormat, temporary, topics } = configured
+  const nodes = Array.from({ length: count }, (_, place): StartOptions => {
+    const nodeId = values['node.id'] + place * ID_STEP
+    const flags = {
+      ...options.flags,
+      'broker.rack': values['broker.rack'] ?? hostname(),
+      ...directories(configured, nodeId),
+      ...(place === 0 ? { listeners: values.listeners.join() } : furtherBroker(values, place)),
+    }
+    return { nodeId, flags, environment, file, logLevel, logFormat }
+  })
+  const setups = nodes.map(setUp)
+  for (const { config } of setups) nodeListeners(config.values)
+  return { first: { ...setups[0]!, temporary, topics }, others: nodes.slice(1) }
+}
+
+function check(setup: NodeSetup): void {
+  const { values } = setup.config
+  if (!isBroker(values)) throw new ConfigError('--processes runs brokers, but process.roles lacks broker.')
+  if (values['controller.quorum.voters'].length + values['controller.quorum.bootstrap.servers'].length === 0)
+    throw new ConfigError(
+      '--processes needs controller.quorum.voters or controller.quorum.bootstrap.servers; ' +
+        'for a cluster without a configuration, use --brokers.',
+    )
+  if (values['node.id'] >= ID_STEP)
+    throw new ConfigError(`--processes needs a node.id below ${ID_STEP}: higher ids are those of the further nodes.`)
+  const used = [...setup.dataDirs, metadataDirOf(setup)].find(isFormatted)
+  if (used !== undefined)
+    throw new ConfigError(
+      `${used} holds the data of one node, but with --processes each has a directory below it: ` +
+        `move its content to ${nodeDirectory(used, values['node.id'])}.`,
+    )
+}
+
+function directories({ dataDirs, config: { values } }: NodeSetup, nodeId: number): Record<string, string> {
+  const below = (dirs: readonly string[]) => dirs.map((dir) => (dir === '*' ? dir : nodeDirectory(dir, nodeId))).join()
+  const { 'metadata.log.dir': metadata, 'cordoned.log.dirs': cordoned } = values
+  return {
+    'log.dirs': below(dataDirs),
+    ...(metadata === null ? {} : { 'metadata.log.dir': below([metadata]) }),
+    ...(cordoned.length === 0 ? {} : { 'cordoned.log.dirs': below(cordoned) }),
+  }
+}
+
+function furtherBroker(values: BrokerConfig, place: number): Record<string, string> {
+  const moved = ({ host, port }: HostPort) => formatHostPort({ host, port: port === 0 ? 0 : port + place * PORT_STEP })
+  const { clients } = nodeListeners(values)
+  const advertised = clients.flatMap(({ name, advertised }) => (advertised ? `${name}://${moved(advertised)}` : []))
+  const admin = parseAdminListener(values['odradek.admin.listener'] ?? '')
+  return {
+    'process.roles': 'broker',
+    listeners: clients.map((listener) => `${listener.name}://${moved(listener)}`).join(),
+    ...(values['advertised.listeners'] === null ? {} : { 'advertised.listeners': advertised.join() }),
+    ...(admin === undefined ? {} : { 'odradek.admin.listener': moved(admin) }),
+  }
+}
