@@ -1,7 +1,7 @@
 import { crc32, crc32c } from '../checksum.ts'
 import type { Magic } from '../compression/codec.ts'
 import { corrupt } from './failures.ts'
-import { readInt64, writeInt64 } from './int64.ts'
+import { readInt16, readInt32, readInt64, writeInt32, writeInt64 } from './integers.ts'
 
 /** Bytes of the offset and size fields, with which every entry of a log begins, in all record formats. */
 export const LOG_OVERHEAD = 12
@@ -88,7 +88,8 @@ export class BatchView {
 
   /** The whole entry; shares memory with `buffer`. */
   get bytes(): Buffer {
-    return this.buffer.subarray(this.start, this.end)
+    const isAll = this.start === 0 && this.sizeInBytes === this.buffer.length
+    return isAll ? this.buffer : this.buffer.subarray(this.start, this.end)
   }
 
   get magic(): Magic {
@@ -109,7 +110,7 @@ export class BatchView {
   }
 
   get partitionLeaderEpoch(): number {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.PARTITION_LEADER_EPOCH) : NO_LEADER_EPOCH
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.PARTITION_LEADER_EPOCH) : NO_LEADER_EPOCH
   }
 
   get crc(): number {
@@ -117,7 +118,7 @@ export class BatchView {
   }
 
   get attributes(): number {
-    if (this.magic === 2) return this.buffer.readInt16BE(this.start + BatchField.ATTRIBUTES)
+    if (this.magic === 2) return readInt16(this.buffer, this.start + BatchField.ATTRIBUTES)
     return this.buffer[this.start + MessageField.ATTRIBUTES]!
   }
 
@@ -153,7 +154,7 @@ export class BatchView {
   }
 
   get lastOffsetDelta(): number {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.LAST_OFFSET_DELTA) : 0
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.LAST_OFFSET_DELTA) : 0
   }
 
   /** Base of the records' timestamp deltas, in ms: the first record's timestamp, or the delete horizon. */
@@ -176,11 +177,11 @@ export class BatchView {
   }
 
   get producerEpoch(): number {
-    return this.magic === 2 ? this.buffer.readInt16BE(this.start + BatchField.PRODUCER_EPOCH) : NO_PRODUCER_EPOCH
+    return this.magic === 2 ? readInt16(this.buffer, this.start + BatchField.PRODUCER_EPOCH) : NO_PRODUCER_EPOCH
   }
 
   get baseSequence(): number {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.BASE_SEQUENCE) : NO_SEQUENCE
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.BASE_SEQUENCE) : NO_SEQUENCE
   }
 
   get lastSequence(): number {
@@ -190,7 +191,7 @@ export class BatchView {
 
   /** As declared in the header; -1 for a compressed legacy message. */
   get recordCount(): number {
-    if (this.magic === 2) return this.buffer.readInt32BE(this.start + BatchField.RECORD_COUNT)
+    if (this.magic === 2) return readInt32(this.buffer, this.start + BatchField.RECORD_COUNT)
     return this.isCompressed ? -1 : 1
   }
 
@@ -211,7 +212,7 @@ export class BatchView {
 
   /** v2 only. The checksum does not cover this field. */
   setPartitionLeaderEpoch(epoch: number): void {
-    this.buffer.writeInt32BE(epoch, this.start + BatchField.PARTITION_LEADER_EPOCH)
+    writeInt32(this.buffer, epoch, this.start + BatchField.PARTITION_LEADER_EPOCH)
   }
 
   /**
@@ -234,7 +235,7 @@ export class BatchView {
     this.buffer.writeInt16BE(attributes, this.start + BatchField.ATTRIBUTES)
     writeInt64(this.buffer, NO_PRODUCER_ID, this.start + BatchField.PRODUCER_ID)
     this.buffer.writeInt16BE(NO_PRODUCER_EPOCH, this.start + BatchField.PRODUCER_EPOCH)
-    this.buffer.writeInt32BE(NO_SEQUENCE, this.start + BatchField.BASE_SEQUENCE)
+    writeInt32(this.buffer, NO_SEQUENCE, this.start + BatchField.BASE_SEQUENCE)
     writeBatchCrc(this.buffer, this.start, this.end)
   }
 
@@ -259,7 +260,7 @@ export function writeBatchCrc(buffer: Buffer, start: number, end: number): void 
  * @throws ProtocolError CORRUPT_MESSAGE for an invalid size or magic
  */
 export function claimedBatchSize(buffer: Buffer, at: number): number {
-  const size = buffer.readInt32BE(at + BatchField.LENGTH)
+  const size = readInt32(buffer, at + BatchField.LENGTH)
   const magic = buffer[at + BatchField.MAGIC]!
   if (magic > 2) throw corrupt(`unknown record format (magic) ${magic}`)
   const least = magic === 2 ? BATCH_OVERHEAD - LOG_OVERHEAD : MESSAGE_OVERHEAD[magic as 0 | 1]
@@ -275,8 +276,8 @@ export function claimedBatchSize(buffer: Buffer, at: number): number {
 export function wholeBatchSize(buffer: Buffer, at: number, end = buffer.length): number {
   const rest = end - at
   if (rest < LOG_OVERHEAD) return 0
-  if (buffer.readInt32BE(at + BatchField.LENGTH) < MESSAGE_OVERHEAD[0]) {
-    throw corrupt(`an entry with an invalid size of ${buffer.readInt32BE(at + BatchField.LENGTH)} bytes`)
+  if (readInt32(buffer, at + BatchField.LENGTH) < MESSAGE_OVERHEAD[0]) {
+    throw corrupt(`an entry with an invalid size of ${readInt32(buffer, at + BatchField.LENGTH)} bytes`)
   }
   if (rest < HEADER_UP_TO_MAGIC) return 0
   const size = claimedBatchSize(buffer, at)

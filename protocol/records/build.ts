@@ -14,7 +14,7 @@ import {
   TimestampType,
   writeBatchCrc,
 } from './batch.ts'
-import { writeInt64 } from './int64.ts'
+import { writeInt64 } from './integers.ts'
 import { type RecordHeader, type RecordScan, readRecords } from './record.ts'
 import { sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts'
 

@@ -11,7 +11,7 @@ import {
   TimestampType,
 } from './batch.ts'
 import { invalidRecord } from './failures.ts'
-import { readInt64, writeInt64 } from './int64.ts'
+import { readInt64, writeInt64 } from './integers.ts'
 import type { ReadOptions } from './record.ts'
 
 /** A message of magic 0 or 1, possibly from a compressed wrapper. Key and value share memory with the input. */

@@ -68,7 +68,7 @@ export class Dispatcher {
   }
 
   /** Whether a test wants to see or change requests, which must be decoded then. */
-  get #isWatched(): boolean {
+  #isWatched(): boolean {
     const { requests, faults } = this.#services
     return requests !== undefined || faults?.isEmpty === false
   }
@@ -83,7 +83,7 @@ export class Dispatcher {
         ? this.#unsupportedApiVersions(correlationId, versions!)
         : notServed(header, versions)
     const context: RequestContext = { apiVersion, clientId: header.clientId ?? '', connection }
-    if (this.#forwarding?.isDirect(handler) && !this.#isWatched)
+    if (this.#forwarding?.isDirect(handler) && !this.#isWatched())
       return (await this.#forwarding.forward(handler, incoming, context)) ?? notServed(header, versions)
     let request: unknown
     try {

@@ -2,7 +2,7 @@
  * Removes entries with repeated keys: the last one replaces the first, in its place, as in Apache Kafka, which keeps
  * these entries in a map.
  */
-export function distinct<T>(entries: readonly T[], keyOf: (entry: T) => string): readonly T[] {
+export function distinct<T>(entries: readonly T[], keyOf: (entry: T) => string | number): readonly T[] {
   if (entries.length < 2) return entries
   const byKey = new Map(entries.map((entry) => [keyOf(entry), entry]))
   return byKey.size === entries.length ? entries : [...byKey.values()]

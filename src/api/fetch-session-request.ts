@@ -40,7 +40,9 @@ export function sessionRequest(
     sessionEpoch: request.sessionEpoch,
     byTopicId,
     fromFollower: replicaId >= 0,
-    partitions: distinct(partitions, ({ topic, topicId, partition }) => `${topicId}:${topic}:${partition}`),
+    partitions: distinct(partitions, ({ topic, topicId, partition }) =>
+      request.topics.length === 1 ? partition : `${topicId}:${topic}:${partition}`,
+    ),
     forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
       partitions.map((partition) => ({ topic: byTopicId ? nameOf(topicId) : topic, topicId, partition })),
     ),

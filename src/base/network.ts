@@ -34,8 +34,8 @@ export interface Socket {
   handle(handlers: SocketHandlers): void
   /**
    * Queues all chunks as one gathered write. They must not change until `onTaken`, which is called when the operating
-   * system has taken all of them, and never if that fails. Returns false if the peer reads slowly: wait for `onDrain`
-   * before the next write. Does nothing after `end` or once the socket is closed.
+   * system has taken all of them, perhaps during this call, and never if that fails. Returns false if the peer reads
+   * slowly: wait for `onDrain` before the next write. Does nothing after `end` or once the socket is closed.
    */
   write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean
   /** Queued bytes that the operating system has not taken yet. */

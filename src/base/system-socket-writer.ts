@@ -1,3 +1,4 @@
+import { writeSync, writevSync } from 'node:fs'
 import type net from 'node:net'
 import { MIN_STEP_BYTES } from './system-steps.ts'
 
@@ -26,7 +27,7 @@ export class SocketWriter {
 
   /** See `Socket.write`. */
   write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
-    if (!this.#isOpen) return true
+    if (!this.#isOpen()) return true
     let bytes = 0
     for (const chunk of chunks) bytes += chunk.length
     const isFirst = this.#backlog.length === 0
@@ -47,12 +48,12 @@ export class SocketWriter {
     this.#socket.destroySoon()
   }
 
-  get #isOpen(): boolean {
+  #isOpen(): boolean {
     return !this.#socket.destroyed && !this.#socket.writableEnded
   }
 
   #step(maxBytes: number): void {
-    if (!this.#isOpen || this.#backlog.length === 0) return
+    if (!this.#isOpen() || this.#backlog.length === 0) return
     const parts = this.#take(maxBytes)
     const isLast = this.#backlog.length === 0
     this.#send(
@@ -60,7 +61,7 @@ export class SocketWriter {
       () => {
         for (const part of parts) if (typeof part === 'function') part()
         const takenMs = performance.now()
-        if (isLast) this.onDrain()
+        if (isLast) process.nextTick(this.onDrain)
         else setImmediate(() => this.#step(this.#stepBytes(performance.now() - takenMs)))
       },
     )
@@ -82,14 +83,38 @@ export class SocketWriter {
 
   #send(chunks: readonly Uint8Array[], onTaken: (() => void) | undefined): void {
     const socket = this.#socket
-    const done = onTaken === undefined ? undefined : (error?: Error | null) => void (error || onTaken())
-    if (chunks.length === 1) {
-      socket.write(chunks[0]!, done)
+    const rest = withoutFirst(chunks, writeDirectly(socket, chunks))
+    if (rest.length === 0) {
+      onTaken?.()
       return
     }
-    const last = chunks.length - 1
+    const done = onTaken === undefined ? undefined : (error?: Error | null) => void (error || onTaken())
     socket.cork()
-    chunks.forEach((chunk, place) => void socket.write(chunk, place === last ? done : undefined))
+    rest.forEach((chunk, place) => void socket.write(chunk, place === rest.length - 1 ? done : undefined))
     socket.uncork()
   }
+}
+
+/**
+ * Writes to the socket's descriptor if nothing is queued, which spares the stream's work for each chunk. Returns the
+ * number of bytes that the operating system has taken. On Windows sockets have no descriptor.
+ */
+function writeDirectly(socket: net.Socket, chunks: readonly Uint8Array[]): number {
+  const fd = (socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
+  if (fd < 0 || socket.writableLength > 0) return 0
+  try {
+    return chunks.length === 1 ? writeSync(fd, chunks[0]!) : writevSync(fd, chunks)
+  } catch {
+    // The stream waits for room, or fails too and reports it.
+    return 0
+  }
+}
+
+function withoutFirst(chunks: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {
+  if (bytes === 0) return chunks
+  let left = bytes
+  for (let at = 0; at < chunks.length; left -= chunks[at++]!.length) {
+    if (left < chunks[at]!.length) return [chunks[at]!.subarray(left), ...chunks.slice(at + 1)]
+  }
+  return []
 }

@@ -76,7 +76,7 @@ export class LeaderEpochs {
    * are removed, such as an epoch that got no records.
    */
   assign(epoch: number, startOffset: number): void {
-    assert(epoch >= 0 && startOffset >= 0, `epoch ${epoch} cannot begin at ${startOffset}`)
+    assert(epoch >= 0 && startOffset >= 0, () => `epoch ${epoch} cannot begin at ${startOffset}`)
     const last = this.#entries.at(-1)
     if (last !== undefined && last.epoch === epoch && startOffset >= last.startOffset) return
     this.#entries = this.#entries.filter((entry) => entry.epoch < epoch && entry.startOffset < startOffset)

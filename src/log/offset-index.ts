@@ -24,7 +24,7 @@ export class OffsetIndex extends IndexFile {
 
   append(offset: number, position: number): void {
     const last = this.last()
-    assert(this.count === 0 || offset > last.offset, `${this.path}: offset ${offset} is not above ${last.offset}`)
+    assert(this.count === 0 || offset > last.offset, () => `${this.path}: offset ${offset} is not above ${last.offset}`)
     const entry = this.grow()
     this.#entries[2 * entry] = offset - this.baseOffset
     this.#entries[2 * entry + 1] = position

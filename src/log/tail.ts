@@ -5,6 +5,11 @@ import type { Segment } from './segment.ts'
 /** Limits for the newest batches kept in memory, per log and for all logs of a node. */
 export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024
 export const MAX_TAIL_BYTES = 64 * 1024 * 1024
+/**
+ * Limit of a log until a reader asks for older batches. Most readers are close to the end, and buffers that are reused
+ * soon are still in the processor's cache.
+ */
+const SHORT_TAIL_BYTES = 256 * 1024
 /** Chunks neither written nor read for this time are released, so that an idle node uses little memory. */
 export const TAIL_IDLE_MS = 10_000
 
@@ -123,6 +128,7 @@ export class Tail {
   #chunks: Chunk[] = []
   #first = 0
   #bytes = 0
+  #hasLateReader = false
   #arenaBytes = MIN_ARENA_BYTES
 
   constructor(memory: TailMemory, limitBytes = MAX_TAIL_BYTES_PER_LOG) {
@@ -167,8 +173,13 @@ export class Tail {
       this.#chunks.push(chunk)
       this.#memory.add(chunk)
     }
-    while (this.#bytes > this.#limit && this.#first < this.#chunks.length) this.evictOldest()
+    while (this.#isTooLong()) this.evictOldest()
     return { chunk, start, end: chunk.used }
+  }
+
+  #isTooLong(): boolean {
+    if (this.#bytes > this.#limit) return true
+    return !this.#hasLateReader && this.#bytes > SHORT_TAIL_BYTES && this.#chunks.length - this.#first > 1
   }
 
   /** Returns the size of a new buffer for copies: small at first, larger while the log is busy. */
@@ -188,6 +199,7 @@ export class Tail {
       this.#chunks = []
       this.#first = 0
       this.#arenaBytes = MIN_ARENA_BYTES
+      this.#hasLateReader = false
     } else if (this.#first > 64 && this.#first * 2 > this.#chunks.length) {
       this.#chunks = this.#chunks.slice(this.#first)
       this.#first = 0
@@ -222,7 +234,10 @@ export class Tail {
    */
   read(offset: number, maxBytes: number, upTo: number, minOneBatch: boolean): TailSlice | undefined {
     const oldest = this.#chunks[this.#first]
-    if (oldest === undefined || offset < oldest.firstOffset) return undefined
+    if (oldest === undefined || offset < oldest.firstOffset) {
+      this.#hasLateReader = true
+      return undefined
+    }
     let index = this.#chunkOf(offset)
     let chunk = this.#chunks[index]
     if (chunk === undefined) return undefined

@@ -1,4 +1,4 @@
-import { readInt64, writeInt64 } from '../../protocol/records/int64.ts'
+import { readInt64, writeInt64 } from '../../protocol/records/integers.ts'
 import { assert } from '../base/assert.ts'
 import type { Disk } from '../base/disk.ts'
 import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
@@ -33,7 +33,7 @@ export class TimeIndex extends IndexFile {
   maybeAppend({ timestamp, offset }: TimestampOffset, closing = false): void {
     const last = this.last()
     if (timestamp <= last.timestamp || (!closing && this.isFull)) return
-    assert(this.count === 0 || offset >= last.offset, `${this.path}: offset ${offset} is below ${last.offset}`)
+    assert(this.count === 0 || offset >= last.offset, () => `${this.path}: offset ${offset} is below ${last.offset}`)
     if (this.count >= this.maxEntries) return
     const entry = this.grow()
     this.#timestamps[entry] = timestamp

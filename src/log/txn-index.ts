@@ -1,4 +1,4 @@
-import { readInt64, writeInt64 } from '../../protocol/records/int64.ts'
+import { readInt64, writeInt64 } from '../../protocol/records/integers.ts'
 import type { Disk } from '../base/disk.ts'
 
 const ENTRY_BYTES = 34

@@ -48,7 +48,10 @@ export class LeaderState {
   updateFollower(brokerId: number, progress: FollowerProgress): boolean {
     const remote = this.#remotes.get(brokerId)
     const { topic, index } = this.#partition
-    assert(remote !== undefined, `broker ${brokerId} fetched ${topic}-${index} as a follower, but is not a replica`)
+    assert(
+      remote !== undefined,
+      () => `broker ${brokerId} fetched ${topic}-${index} as a follower, but is not a replica`,
+    )
     return remote.update(progress)
   }
 

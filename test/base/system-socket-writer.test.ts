@@ -9,21 +9,20 @@ import { MIN_STEP_BYTES } from '../../src/base/system-steps.ts'
 
 const CONTENT = randomBytes(1 << 20)
 
-/** Returns a writer whose steps are all of the smallest size, and a promise of all that its peer receives. */
-async function connected() {
+/** Returns a writer whose steps are all of one size, and a promise of all that its peer receives. */
+async function connected(stepBytes = MIN_STEP_BYTES) {
   const server = net.createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const received = buffer(net.connect((server.address() as net.AddressInfo).port, '127.0.0.1'))
   const [socket] = (await once(server, 'connection')) as [net.Socket]
   server.close()
-  return { socket, writer: new SocketWriter(socket, () => MIN_STEP_BYTES), received }
+  return { socket, writer: new SocketWriter(socket, () => stepBytes), received }
 }
 
 t.test('a large write goes in steps, counts as queued, and ends with a drain', async (t) => {
-  const { socket, writer, received } = await connected()
+  const { writer, received } = await connected()
   t.equal(writer.write([CONTENT]), false)
-  t.equal(socket.bytesWritten, MIN_STEP_BYTES)
-  t.ok(writer.queuedBytes >= CONTENT.length - MIN_STEP_BYTES)
+  t.equal(writer.queuedBytes, CONTENT.length - MIN_STEP_BYTES)
   await new Promise<void>((resolve) => {
     writer.onDrain = resolve
   })
@@ -48,6 +47,19 @@ t.test('writes of any sizes arrive in order, and their buffers may change once t
     return (await received).equals(expected)
   })
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 60 }))
+})
+
+t.test('what the operating system does not take at once is queued, and later writes stay behind it', async (t) => {
+  for (const chunks of [[CONTENT], [CONTENT.subarray(1), CONTENT], Array(3000).fill(CONTENT.subarray(0, 333))]) {
+    const { writer, received } = await connected(Number.POSITIVE_INFINITY)
+    const written: Buffer[] = []
+    while (writer.queuedBytes < 3 * CONTENT.length) {
+      writer.write(chunks)
+      written.push(...chunks)
+    }
+    writer.end()
+    t.ok((await received).equals(Buffer.concat(written)))
+  }
 })
 
 t.test('a write whose socket is destroyed between two steps is never reported as taken', async (t) => {

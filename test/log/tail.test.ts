@@ -67,6 +67,21 @@ t.test('a log keeps its newest batches up to its limit', async (t) => {
   t.equal(feed.tail.read(10, KIB, 11, true), undefined, 'larger than the limit')
 })
 
+t.test('a log keeps 256 KiB or one batch, and more from a late read until it is idle', async (t) => {
+  const feed = new Feed()
+  const keptAfter = (...sizes: number[]) => {
+    for (const kib of sizes) feed.add(own(kib * KIB))
+    return feed.memory.pinnedBytes / KIB
+  }
+  t.equal(keptAfter(100, 100, 100), 200)
+  t.ok(feed.tail.read(1, KIB, 3, true))
+  t.equal(keptAfter(500), 500)
+  t.equal(feed.tail.read(2, KIB, 4, true), undefined)
+  t.equal(keptAfter(100, 100, 100), 800)
+  feed.memory.evictIdle(Number.POSITIVE_INFINITY)
+  t.equal(keptAfter(100, 100, 100), 200)
+})
+
 t.test('above the limit of all logs the oldest chunk of any log is released', async (t) => {
   const memory = new TailMemory(100 * KIB)
   const a = new Feed(1000 * KIB, 0, memory)

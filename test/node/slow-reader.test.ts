@@ -44,6 +44,8 @@ async function produce(wire: Wire, letter: string): Promise<void> {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const { responses } = await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
     if (responses[0]!.partitionResponses[0]!.errorCode !== 0) throw new Error('not appended')
+    // A late read makes the tail of the log long.
+    if (i === 1) await wire.send(API_KEY.FETCH, 11, fetchBody(BATCHES))
   }
 }
 

@@ -369,11 +369,19 @@ t.test('reads from the disk keep the same limits', async (t) => {
   )
 })
 
-t.test('a fetch that reads from the disk is answered at once, with less than the minimum size', async (t) => {
+t.test('a fetch waits for the minimum size although its records are on disk', async (t) => {
   const w = world()
-  await w.produce(batchOf(1000))
+  for (let i = 0; i < 10; i++) await w.produce(batchOf(100_000))
   forgetTails(w)
-  t.equal(size((await w.fetchOne({}, { minBytes: 5000, maxWaitMs: 1000 })).records), 1000)
+  const asked = { fetchOffset: 6, partitionMaxBytes: 1_000_000 }
+  const fetched = watch(w.fetchOne(asked, { minBytes: 550_000, maxBytes: 1_000_000, maxWaitMs: 1000 }))
+  await w.time.run(100)
+  await w.produce(batchOf(100_000))
+  await w.time.run(100)
+  t.equal(fetched.value, undefined)
+  await w.produce(batchOf(100_000))
+  await w.time.run(100)
+  t.equal(size(fetched.value!.records), 600_000)
 })
 
 t.test('a fetch is answered if the topic is deleted or leadership is lost during the disk read', async (t) => {

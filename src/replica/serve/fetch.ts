@@ -137,21 +137,10 @@ class ParkedFetch implements DelayedOperation<Partition> {
 
   #count(place: number, partition: Partition, upTo: Offset): boolean {
     const room = this.#asked[place]!.partitionMaxBytes - this.#counted[place]!
-    const slice = partition.log.read({
-      offset: this.#countedTo[place]!,
-      maxBytes: room,
-      upTo,
-      minOneBatch: false,
-    })
-    // Records on disk are old, so there are enough bytes for a response.
-    if (slice instanceof Promise) {
-      slice.catch(() => {})
-      return true
-    }
-    giveBack(slice.records)
-    this.#counted[place] = this.#counted[place]! + slice.bytes
+    const bytes = Math.min(room, partition.log.bytesBetween(this.#countedTo[place]!, upTo))
+    this.#counted[place] = this.#counted[place]! + bytes
     this.#countedTo[place] = upTo
-    this.#bytes += slice.bytes
+    this.#bytes += bytes
     return this.#bytes >= this.#request.minBytes
   }
 }

@@ -12,7 +12,7 @@ import {
   wholeBatchSize,
   writeBatchCrc,
 } from '../../../protocol/records/batch.ts'
-import { readInt64, writeInt64 } from '../../../protocol/records/int64.ts'
+import { readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
 import { failsWith, golden, LOG_APPEND_TIME_MS, MAX_TIMESTAMP } from './fixtures.ts'
 
 t.test('the header fields of a v2 batch are read', async (t) => {

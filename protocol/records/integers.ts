@@ -1,0 +1,43 @@
+/** Big-endian integers. Node 20 does not inline the methods of Buffer, and each batch has its header read many times. */
+
+const HIGH = 2 ** 32
+const MAX_INT64 = 2n ** 63n - 1n
+
+function ensureWithin(buffer: Buffer, at: number, bytes: number): void {
+  if (!(at >= 0 && at + bytes <= buffer.length)) throw new RangeError('an integer lies outside of its buffer')
+}
+
+export function readInt16(buffer: Buffer, at: number): number {
+  ensureWithin(buffer, at, 2)
+  return ((buffer[at]! << 24) >> 16) | buffer[at + 1]!
+}
+
+export function readInt32(buffer: Buffer, at: number): number {
+  ensureWithin(buffer, at, 4)
+  return (buffer[at]! << 24) | (buffer[at + 1]! << 16) | (buffer[at + 2]! << 8) | buffer[at + 3]!
+}
+
+/** Writes the lowest 32 bits of `value`. */
+export function writeInt32(buffer: Buffer, value: number, at: number): void {
+  ensureWithin(buffer, at, 4)
+  buffer[at] = value >>> 24
+  buffer[at + 1] = value >>> 16
+  buffer[at + 2] = value >>> 8
+  buffer[at + 3] = value
+}
+
+/** Reads a signed 64-bit integer: exact within 2^53, the nearest double beyond. */
+export function readInt64(buffer: Buffer, at: number): number {
+  return readInt32(buffer, at) * HIGH + (readInt32(buffer, at + 4) >>> 0)
+}
+
+export function writeInt64(buffer: Buffer, value: number, at: number): void {
+  if (Number.isSafeInteger(value)) {
+    writeInt32(buffer, Math.floor(value / HIGH), at)
+    writeInt32(buffer, value, at + 4)
+    return
+  }
+  // readInt64 rounds values close to 2^63 - 1 up to 2^63, which does not fit.
+  const exact = BigInt(value)
+  buffer.writeBigInt64BE(exact > MAX_INT64 ? MAX_INT64 : exact, at)
+}
