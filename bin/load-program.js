@@ -7,6 +7,12 @@ const { Script } = require('node:vm')
 const filename = join(__dirname, '../dist/program/main.js')
 const cacheFile = join(__dirname, `../dist/program/${process.version}-${process.platform}-${process.arch}.cache`)
 
+/** A function of its own, so that the bytes of the cache are garbage before the program runs. */
+function compile() {
+  const cachedData = existsSync(cacheFile) ? readFileSync(cacheFile) : undefined
+  return new Script(readFileSync(filename, 'utf8'), { filename, cachedData })
+}
+
 /** Returns the script, whose `createCachedData` has the bytecode of all functions that have run so far. */
 function loadProgram() {
   if (!existsSync(filename)) {
@@ -15,8 +21,7 @@ function loadProgram() {
   }
   // An error here means that stderr was closed, for example by a pipe. It must not crash the broker.
   process.stderr.on('error', () => {})
-  const cachedData = existsSync(cacheFile) ? readFileSync(cacheFile) : undefined
-  const script = new Script(readFileSync(filename, 'utf8'), { filename, cachedData })
+  const script = compile()
   script.runInThisContext()(createRequire(filename), filename)
   return script
 }
