@@ -1,8 +1,9 @@
 import { ClusterClient } from './cluster-client.ts'
+import { inEachLayout } from './each-layout.ts'
 import { Ledger } from './ledger.ts'
 import { KafkaJsGroup, KafkaJsLoad, KcatLoad, type Load } from './loads.ts'
-import { LAYOUTS, Nodes, SOAK_TIMES } from './nodes.ts'
-import { type Checks, type Outcome, type SoakRun, say, total, withNodes } from './outcome.ts'
+import { type Nodes, SOAK_TIMES } from './nodes.ts'
+import { type Checks, type Outcome, type SoakRun, say } from './outcome.ts'
 import { Probe } from './probe.ts'
 import { Tail } from './tail.ts'
 import { sleep, spread, until } from './waiting.ts'
@@ -26,15 +27,8 @@ const DOWN_MS = 7000
  * acks=all and min.insync.replicas=2. At the end kills and restarts all nodes at once. No acknowledged record may be
  * lost, and none of an idempotent producer duplicated. Reports how long partitions were unavailable.
  */
-export async function clusterSoak(run: SoakRun): Promise<Outcome> {
-  const outcomes: Outcome[] = []
-  for (const layout of run.layouts) {
-    const start = () => Nodes.start({ random: run.random, roles: LAYOUTS[layout]!, config: CONFIG })
-    const minutes = run.minutes / run.layouts.length
-    const name = `three brokers and three controllers, ${layout}`
-    outcomes.push(await withNodes(run, name, start, (nodes, checks) => killAround(run, nodes, checks, minutes)))
-  }
-  return total(outcomes)
+export function clusterSoak(run: SoakRun): Promise<Outcome> {
+  return inEachLayout(run, CONFIG, (nodes, checks) => killAround(run, nodes, checks, run.minutes / run.layouts.length))
 }
 
 async function killAround(run: SoakRun, nodes: Nodes, checks: Checks, minutes: number): Promise<void> {

@@ -1,21 +1,16 @@
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ClusterClient } from './cluster-client.ts'
-import { LAYOUTS, Nodes, SOAK_TIMES } from './nodes.ts'
-import { type Checks, type Outcome, type SoakRun, say, total, withNodes } from './outcome.ts'
+import { inEachLayout } from './each-layout.ts'
+import { type Nodes, SOAK_TIMES } from './nodes.ts'
+import { type Checks, type Outcome, type SoakRun, say } from './outcome.ts'
 import { sleep, spread, until } from './waiting.ts'
 
 /** Default of `controller.quorum.election.timeout.ms`, which the soak test does not change. */
 const ELECTION_TIMEOUT_MS = 1000
 
 /** Kills the active controller `count` times, and measures how long it takes until another one serves requests. */
-export async function controllerSoak(run: SoakRun, count: number): Promise<Outcome> {
-  const outcomes: Outcome[] = []
-  for (const layout of run.layouts) {
-    const start = () => Nodes.start({ random: run.random, roles: LAYOUTS[layout]!, config: SOAK_TIMES })
-    const name = `three brokers and three controllers, ${layout}`
-    outcomes.push(await withNodes(run, name, start, (nodes, checks) => killControllers(run, nodes, checks, count)))
-  }
-  return total(outcomes)
+export function controllerSoak(run: SoakRun, count: number): Promise<Outcome> {
+  return inEachLayout(run, SOAK_TIMES, (nodes, checks) => killControllers(run, nodes, checks, count))
 }
 
 async function killControllers(run: SoakRun, nodes: Nodes, checks: Checks, count: number): Promise<void> {

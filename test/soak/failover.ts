@@ -1,9 +1,10 @@
 import { REPLICATED, verify } from './cluster.ts'
 import { ClusterClient } from './cluster-client.ts'
+import { inEachLayout } from './each-layout.ts'
 import { Ledger } from './ledger.ts'
 import { KafkaJsLoad, KcatLoad, type Load } from './loads.ts'
-import { LAYOUTS, Nodes } from './nodes.ts'
-import { type Checks, type Outcome, type SoakRun, say, total, withNodes } from './outcome.ts'
+import type { Nodes } from './nodes.ts'
+import { type Checks, type Outcome, type SoakRun, say } from './outcome.ts'
 import { Probe } from './probe.ts'
 import { sleep, spread, until } from './waiting.ts'
 
@@ -15,14 +16,8 @@ const PAUSE_MS = 300
  * Kills the leader of a partition `count` times while clients write with acks=all, in a cluster with default timeouts.
  * Reports how long it takes until all partitions accept writes again, and until the restarted node is ready.
  */
-export async function failoverSoak(run: SoakRun, count: number): Promise<Outcome> {
-  const outcomes: Outcome[] = []
-  for (const layout of run.layouts) {
-    const start = () => Nodes.start({ random: run.random, roles: LAYOUTS[layout]!, config: REPLICATED })
-    const name = `three brokers and three controllers, ${layout}`
-    outcomes.push(await withNodes(run, name, start, (nodes, checks) => killLeaders(run, nodes, checks, count)))
-  }
-  return total(outcomes)
+export function failoverSoak(run: SoakRun, count: number): Promise<Outcome> {
+  return inEachLayout(run, REPLICATED, (nodes, checks) => killLeaders(run, nodes, checks, count))
 }
 
 async function killLeaders({ random }: SoakRun, nodes: Nodes, checks: Checks, count: number): Promise<void> {
