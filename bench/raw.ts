@@ -14,7 +14,8 @@ const SIZE_BYTES = 4
 const [kind, json] = process.argv.slice(2)
 const options = JSON.parse(json!) as { dir?: string; files?: number; writeBytes?: number; answerBytes: number }
 
-const answer = Buffer.alloc(SIZE_BYTES + options.answerBytes)
+// Filled: Linux maps all untouched pages to one page of zeros, which is copied faster than any real data.
+const answer = Buffer.alloc(SIZE_BYTES + options.answerBytes, 1)
 answer.writeInt32BE(options.answerBytes, 0)
 
 const files =

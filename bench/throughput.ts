@@ -85,10 +85,10 @@ async function ourTarget({ bootstrap, pid }: Settings, dir: string): Promise<Tar
 
 /**
  * Writes a file as large as the data of a round. On a virtual machine the first use of a memory page is slow, and the
- * page cache would need new pages in the first round.
+ * host may take free pages back within seconds.
  */
-function touchPageCache(dir: string, bytes: number): void {
-  const path = join(dir, 'touched')
+export function touchPageCache(bytes: number): void {
+  const path = join(tmpdir(), `odradek-bench-pages-${process.pid}`)
   const file = openSync(path, 'w')
   const block = Buffer.alloc(MIB, 1)
   for (let at = 0; at < bytes; at += block.length) writeSync(file, block)
@@ -112,6 +112,7 @@ export async function produce(settings: Settings): Promise<object> {
     const broker = await ourTarget(settings, dir)
     const topic = `produce-${Date.now()}-${round}`
     await createTopic(broker.address, topic, PARTITIONS)
+    touchPageCache(settings.megabytes * 1.5e6)
     rows.ours.push(await runProduce(broker, settings, produceRequest(topic, PARTITIONS, batch)))
     brokerMiB = residentMiB(broker.pid)
     await broker.stop()
@@ -121,12 +122,12 @@ export async function produce(settings: Settings): Promise<object> {
     const request = produceRequest('produce-0000000000000-0', PARTITIONS, batch)
     const rawDir = mkdtempSync(join(dir, 'raw-'))
     const sink = await startRaw('sink', { dir: rawDir, files, writeBytes, answerBytes: SMALL_ANSWER_BYTES })
+    touchPageCache(settings.megabytes * 1.5e6)
     into.push(await run(sink, { ...load, request: request.toString('base64'), check: null }, request.length))
     await sink.stop()
     rmSync(rawDir, { recursive: true })
   }
   try {
-    touchPageCache(dir, settings.megabytes * 1.5e6)
     for (let round = 0; round < settings.rounds; round++) {
       await brokerRun(round)
       await rawRun(rows.raw, 1, Number.MAX_SAFE_INTEGER)

@@ -2,7 +2,7 @@ import { runLoad } from '../child.ts'
 import { Connection } from '../connection.ts'
 import type { LoadOptions } from '../load.ts'
 import type { Settings } from '../main.ts'
-import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row, runFetch, runProduce } from '../throughput.ts'
+import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row, runFetch, runProduce, touchPageCache } from '../throughput.ts'
 import { batchOf, createTopic, deleteTopic, PRODUCE_VERSION, produceRequest } from '../workload.ts'
 import { type Contender, type Figures, rated, settle } from './contender.ts'
 import type { JavaLoad } from './java-load.ts'
@@ -41,6 +41,7 @@ export async function runWorkload(workload: Workload, run: Omit<Run, 'topic'>): 
   const topic = `load-${topics++}`
   await createTopic(contender.bootstrap[0]!, topic, workload.partitions, contender.all.length)
   await settle(contender)
+  touchPageCache(run.settings.megabytes * 1.5e6)
   const figures = await workload.measure({ ...run, topic })
   await deleteTopic(contender.bootstrap[0]!, topic)
   await settle(contender)
@@ -87,6 +88,17 @@ const javaConsume = (consumers: number, share: number): Workload => ({
     return rated(contender, records * RECORD_BYTES * consumers, () =>
       java.run('consume', contender.bootstrap.join(), topic, 1, consumers, records),
     )
+  },
+})
+
+/** Returns a workload of one Java producer at a steady rate. By default a record waits for up to 5 ms in the client. */
+const javaLatency = (...config: string[]): Workload => ({
+  partitions: 1,
+  async measure({ contender, java, topic }) {
+    const perSecond = 1000
+    const words = [1, 1, perSecond * LATENCY_SECONDS, RECORD_BYTES, perSecond, ...config]
+    const { p50, p99 } = await java.run('produce', contender.bootstrap.join(), topic, ...words)
+    return { 'p50 ms': p50, 'p99 ms': p99 }
   },
 })
 
@@ -150,15 +162,8 @@ export const ONE_NODE: Workloads = {
 
 export const THREE_NODES: Workloads = {
   '3 nodes, Java producer, defaults': javaProduce({ share: 0.5 }),
-  '3 nodes, 1,000 records a second': {
-    partitions: 1,
-    async measure({ contender, java, topic }) {
-      const perSecond = 1000
-      const words = [1, 1, perSecond * LATENCY_SECONDS, RECORD_BYTES, perSecond]
-      const { p50, p99 } = await java.run('produce', contender.bootstrap.join(), topic, ...words)
-      return { 'p50 ms': p50, 'p99 ms': p99 }
-    },
-  },
+  '3 nodes, 1,000 records a second': javaLatency(),
+  '3 nodes, 1,000 records a second, linger.ms=0': javaLatency('linger.ms=0'),
 }
 
 export const BESIDE_KFAKE: Workloads = {
