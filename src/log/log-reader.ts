@@ -40,21 +40,6 @@ export class LogReader {
     return this.#readFromDisk({ ...options, upTo })
   }
 
-  /**
-   * Does not read from disk. For batches that are not in memory the result is an upper bound: from the index entry
-   * before `offset` to the end of the segment.
-   */
-  bytesBetween(offset: number, upTo: number): number {
-    const { tail, segments } = this.#log
-    const slice = tail.read(offset, Number.POSITIVE_INFINITY, upTo, false)
-    if (slice !== undefined) {
-      giveBack(slice.records)
-      return slice.bytes
-    }
-    const segment = segments.holding(offset)
-    return segment === undefined ? 0 : segment.writtenBytes - segment.offsetIndex.lookup(offset).position
-  }
-
   async #readFromDisk(options: ReadOptions): Promise<FetchSlice> {
     const { segments } = this.#log
     let segment = segments.holding(options.offset)

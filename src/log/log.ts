@@ -230,11 +230,6 @@ export class Log {
     return (segments.holding(offset)?.baseOffset ?? -1) < (segments.holding(bound)?.baseOffset ?? -1)
   }
 
-  /** Returns the size of the batches from `offset` to `upTo` in one segment; see `LogReader.bytesBetween`. */
-  bytesBetween(offset: number, upTo: number): number {
-    return this.#reader.bytesBetween(offset, upTo)
-  }
-
   get sizeBytes(): number {
     return this.#state.segments.all.reduce((sum, segment) => sum + segment.sizeBytes, 0)
   }

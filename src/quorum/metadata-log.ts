@@ -44,6 +44,7 @@ interface MetadataLogOptions {
 export class MetadataLog implements LogView {
   readonly log: Log
   readonly snapshots: SnapshotStore
+  #truncations = 0
   readonly #voters = new VoterHistory()
   readonly #environment: LogEnvironment
 
@@ -183,21 +184,24 @@ export class MetadataLog implements LogView {
   }
 
   truncateTo(offset: Offset): void {
+    this.#truncations++
     this.log.truncateTo(offset)
     this.#voters.truncateTo(offset)
   }
 
   /** Resets the log to start and end at the end of a downloaded snapshot, and removes older snapshots. */
   resetTo(id: SnapshotId): void {
+    this.#truncations++
     this.log.truncateFullyAndStartAt(id.offset)
     this.#voters.restart(this.snapshots.controls(id), id.offset)
     this.snapshots.removeBelow(id.offset)
   }
 
-  /** Reads the records of a Fetch response. */
+  /** Reads the records of a Fetch response; none after a truncation, since they could be those of another leader. */
   async read({ offset, maxBytes }: LogRead): Promise<Buffer[]> {
+    const truncations = this.#truncations
     const { records } = await this.log.read({ offset, maxBytes, upTo: this.endOffset, minOneBatch: true })
-    return records
+    return truncations === this.#truncations ? records : []
   }
 
   /** Returns the decoded batches from the one at `offset` on. Reads the disk synchronously. */

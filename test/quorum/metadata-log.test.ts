@@ -37,6 +37,15 @@ t.test('a power failure that takes the end of a segment also takes the later one
   t.equal(reopen().endOffset, gapOffset)
 })
 
+t.test('a read from disk does not return records that replaced its own', async (t) => {
+  const log = filled().reopen()
+  const read = log.read({ offset: 0, maxBytes: 1000 })
+  log.truncateTo(0)
+  log.appendRecords([{ type: 'TopicRecord', version: 0, value: { name: 'new', topicId: log.log.topicId } }], 2)
+  t.same(await read, [])
+  t.equal((await log.read({ offset: 0, maxBytes: 1000 })).length, 1)
+})
+
 t.test('a gap below the latest snapshot costs no later record', async (t) => {
   const { log, reopen } = filled()
   const writer = log.snapshots.create({ offset: 7, epoch: 1 })

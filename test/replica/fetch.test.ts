@@ -374,7 +374,7 @@ t.test('a fetch waits for the minimum size although its records are on disk', as
   for (let i = 0; i < 10; i++) await w.produce(batchOf(100_000))
   forgetTails(w)
   const asked = { fetchOffset: 6, partitionMaxBytes: 1_000_000 }
-  const fetched = watch(w.fetchOne(asked, { minBytes: 550_000, maxBytes: 1_000_000, maxWaitMs: 1000 }))
+  const fetched = watch(w.fetchOne(asked, { minBytes: 500_001, maxBytes: 1_000_000, maxWaitMs: 1000 }))
   await w.time.run(100)
   await w.produce(batchOf(100_000))
   await w.time.run(100)
@@ -382,6 +382,19 @@ t.test('a fetch waits for the minimum size although its records are on disk', as
   await w.produce(batchOf(100_000))
   await w.time.run(100)
   t.equal(size(fetched.value!.records), 600_000)
+})
+
+t.test('a fetch gets no records that replaced those it was reading from disk', async (t) => {
+  const w = world()
+  await w.produce(batchOf(1000))
+  forgetTails(w)
+  const fetched = w.fetchOne({}, { maxWaitMs: 0 })
+  const partition = w.partition('t', 0)
+  partition.truncateTo(0)
+  void w.append([{ records: batchOf(777) }])
+  partition.log.write()
+  const { errorCode, records } = await fetched
+  t.same([errorCode, records], [ErrorCode.NOT_LEADER_OR_FOLLOWER, []])
 })
 
 t.test('a fetch is answered if the topic is deleted or leadership is lost during the disk read', async (t) => {

@@ -37,6 +37,8 @@ export interface ReadOutcome {
   bytes: number
   /** An error, a diverging epoch or a preferred replica: the response is sent without waiting for more records. */
   isUrgent: boolean
+  /** Sizes of the reads from disk that only their partition's limit has cut, for a fetch that waits for more. */
+  fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
 
 /** Returns whether the replication quota delays this fetch. Only followers outside the ISR are throttled. */
@@ -89,7 +91,7 @@ class ReadPass {
   readonly #request: FetchRequest
   readonly #asked: readonly FetchPartition[]
   readonly #noteFollower: boolean
-  readonly #outcome: ReadOutcome = { results: [], partitions: [], bytes: 0, isUrgent: false }
+  readonly #outcome: ReadOutcome = { results: [], partitions: [], bytes: 0, isUrgent: false, fromDisk: undefined }
   #remaining: number
   /** True until records are found: the first batch is returned whole, even if it exceeds the limits. */
   #minOneBatch: boolean
@@ -271,7 +273,20 @@ class ReadPass {
       if (!(read instanceof Promise)) return fill(read)
       this.#takenBytes += maxBytes
       this.#manager.fetchMemory.take(maxBytes)
-      return read.then(fill).catch(failed)
+      const { truncations } = partition
+      const arrived = (slice: FetchSlice): FetchPartitionResult => {
+        // The records may be those of a new leader, for which neither `upTo` nor the check of epochs holds.
+        if (partition.truncations !== truncations) {
+          giveBack(slice.records)
+          return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+        }
+        if (slice.bytes < maxBytes || maxBytes === asked.partitionMaxBytes) {
+          this.#outcome.fromDisk ??= new Map()
+          this.#outcome.fromDisk.set(asked, { bytes: slice.bytes, upTo })
+        }
+        return fill(slice)
+      }
+      return read.then(arrived).catch(failed)
     } catch (error) {
       return failed(error)
     }

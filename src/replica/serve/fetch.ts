@@ -74,6 +74,7 @@ class ParkedFetch implements DelayedOperation<Partition> {
   readonly #counted: number[]
   readonly #countedTo: Offset[]
   #bytes = 0
+  readonly #fromDisk: ReadOutcome['fromDisk']
 
   constructor(
     manager: ReplicaManager,
@@ -88,6 +89,7 @@ class ParkedFetch implements DelayedOperation<Partition> {
     // A fetch with an unknown partition has an error, so it does not wait.
     this.#partitions = outcome.partitions as Partition[]
     this.#resolve = resolve
+    this.#fromDisk = outcome.fromDisk
     this.#counted = asked.map(() => 0)
     this.#countedTo = asked.map(({ fetchOffset }) => fetchOffset)
   }
@@ -136,8 +138,26 @@ class ParkedFetch implements DelayedOperation<Partition> {
   }
 
   #count(place: number, partition: Partition, upTo: Offset): boolean {
+    const known = this.#fromDisk?.get(this.#asked[place]!)
+    if (known !== undefined && this.#countedTo[place]! < known.upTo)
+      return this.#add(place, known.bytes, known.upTo) || this.#isEnough(place)
     const room = this.#asked[place]!.partitionMaxBytes - this.#counted[place]!
-    const bytes = Math.min(room, partition.log.bytesBetween(this.#countedTo[place]!, upTo))
+    const slice = partition.log.read({
+      offset: this.#countedTo[place]!,
+      maxBytes: room,
+      upTo,
+      minOneBatch: false,
+    })
+    // More has become readable at once than the tail holds: a response is better than a read only to count it.
+    if (slice instanceof Promise) {
+      slice.catch(() => {})
+      return true
+    }
+    giveBack(slice.records)
+    return this.#add(place, slice.bytes, upTo)
+  }
+
+  #add(place: number, bytes: number, upTo: Offset): boolean {
     this.#counted[place] = this.#counted[place]! + bytes
     this.#countedTo[place] = upTo
     this.#bytes += bytes

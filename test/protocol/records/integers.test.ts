@@ -1,0 +1,24 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { readInt16, readInt32, readInt64, writeInt64 } from '../../../protocol/records/integers.ts'
+
+t.test('integers have the bytes that Buffer gives them', async (t) => {
+  const property = fc.property(fc.maxSafeInteger(), fc.nat(4), (value, at) => {
+    const buffer = Buffer.alloc(8)
+    writeInt64(buffer, value, 0)
+    return (
+      buffer.readBigInt64BE() === BigInt(value) &&
+      readInt64(buffer, 0) === value &&
+      readInt32(buffer, at) === buffer.readInt32BE(at) &&
+      readInt16(buffer, at) === buffer.readInt16BE(at)
+    )
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 1000 }))
+})
+
+t.test('an integer outside of its buffer is an error', async (t) => {
+  const buffer = Buffer.alloc(8)
+  t.throws(() => readInt16(buffer, 7), RangeError)
+  t.throws(() => readInt32(buffer, -1), RangeError)
+  t.throws(() => writeInt64(buffer, 0, 1), RangeError)
+})
