@@ -332,6 +332,8 @@ export class Peer {
     this.#options.system.timers.soon(() => {
       this.#flushScheduled = false
       this.#outbox.flush()
+      // No drain follows if the operating system has taken all at once.
+      this.#sendWaiting()
     })
   }
 

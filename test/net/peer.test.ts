@@ -215,6 +215,21 @@ t.test('sendOneWay does not wait for a response', async (t) => {
   t.equal(peer.inFlight, 0)
 })
 
+t.test('requests that wait for room are sent although no drain and no response follows', async (t) => {
+  const { open, settle, system } = await world(() => ({ kind: 'none' }))
+  const socket = system.network.connect({ host: 'localhost', port: 9092 }, { timeoutMs: 1000 })
+  system.network.connect = () => socket
+  const peer = await open()
+  let writes = 0
+  // As if the operating system took any amount at once.
+  Object.assign(await socket, { write: () => ++writes > 0 })
+  const topicData = [{ name: 't', partitionData: [{ index: 0, records: Buffer.alloc(5_000_000) }] }]
+  for (let i = 0; i < 3; i++)
+    void peer.sendOneWay(API_KEY.PRODUCE, { acks: 0, timeoutMs: 1, topicData }, { version: 9 })
+  await settle()
+  t.equal(writes, 3)
+})
+
 t.test('the error for an oversized response does not name a configuration key of the broker', async (t) => {
   const { system, time } = await memoryServer()
   const size = Buffer.alloc(4)
