@@ -75,7 +75,8 @@ export function createProgram(args: readonly string[]): Argv {
     .check(checkWholeNumbers)
     .middleware(readBootstrap)
     .fail((message, error, usage) => {
-      if (error instanceof Error) throw error
+      // A YError is that of the parser, such as for an option without its value.
+      if (error instanceof Error && error.name !== 'YError') throw error
       throw usageError(message, currentCommand(program, usage))
     })
   return program

@@ -71,6 +71,7 @@ export const startCommand: CommandModule = {
       })
       .option('processes', {
         type: 'number',
+        requiresArg: true,
         describe:
           'number of nodes of a configured cluster to run on this machine, each as a process, to use more cores',
       })
@@ -83,7 +84,8 @@ export const startCommand: CommandModule = {
         type: 'string',
         describe: 'like --metrics; tests also control the broker there: odradek control --help',
       })
-      .conflicts('controls', ['metrics', 'processes'])
+      .conflicts('controls', 'metrics')
+      .conflicts('processes', ['controls', 'port', 'host'])
       .option('node-id', { type: 'number', describe: 'id of this node [default: 1]' })
       .option('log-level', { alias: 'l', choices: LOG_LEVELS, describe: 'least severe level to log [default: info]' })
       .option('log-format', { choices: ['text', 'json'] as const, describe: 'format of log lines [default: text]' }),

@@ -1,11 +1,14 @@
 import type { Argv, CommandModule } from 'yargs'
 import { createSystem } from '../base/system.ts'
 import { type BrokerConfig, readPropertiesFile, resolveConfig } from '../node/config/config.ts'
-import { type FirstVoters, formatStorage, newUuid, storageInfo } from '../node/storage/format-storage.ts'
+import { machineNodes } from '../node/config/machine-nodes.ts'
+import { refuseShared } from '../node/storage/data-dirs.ts'
+import { type FirstVoters, formatStorage, newUuid, storageDirs, storageInfo } from '../node/storage/format-storage.ts'
 import { CommandError } from './command-error.ts'
 
 interface FormatArguments {
   config: string
+  processes: number | undefined
   clusterId: string
   standalone: boolean
   /** False for --no-initial-controllers. */
@@ -39,7 +42,13 @@ export const storageCommand: CommandModule = {
 }
 
 const configOption = (yargs: Argv) =>
-  yargs.option('config', { alias: 'c', type: 'string', demandOption: true, describe: 'a server.properties file' })
+  yargs
+    .option('config', { alias: 'c', type: 'string', demandOption: true, describe: 'a server.properties file' })
+    .option('processes', {
+      type: 'number',
+      requiresArg: true,
+      describe: 'as for start: use the directories of the first of the nodes of this machine',
+    })
 
 const formatOptions = (yargs: Argv) =>
   configOption(yargs)
@@ -79,8 +88,13 @@ const formatOptions = (yargs: Argv) =>
       describe: 'skip directories that are already formatted',
     })
 
-const configOf = ({ config }: FormatArguments): BrokerConfig =>
-  resolveConfig({ file: readPropertiesFile(config) }).values
+function configOf({ config, processes }: FormatArguments): BrokerConfig {
+  const file = readPropertiesFile(config)
+  if (processes !== undefined) return machineNodes({ file }, 1).first.config.values
+  const { values } = resolveConfig({ file })
+  storageDirs(values).forEach(refuseShared)
+  return values
+}
 
 function info(options: FormatArguments): void {
   for (const { dir, meta } of storageInfo(createSystem(), configOf(options))) {

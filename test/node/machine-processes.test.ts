@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -57,6 +58,31 @@ t.test('if a further process cannot start, all end', async (t) => {
     stdout: /^$/,
     stderr: /node-1001.*node 1001 has ended \(exit code 1\)/s,
   })
+})
+
+t.test('storage formats the first node with --processes, and then refuses the shared directory without', async (t) => {
+  const dir = t.testdir()
+  const config = join(dir, 'server.properties')
+  const settings = { ...SETTINGS, 'log.dirs': dir.replaceAll('\\', '/') }
+  writeFileSync(
+    config,
+    Object.entries(settings)
+      .map((pair) => pair.join('='))
+      .join('\n'),
+  )
+  const format = ['storage', 'format', '-t', '4L6g3nShT-eMCtK--X86sw', '-c', config]
+  t.match(await run([...format, '--processes', '2']), { code: 0, stdout: /^Formatted .*node-1\./ })
+  t.match(await run(format), { code: 1, stderr: /other nodes \(node-1\): give --processes/ })
+})
+
+t.test('directories of nodes that no longer run are named', async (t) => {
+  const formatted = () => ({ 'meta.properties': '' })
+  const dataDir = t.testdir({ 'node-1': formatted(), 'node-1001': formatted(), 'node-2001': formatted() })
+  t.same(machineNodes({ file: SETTINGS, dataDir }, 2).unused, ['node-2001'])
+})
+
+t.test('--processes without a number is a usage error', async (t) => {
+  t.match(await run(['start', '--processes']), { code: 1, stderr: /^odradek: Not enough arguments.*\nUsage/ })
 })
 
 t.test('each further node has its own id, ports and directories', async (t) => {

@@ -1,8 +1,9 @@
 import { hostname } from 'node:os'
+import { basename } from 'node:path'
 import type { HostPort } from '../../base/network.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { parseAdminListener } from '../metrics/admin-server.ts'
-import { isFormatted, metadataDirOf, nodeDirectory } from '../storage/data-dirs.ts'
+import { isFormatted, metadataDirOf, nodeDirectory, nodesIn } from '../storage/data-dirs.ts'
 import { type BrokerConfig, ConfigError } from './config.ts'
 import { isBroker, nodeListeners } from './listeners.ts'
 import { type NodeSetup, type StartOptions, setUp } from './options.ts'
@@ -16,6 +17,8 @@ export interface MachineNodes {
   readonly first: NodeSetup
   /** Brokers without the controller role. */
   readonly others: readonly StartOptions[]
+  /** Names of directories that no node uses: more processes ran before. */
+  readonly unused: readonly string[]
 }
 
 /** Derives the nodes of `start --processes` from the configuration of the first one (ADR 12). Throws ConfigError. */
@@ -31,13 +34,15 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
       ...options.flags,
       'broker.rack': values['broker.rack'] ?? hostname(),
       ...directories(configured, nodeId),
-      ...(place === 0 ? { listeners: values.listeners.join() } : furtherBroker(values, place)),
+      ...(place === 0 ? {} : furtherBroker(values, place)),
     }
     return { nodeId, flags, environment, file, logLevel, logFormat }
   })
   const setups = nodes.map(setUp)
   for (const { config } of setups) nodeListeners(config.values)
-  return { first: { ...setups[0]!, temporary, topics }, others: nodes.slice(1) }
+  const used = setups.map(({ dataDirs }) => basename(dataDirs[0]!))
+  const unused = nodesIn(configured.dataDirs[0]!).filter((name) => !used.includes(name))
+  return { first: { ...setups[0]!, temporary, topics }, others: nodes.slice(1), unused }
 }
 
 function check(setup: NodeSetup): void {
@@ -50,7 +55,7 @@ function check(setup: NodeSetup): void {
     )
   if (values['node.id'] >= ID_STEP)
     throw new ConfigError(`--processes needs a node.id below ${ID_STEP}: higher ids are those of the further nodes.`)
-  const used = [...setup.dataDirs, metadataDirOf(setup)].find(isFormatted)
+  const used = [...setup.dataDirs, metadataDirOf(setup)].find((dir) => isFormatted(dir) && nodesIn(dir).length === 0)
   if (used !== undefined)
     throw new ConfigError(
       `${used} holds the data of one node, but with --processes each has a directory below it: ` +

@@ -1,5 +1,8 @@
 import { type ChildProcess, fork } from 'node:child_process'
+import type { Logger } from '../../base/logger.ts'
 import type { StartOptions } from '../config/options.ts'
+
+const REPORT_WAIT_MS = 10_000
 
 /** The only message to a child. It answers with its line of the banner when it is ready. */
 export interface ChildOrder {
@@ -13,10 +16,12 @@ export interface ChildOrder {
  */
 export class ChildNodes {
   readonly #children = new Map<ChildProcess, Promise<void>>()
-  readonly #onExit: (nodeId: number, failure: string | undefined) => void
+  readonly #logger: Logger
+  readonly #onExit: (hasFailed: boolean) => void
   #isStopping = false
 
-  constructor(onExit: (nodeId: number, failure: string | undefined) => void) {
+  constructor(logger: Logger, onExit: (hasFailed: boolean) => void) {
+    this.#logger = logger
     this.#onExit = onExit
   }
 
@@ -34,15 +39,30 @@ export class ChildNodes {
   async #watch(child: ChildProcess, nodeId: number): Promise<void> {
     const failure = await new Promise<string | undefined>((resolve) => {
       child.on('error', ({ message }) => resolve(message))
-      child.once('exit', (code, signal) => resolve(code === 0 ? undefined : (signal ?? `exit code ${code}`)))
+      // Ctrl+C reaches the children too, perhaps before they handle it.
+      child.once('exit', (code, signal) =>
+        resolve(code === 0 || signal === 'SIGINT' ? undefined : (signal ?? `exit code ${code}`)),
+      )
     })
-    this.#onExit(nodeId, failure)
+    this.#children.delete(child)
+    const consequence = 'the other nodes of this machine stop'
+    if (failure !== undefined) this.#logger.error(`node ${nodeId} has ended (${failure}): ${consequence}`)
+    else if (!this.#isStopping) this.#logger.info(`node ${nodeId} was stopped: ${consequence}`)
+    this.#onExit(failure !== undefined)
   }
 
-  /** Resolves when all have ended. Each limits the time of its own stop. */
+  /** Resolves when all have ended. Each limits its own stop; one that hangs is killed when this process exits. */
   async stop(): Promise<void> {
     this.#isStopping = true
     for (const child of this.#children.keys()) if (child.connected) child.disconnect()
+    process.once('exit', () => {
+      for (const child of this.#children.keys()) child.kill('SIGKILL')
+    })
+    const reports = setInterval(() => {
+      const pids = [...this.#children.keys()].map(({ pid }) => pid).join(', ')
+      this.#logger.info(`still stopping: waiting for pid ${pids}; another signal ends all processes at once`)
+    }, REPORT_WAIT_MS)
     await Promise.all(this.#children.values())
+    clearInterval(reports)
   }
 }

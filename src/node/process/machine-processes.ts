@@ -17,14 +17,12 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
  */
 export async function startProcesses(options: StartOptions, count: number): Promise<void> {
   const end = new ProcessShutdown()
-  const { first, others } = machineNodes(options, count)
+  const { first, others, unused } = machineNodes(options, count)
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
-  const children = new ChildNodes((nodeId, failure) => {
-    if (failure !== undefined) {
-      logger.error(`node ${nodeId} has ended (${failure}): the other nodes of this machine stop`)
-      process.exitCode = 1
-    }
+  for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
+  const children = new ChildNodes(logger, (hasFailed) => {
+    if (hasFailed) process.exitCode = 1
     end.begin()
   })
   end.beforeStop = () => children.stop()

@@ -13,13 +13,16 @@ export const nodeDirectory = (dir: string, nodeId: number): string => join(dir, 
 
 export const isFormatted = (dir: string): boolean => existsSync(join(dir, 'meta.properties'))
 
-/** A new node in a shared directory would take those of the other nodes for stray partitions of a topic `node`. */
-function refuseShared(dir: string): void {
-  if (isFormatted(dir)) return
-  const nodes = namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
+/** Returns the names of the directories of nodes in `dir`. */
+export const nodesIn = (dir: string): string[] =>
+  namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
+
+/** A node in a shared directory would take those of the other nodes for stray partitions of a topic `node`. */
+export function refuseShared(dir: string): void {
+  const nodes = nodesIn(dir)
   if (nodes.length > 0)
     throw new LogDirError(
-      `${dir} holds the directories of other nodes (${nodes.join(', ')}): start it as before, with --brokers or --processes.`,
+      `${dir} holds the directories of other nodes (${nodes.join(', ')}): give --processes or --brokers as before, or use another directory.`,
     )
 }
 

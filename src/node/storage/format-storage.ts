@@ -44,7 +44,7 @@ export interface Storage {
 export const newUuid = ({ random }: Pick<System, 'random'>): string => randomUuid(random)
 
 /** Returns the log directories of a node, and at the end the metadata directory if it is a separate one. */
-function storageDirs(config: BrokerConfig): string[] {
+export function storageDirs(config: BrokerConfig): string[] {
   const dirs = config['log.dirs'] ?? [config['log.dir']]
   return [...new Set([...dirs, metadataDir(config)].map(String))]
 }
