@@ -42,7 +42,7 @@ await build({
   entryPoints: ['dist/src/cli/main.js'],
   outfile: 'dist/program/main.js',
 })
-// Without the environment, whose KAFKA_* variables could name a real data directory or cluster.
+// The environment is left out: its KAFKA_* variables could name a real data directory or cluster.
 const { TMPDIR, TEMP, SystemRoot } = process.env
 const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port', '0', '--topic', 'first:1'], {
   env: { TMPDIR, TEMP, SystemRoot },

@@ -15,23 +15,17 @@ export function sessionRequest(
   // A version has either names or ids. The other field has its default, '' or ZERO_UUID.
   for (const { topic: name, topicId, partitions: asked } of request.topics) {
     const topic = byTopicId ? nameOf(topicId) : name
-    for (const {
-      partition,
-      fetchOffset,
-      currentLeaderEpoch,
-      lastFetchedEpoch,
-      logStartOffset,
-      partitionMaxBytes,
-    } of asked) {
+    for (const one of asked) {
+      // Field by field: a spread is slower, and this runs for each partition of each fetch.
       partitions.push({
         topic,
         topicId,
-        partition,
-        fetchOffset,
-        currentLeaderEpoch,
-        lastFetchedEpoch,
-        logStartOffset,
-        partitionMaxBytes,
+        partition: one.partition,
+        fetchOffset: one.fetchOffset,
+        currentLeaderEpoch: one.currentLeaderEpoch,
+        lastFetchedEpoch: one.lastFetchedEpoch,
+        logStartOffset: one.logStartOffset,
+        partitionMaxBytes: one.partitionMaxBytes,
       })
     }
   }

@@ -13,7 +13,7 @@ import { replaceFileAsync, writeInPlace } from '../base/replace-file.ts'
 import { partitionDirName, type TopicPartition } from './file-names.ts'
 
 const LOCK_FILE = '.lock'
-const META_FILE = 'meta.properties'
+export const META_FILE = 'meta.properties'
 const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 
 /** Offset checkpoint files of a log directory. */

@@ -85,6 +85,10 @@ export function formatHostPort({ host, port }: HostPort): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
+/** Like `formatHostPort`, with a port that is `by` higher. Port 0, for any free port, stays. */
+export const formatShifted = ({ host, port }: HostPort, by: number): string =>
+  formatHostPort({ host, port: port === 0 ? 0 : port + by })
+
 function parseProtocolMap(text: string, errors: string[]): Map<string, SecurityProtocol> {
   const protocols = new Map<string, SecurityProtocol>()
   for (const pair of text.split(',').filter((item) => item.trim() !== '')) {

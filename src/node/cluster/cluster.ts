@@ -3,7 +3,7 @@ import type { Logger, LogLevel } from '../../base/logger.ts'
 import type { HostPort } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
-import { formatHostPort, parseListeners } from '../../net/listener.ts'
+import { formatHostPort, formatShifted, parseListeners } from '../../net/listener.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../config/config.ts'
 import type { TopicToCreate } from '../config/config-sources.ts'
 import { type Instruments, type NodeSetup, type StartOptions, setUp } from '../config/options.ts'
@@ -157,8 +157,7 @@ function nodeSetup(
 }
 
 /** Returns the address of node `id` if that of node 1 is given: the ports of the nodes follow each other. */
-const addressOf = ({ host, port }: HostPort, id: number): string =>
-  formatHostPort({ host, port: port === 0 ? 0 : port + id - 1 })
+const addressOf = (first: HostPort, id: number): string => formatShifted(first, id - 1)
 
 function adminListener(common: BrokerConfig, id: number) {
   const first = parseAdminListener(common['odradek.admin.listener'] ?? '')

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { basename } from 'node:path'
 import type { HostPort } from '../../base/network.ts'
-import { formatHostPort } from '../../net/listener.ts'
+import { formatShifted } from '../../net/listener.ts'
 import { parseAdminListener } from '../metrics/admin-server.ts'
 import { isFormatted, metadataDirOf, nodeDirectory, nodesIn } from '../storage/data-dirs.ts'
 import { type BrokerConfig, ConfigError } from './config.ts'
@@ -74,7 +74,7 @@ function directories({ dataDirs, config: { values } }: NodeSetup, nodeId: number
 }
 
 function furtherBroker(values: BrokerConfig, place: number): Record<string, string> {
-  const moved = ({ host, port }: HostPort) => formatHostPort({ host, port: port === 0 ? 0 : port + place * PORT_STEP })
+  const moved = (address: HostPort) => formatShifted(address, place * PORT_STEP)
   const { clients } = nodeListeners(values)
   const advertised = clients.flatMap(({ name, advertised }) => (advertised ? `${name}://${moved(advertised)}` : []))
   const admin = parseAdminListener(values['odradek.admin.listener'] ?? '')

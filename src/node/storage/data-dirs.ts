@@ -4,14 +4,14 @@ import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import { awaitLockState, HOLDER_GONE_AFTER_MS } from '../../base/system-lock.ts'
-import { LogDir } from '../../log/log-dir.ts'
+import { LogDir, META_FILE } from '../../log/log-dir.ts'
 import { LogDirError } from '../../log/log-dirs.ts'
 import type { NodeSetup } from '../config/options.ts'
 
 /** Returns the directory of one of several nodes that share `dir`. */
 export const nodeDirectory = (dir: string, nodeId: number): string => join(dir, `node-${nodeId}`)
 
-export const isFormatted = (dir: string): boolean => existsSync(join(dir, 'meta.properties'))
+export const isFormatted = (dir: string): boolean => existsSync(join(dir, META_FILE))
 
 /** Returns the names of the directories of nodes in `dir`. */
 export const nodesIn = (dir: string): string[] =>

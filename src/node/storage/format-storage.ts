@@ -10,14 +10,13 @@ import { isUuid } from '../../../protocol/wire/uuid.ts'
 import type { System } from '../../base/ports.ts'
 import { randomUuid } from '../../base/random.ts'
 import { freshFeatureRecords } from '../../controller/features.ts'
+import { META_FILE } from '../../log/log-dir.ts'
 import { formatBootstrap, formatVoters, parseInitialControllers } from '../../quorum/format.ts'
 import type { VoterSet } from '../../raft/types.ts'
 import { KRAFT_VERSIONS } from '../../raft/voters.ts'
 import { parseScramArgument, ScramArgumentError } from '../../security/scram-argument.ts'
 import { type BrokerConfig, ConfigError } from '../config/config.ts'
 import { isController, nodeListeners } from '../config/listeners.ts'
-
-const META_FILE = 'meta.properties'
 
 /** The first voters of a quorum without `controller.quorum.voters` (KIP-853). */
 export type FirstVoters =
