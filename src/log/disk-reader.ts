@@ -5,7 +5,7 @@ import { release, type SlabPool } from '../base/slabs.ts'
 import type { OpenFiles } from './open-files.ts'
 
 /** A request for up to `length` bytes from `position`; the answer is shorter only at the end of the file. */
-interface ReadStep {
+export interface ReadStep {
   position: number
   length: number
 }
@@ -39,15 +39,26 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 /**
  * Like runAsync, into buffers that are reused when the reading is done. Its result may only contain parts of them that
  * it has lent (base/slabs.ts).
+ *
+ * @param readAhead returns the bytes of a step in a slab, if their read has been started before
  */
-export async function runLending<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
+export async function runLending<T>(
+  file: DiskFile,
+  reading: Reading<T>,
+  slabs: SlabPool,
+  readAhead?: (step: ReadStep) => Promise<Buffer | undefined> | undefined,
+): Promise<T> {
   const taken: Buffer[] = []
   let step = reading.next()
   while (!step.done) {
-    const into = slabs.take(step.value.length)
-    taken.push(into)
-    const length = await file.readAsync(step.value.position, into)
-    step = reading.next(into.subarray(0, length))
+    const ahead = readAhead?.(step.value)
+    let bytes = ahead && (await ahead)
+    if (bytes === undefined) {
+      const into = slabs.take(step.value.length)
+      bytes = into.subarray(0, await file.readAsync(step.value.position, into))
+    }
+    taken.push(bytes)
+    step = reading.next(bytes)
   }
   // After a failure a read may still be running; the garbage collector frees its buffer.
   taken.forEach(release)

@@ -8,6 +8,7 @@ import { TaskQueue } from '../base/task-queue.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import { DirSyncs } from './dir-syncs.ts'
 import { OpenFiles } from './open-files.ts'
+import { ReadAhead } from './read-ahead.ts'
 import { MAX_TAIL_BYTES, TailMemory } from './tail.ts'
 
 /** Shared by all logs of a node: system ports, memory and file descriptors. */
@@ -21,6 +22,7 @@ export interface LogEnvironment {
   readonly tails: TailMemory
   /** Buffers for Produce requests; tails keep parts of them without a copy. */
   readonly slabs: SlabPool
+  readonly readAhead: ReadAhead
   readonly flushes: DurationHistogram
   /** Syncs the log directories themselves. */
   readonly dirSyncs: DirSyncs
@@ -33,6 +35,7 @@ const NEW_LOGS_AT_A_TIME = 2
 
 export function createLogEnvironment(system: Omit<System, 'network'>, logger: Logger): LogEnvironment {
   const { disk, clock, timers, random } = system
+  const slabs = new SlabPool()
   return {
     disk,
     clock,
@@ -41,7 +44,8 @@ export function createLogEnvironment(system: Omit<System, 'network'>, logger: Lo
     logger,
     files: new OpenFiles(disk),
     tails: new TailMemory(MAX_TAIL_BYTES, () => clock.monotonicMs()),
-    slabs: new SlabPool(),
+    slabs,
+    readAhead: new ReadAhead(slabs, clock),
     flushes: new DurationHistogram(),
     dirSyncs: new DirSyncs(disk),
     newLogs: new TaskQueue(NEW_LOGS_AT_A_TIME),

@@ -567,6 +567,7 @@ export class LogManager {
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {
       this.environment.tails.evictIdle(this.environment.clock.monotonicMs() - TAIL_IDLE_MS)
+      this.environment.readAhead.releaseIdle()
       this.environment.slabs.trim()
     })
   }

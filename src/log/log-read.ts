@@ -42,6 +42,8 @@ export interface SegmentSlice {
   segment: Segment
   position: number
   firstBatchBytes: number
+  /** Position after the last whole batch that was read from disk: the reader continues there. */
+  nextPosition?: number
 }
 
 /**
@@ -71,7 +73,7 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
   if (slice.firstBatchBytes > bytes.length && limit > bytes.length) {
     bytes = yield { position, length: Math.min(limit, end - position) }
   }
-  const cut = cutAt(bytes, segment, position, Math.min(limit, bytes.length), upTo)
+  const cut = cutAt(bytes, slice, Math.min(limit, bytes.length), upTo)
   if (cut > 0) {
     const records = bytes.subarray(0, cut)
     lend(records)
@@ -84,8 +86,11 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
 /** Smallest read, large enough for the header of the first batch. */
 const MIN_READ_BYTES = 128
 
-/** Returns how many bytes may be returned: up to the limit, and no part of a batch that reaches `upTo`. */
-function cutAt(bytes: Buffer, segment: Segment, position: number, limit: number, upTo: number): number {
+/**
+ * Returns how many bytes may be returned: up to the limit, and no part of a batch that reaches `upTo`. Notes where the
+ * reader continues.
+ */
+function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number): number {
   let at = 0
   let next = -1
   while (at < limit) {
@@ -100,7 +105,10 @@ function cutAt(bytes: Buffer, segment: Segment, position: number, limit: number,
     at += batch.sizeInBytes
     next = batch.nextOffset
   }
-  if (next >= 0) segment.markRead(next, position + at)
+  if (next >= 0) {
+    slice.nextPosition = slice.position + at
+    slice.segment.markRead(next, slice.nextPosition)
+  }
   return limit
 }
 

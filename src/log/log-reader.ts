@@ -45,12 +45,15 @@ export class LogReader {
     let segment = segments.holding(options.offset)
     while (segment !== undefined) {
       const { truncations } = segment
+      const isSequential = segment.readMark(options.offset) !== undefined
       const slice = await this.#readBatches(segment, options)
       // The log was truncated meanwhile; the bytes read may no longer be valid.
       if (segment.truncations !== truncations || segment.isRemoved) {
         if (slice !== undefined) giveBack(slice.records)
         return this.read(options)
       }
+      if (isSequential && slice?.nextPosition !== undefined && !this.#log.isClosed)
+        this.#log.environment.readAhead.maybeStart(segment, { position: slice.nextPosition, length: options.maxBytes })
       if (slice !== undefined) return this.#fetched(slice, options)
       segment = segments.next(segment)
     }
@@ -58,8 +61,8 @@ export class LogReader {
   }
 
   #readBatches(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {
-    const { slabs } = this.#log.environment
-    return this.#unlessRemoved(segment, () => segment.readLending(readBatches(segment, options), slabs))
+    const { slabs, readAhead } = this.#log.environment
+    return this.#unlessRemoved(segment, () => segment.readLending(readBatches(segment, options), slabs, readAhead))
   }
 
   #readSegment<T>(segment: Segment, reading: Reading<T>): Promise<T | undefined> {

@@ -1,7 +1,15 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { type Disk, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
-import { findBatch, type LocatedBatch, type Reading, runAsync, runLending, runSync } from './disk-reader.ts'
+import {
+  findBatch,
+  type LocatedBatch,
+  type Reading,
+  type ReadStep,
+  runAsync,
+  runLending,
+  runSync,
+} from './disk-reader.ts'
 import {
   DELETED_SUFFIX,
   LOG_SUFFIX,
@@ -13,6 +21,7 @@ import {
 } from './file-names.ts'
 import { OffsetIndex } from './offset-index.ts'
 import type { OpenFiles } from './open-files.ts'
+import type { ReadAhead } from './read-ahead.ts'
 import { TimeIndex, type TimestampOffset } from './time-index.ts'
 import { TxnIndex } from './txn-index.ts'
 
@@ -277,8 +286,14 @@ export class Segment {
   }
 
   /** Reads into reused buffers; see runLending. */
-  readLending<T>(reading: Reading<T>, slabs: SlabPool): Promise<T> {
-    return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs))
+  readLending<T>(reading: Reading<T>, slabs: SlabPool, readAhead?: ReadAhead): Promise<T> {
+    const take = (step: ReadStep) => readAhead?.take(this, step)
+    return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs, take))
+  }
+
+  /** Returns the number of bytes read, which is below the length of `into` only at the end of the file. */
+  readInto(position: number, into: Buffer): Promise<number> {
+    return this.#files.useAsync(this.path, (file) => file.readAsync(position, into))
   }
 
   /**

@@ -1,0 +1,93 @@
+import { DiskError } from '../base/disk.ts'
+import { MAX_SLAB_BYTES, release, type SlabPool } from '../base/slabs.ts'
+import type { Clock } from '../base/time.ts'
+import type { ReadStep } from './disk-reader.ts'
+import type { Segment } from './segment.ts'
+
+/** Limit for all logs of a node. Above it no read starts: replacing bytes that wait would mean reading them twice. */
+export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
+/** Smaller reads are not done ahead, which keeps the number of waiting ones low. */
+export const MIN_AHEAD_BYTES = 128 * 1024
+/** Bytes that no reader has taken after this time are released. */
+export const AHEAD_IDLE_MS = 1000
+
+interface Ahead extends ReadStep {
+  readonly segment: Segment
+  readonly truncations: number
+  readonly startedMs: number
+  /** Undefined if the read has failed; the reader's own read then reports the failure. */
+  readonly bytes: Promise<Buffer | undefined>
+}
+
+/**
+ * Reads the next bytes for a sequential reader while it receives the last ones. Consumers and followers have one Fetch
+ * in flight, so they would wait for each read. The read-ahead of the operating system only fills the page cache.
+ */
+export class ReadAhead {
+  readonly #slabs: SlabPool
+  readonly #clock: Clock
+  /** Oldest first. */
+  readonly #waiting = new Set<Ahead>()
+  #bytes = 0
+
+  constructor(slabs: SlabPool, clock: Clock) {
+    this.#slabs = slabs
+    this.#clock = clock
+  }
+
+  /** Size of the reads that no reader has taken yet. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** Starts a read, if all of its bytes are written and it is within the limits. */
+  maybeStart(segment: Segment, { position, length }: ReadStep): void {
+    if (length < MIN_AHEAD_BYTES || length > MAX_SLAB_BYTES || position + length > segment.writtenBytes) return
+    this.releaseIdle()
+    if (this.#bytes + length > MAX_AHEAD_BYTES) return
+    const into = this.#slabs.take(length)
+    const bytes = segment.readInto(position, into).then(
+      (read) => into.subarray(0, read),
+      (error) => {
+        if (error instanceof DiskError) return undefined
+        throw error
+      },
+    )
+    const { truncations } = segment
+    this.#waiting.add({ segment, truncations, position, length, bytes, startedMs: this.#clock.monotonicMs() })
+    this.#bytes += length
+  }
+
+  /** Returns the bytes of a step if their read has been started. The caller must release them. */
+  take(segment: Segment, { position, length }: ReadStep): Promise<Buffer | undefined> | undefined {
+    for (const ahead of this.#waiting) {
+      if (ahead.segment !== segment || ahead.position !== position) continue
+      if (ahead.length < length || ahead.truncations !== segment.truncations) {
+        this.#discard(ahead)
+      } else {
+        this.#remove(ahead)
+        return ahead.bytes.then((bytes) => bytes?.subarray(0, length))
+      }
+    }
+    return undefined
+  }
+
+  releaseIdle(): void {
+    const beforeMs = this.#clock.monotonicMs() - AHEAD_IDLE_MS
+    for (const ahead of this.#waiting) {
+      if (ahead.startedMs > beforeMs) return
+      this.#discard(ahead)
+    }
+  }
+
+  #discard(ahead: Ahead): void {
+    this.#remove(ahead)
+    // The operating system may still write to the buffer.
+    void ahead.bytes.then((bytes) => bytes && release(bytes))
+  }
+
+  #remove(ahead: Ahead): void {
+    this.#waiting.delete(ahead)
+    this.#bytes -= ahead.length
+  }
+}

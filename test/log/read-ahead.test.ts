@@ -1,0 +1,117 @@
+import t from 'tap'
+import { batches } from '../../protocol/records/batch.ts'
+import { DiskError } from '../../src/base/disk.ts'
+import { giveBack } from '../../src/base/slabs.ts'
+import { AHEAD_IDLE_MS, MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../src/log/read-ahead.ts'
+import { batchOf, LogWorld } from './world.ts'
+
+const BATCH_BYTES = 50_000
+/** Cuts off the fifth batch. */
+const READ_BYTES = 4.5 * BATCH_BYTES
+
+/** A log on disk with one record in each batch. */
+class World extends LogWorld {
+  constructor(count = 40, config = {}) {
+    super(config)
+    this.fill(count)
+  }
+
+  fill(count: number, key = 'k'): void {
+    for (let i = 0; i < count; i++) this.append(batchOf(BATCH_BYTES, { key }))
+    this.forgetTail()
+  }
+
+  get aheadBytes(): number {
+    return this.environment.readAhead.bytes
+  }
+
+  async read(offset: number, maxBytes = READ_BYTES): Promise<Buffer> {
+    const { records } = await this.log.read({ offset, maxBytes, upTo: this.log.logEndOffset, minOneBatch: true })
+    const bytes = Buffer.concat(records)
+    giveBack(records)
+    return bytes
+  }
+
+  stored(offset: number, bytes = READ_BYTES): Buffer {
+    return this.file('00000000000000000000.log').subarray(offset * BATCH_BYTES, offset * BATCH_BYTES + bytes)
+  }
+
+  /** Reads twice in sequence, after which offset 8 is read ahead. */
+  async beginSequence(): Promise<void> {
+    await this.read(0)
+    await this.read(4)
+  }
+}
+
+t.test('reading ahead begins when a reader continues where it has ended', async (t) => {
+  const world = new World()
+  await world.read(0)
+  await world.read(20)
+  t.equal(world.aheadBytes, 0)
+  await world.read(4)
+  t.equal(world.aheadBytes, READ_BYTES)
+})
+
+t.test('a sequential reader gets every batch once, across segments, and leaves nothing behind', async (t) => {
+  const world = new World(60, { 'segment.bytes': 23 * BATCH_BYTES })
+  const offsets: number[] = []
+  while (offsets.length < 60) {
+    for (const batch of batches(await world.read(offsets.length))) {
+      batch.ensureValid()
+      offsets.push(batch.baseOffset)
+    }
+    if (world.aheadBytes > READ_BYTES) t.fail(`${world.aheadBytes} bytes wait at offset ${offsets.length}`)
+  }
+  t.strictSame(offsets, [...Array(60).keys()])
+  t.equal(world.aheadBytes, 0)
+})
+
+t.test('a reader that changes its limit gets as many bytes as it asks for', async (t) => {
+  for (const maxBytes of [BATCH_BYTES + 1000, 2 * READ_BYTES]) {
+    const world = new World()
+    await world.beginSequence()
+    t.ok((await world.read(8, maxBytes)).equals(world.stored(8, maxBytes)))
+    t.equal(world.aheadBytes, maxBytes < MIN_AHEAD_BYTES ? 0 : maxBytes)
+  }
+})
+
+t.test('bytes that were read ahead are not returned after a truncation', async (t) => {
+  const world = new World()
+  await world.beginSequence()
+  const before = Buffer.from(world.stored(8))
+  world.log.truncateTo(9)
+  world.fill(20, 'n')
+  const read = await world.read(8)
+  t.notOk(read.equals(before))
+  t.ok(read.equals(world.stored(8)))
+})
+
+t.test('a failed read ahead is repeated by the reader, and leaves the log online', async (t) => {
+  const world = new World()
+  world.log.segments[0]!.readInto = () => Promise.reject(new DiskError('EIO', 'cannot read'))
+  await world.beginSequence()
+  t.ok((await world.read(8)).equals(world.stored(8)))
+  t.equal(world.log.failure, undefined)
+})
+
+t.test('the buffer of a reader that does not return is reused', async (t) => {
+  const world = new World()
+  const { readAhead, slabs } = world.environment
+  await world.beginSequence()
+  const { freeBytes } = slabs
+  await world.time.run(AHEAD_IDLE_MS - 1)
+  readAhead.releaseIdle()
+  t.equal(world.aheadBytes, READ_BYTES)
+  await world.time.run(1)
+  readAhead.releaseIdle()
+  await world.time.settle()
+  t.equal(world.aheadBytes, 0)
+  t.ok(slabs.freeBytes >= freeBytes + READ_BYTES)
+})
+
+t.test('many readers do not exceed the limit of the node', async (t) => {
+  const world = new World()
+  for (let reader = 0; reader < MAX_AHEAD_BYTES / READ_BYTES + 10; reader++) await world.beginSequence()
+  t.equal(world.aheadBytes, MAX_AHEAD_BYTES - (MAX_AHEAD_BYTES % READ_BYTES))
+  t.ok((await world.read(8)).equals(world.stored(8)))
+})
