@@ -7,6 +7,7 @@
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public class Load {
     static final int VALUES = 1000;
 
+    /** The end is a time of System.nanoTime. */
+    record Result(long end, double[] latencies) {}
+
     public static void main(String[] args) throws Exception {
         var input = new Scanner(System.in);
         while (input.hasNextLine()) {
@@ -34,12 +38,13 @@ public class Load {
                 .mapToInt(Integer::parseInt).toArray();
             var pairs = words.subList(3 + numbers.length, words.size());
             long start = System.nanoTime();
-            double[] latencies = switch (words.get(0)) {
+            var result = switch (words.get(0)) {
                 case "produce" -> produce(words.get(1), words.get(2), numbers, pairs);
                 case "consume" -> consume(words.get(1), words.get(2), numbers);
                 default -> throw new IllegalArgumentException(words.get(0));
             };
-            double seconds = (System.nanoTime() - start) / 1e9;
+            double seconds = (result.end() - start) / 1e9;
+            double[] latencies = result.latencies();
             Arrays.sort(latencies);
             System.out.println(seconds + "\t" + at(latencies, 0.5) + "\t" + at(latencies, 0.99));
         }
@@ -49,7 +54,7 @@ public class Load {
         return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(share * sorted.length) - 1];
     }
 
-    static double[] produce(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
+    static Result produce(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
         int partitions = numbers[0], producers = numbers[1], records = numbers[2] / producers, perSecond = numbers[4];
         var config = new HashMap<String, Object>(Map.of("bootstrap.servers", bootstrap));
         for (String pair : pairs) config.put(pair.split("=")[0], pair.split("=")[1]);
@@ -76,7 +81,7 @@ public class Load {
             }
             return latencies;
         });
-        return parts.stream().flatMapToDouble(Arrays::stream).toArray();
+        return new Result(System.nanoTime(), parts.stream().flatMapToDouble(Arrays::stream).toArray());
     }
 
     // The producer would only log an exception of a callback.
@@ -89,18 +94,19 @@ public class Load {
         for (long left = nanos - System.nanoTime(); left > 0; left = nanos - System.nanoTime()) LockSupport.parkNanos(left);
     }
 
-    static double[] consume(String bootstrap, String topic, int[] numbers) throws Exception {
+    // Ends with the last record: closing a consumer waits for its pending Fetch, which takes fetch.max.wait.ms.
+    static Result consume(String bootstrap, String topic, int[] numbers) throws Exception {
         var partitions = IntStream.range(0, numbers[0]).mapToObj(index -> new TopicPartition(topic, index)).toList();
         Map<String, Object> config = Map.of("bootstrap.servers", bootstrap);
-        inParallel(numbers[1], () -> {
+        var ends = inParallel(numbers[1], () -> {
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
                 consumer.assign(partitions);
                 consumer.seekToBeginning(partitions);
                 for (int read = 0; read < numbers[2]; ) read += consumer.poll(Duration.ofSeconds(1)).count();
+                return System.nanoTime();
             }
-            return null;
         });
-        return new double[0];
+        return new Result(Collections.max(ends), new double[0]);
     }
 
     static <T> List<T> inParallel(int count, Callable<T> work) throws Exception {
