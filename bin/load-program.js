@@ -10,7 +10,8 @@ const cacheFile = join(__dirname, `../dist/program/${process.version}-${process.
 /** A function of its own, so that the bytes of the cache are garbage before the program runs. */
 function compile() {
   const cachedData = existsSync(cacheFile) ? readFileSync(cacheFile) : undefined
-  return new Script(readFileSync(filename, 'utf8'), { filename, cachedData })
+  // The bundle is ASCII, which needs no decoding.
+  return new Script(readFileSync(filename, 'latin1'), { filename, cachedData })
 }
 
 /** Returns the script, whose `createCachedData` has the bytecode of all functions that have run so far. */

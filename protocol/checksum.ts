@@ -31,8 +31,6 @@ function nativeChecksums(): NativeChecksums | null {
   return native
 }
 
-const zlibCrc32 = (zlib as { crc32?: Checksum }).crc32
-
 /**
  * Returns the CRC-32C (Castagnoli) of `buffer[start, end)` as an unsigned 32-bit number: the checksum of v2 batches and
  * producer snapshots. `sofar` is the checksum of the preceding bytes, for data in several buffers.
@@ -60,6 +58,7 @@ export function crc32cOf(buffers: readonly Buffer[], sofar = 0): number {
 export function crc32(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)
   if (bytes.length >= NATIVE_FROM_BYTES) {
+    const zlibCrc32 = (zlib as { crc32?: Checksum }).crc32
     if (zlibCrc32 !== undefined) return zlibCrc32(bytes, sofar) >>> 0
     const checksums = nativeChecksums()
     if (checksums !== null) return checksums.crc32(bytes, sofar) >>> 0

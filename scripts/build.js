@@ -1,9 +1,11 @@
 // Compiles everything to dist/, then bundles the program, which starts much faster from one file than from hundreds.
+import { isAscii } from 'node:buffer'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { lazyBuiltins } from './lazy-builtins.js'
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 rmSync('dist', { recursive: true, force: true })
@@ -23,6 +25,7 @@ const shared = {
   format: 'cjs',
   define: { 'import.meta.url': 'bundleUrl' },
   external,
+  plugins: [lazyBuiltins],
   alias: { 'string-width': './scripts/text-width.js' },
   // Halves the source to parse at each start. Keeps names, so that stack traces stay readable.
   minifyWhitespace: true,
@@ -42,9 +45,12 @@ await build({
   entryPoints: ['dist/src/cli/main.js'],
   outfile: 'dist/program/main.js',
 })
+if (!isAscii(readFileSync('dist/program/main.js')))
+  throw new Error('dist/program/main.js is read as ASCII: escape the other characters in regular expressions')
 // The environment is left out: its KAFKA_* variables could name a real data directory or cluster.
 const { TMPDIR, TEMP, SystemRoot } = process.env
-const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port', '0', '--topic', 'first:1'], {
+// With `=` the command line goes through yargs, whose bytecode the other commands need.
+const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port=0', '--topic=first:1'], {
   env: { TMPDIR, TEMP, SystemRoot },
   timeout: 30_000,
 })

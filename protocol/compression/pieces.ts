@@ -10,7 +10,6 @@ const PIECE_BYTES = 256 * 1024
 
 /** Undefined before Node 22.15. */
 type CreateZstd = ((options: { chunkSize: number }) => Transform) | undefined
-const createZstd = (zlib as { createZstdDecompress?: CreateZstd }).createZstdDecompress
 
 /**
  * Decompresses the records of a v2 batch in pieces, so that they are never all in memory. Node decompresses gzip and
@@ -18,6 +17,7 @@ const createZstd = (zlib as { createZstdDecompress?: CreateZstd }).createZstdDec
  * @throws as `decompress`
  */
 export async function* decompressInPieces(codec: number, data: Buffer, maxBytes: number): AsyncGenerator<Buffer> {
+  const createZstd = (zlib as { createZstdDecompress?: CreateZstd }).createZstdDecompress
   if (codec === Codec.GZIP) yield* limited('gzip', data, zlib.createGunzip({ chunkSize: PIECE_BYTES }), maxBytes)
   else if (codec === Codec.LZ4) yield* lz4Blocks(data, maxBytes, 2)
   else if (codec === Codec.SNAPPY) yield* snappyBlocks(data, maxBytes)

@@ -9,13 +9,13 @@ interface ZlibZstd {
   zstdDecompressSync?: (data: Buffer, options: { maxOutputLength: number; chunkSize: number }) => Buffer
 }
 
-const { zstdCompressSync, zstdDecompressSync } = zlib as ZlibZstd
 const PARAMETER_LEVEL = 100
 const MIN_CHUNK_BYTES = 1024
 const MAX_CHUNK_BYTES = 1024 * 1024
 
 /** Returns one zstd frame (RFC 8878). */
 export function compressZstd(data: Buffer, level: number): Buffer {
+  const { zstdCompressSync } = zlib as ZlibZstd
   if (zstdCompressSync === undefined) return compressZstdWasm(data, level)
   return zstdCompressSync(data, { params: { [PARAMETER_LEVEL]: level } })
 }
@@ -24,6 +24,7 @@ export function compressZstd(data: Buffer, level: number): Buffer {
 export function decompressZstd(data: Buffer, maxBytes: number): Buffer {
   const content = inspectZstd(data)
   if (content.frames === 0) throw undecodable('zstd', 'no data')
+  const { zstdDecompressSync } = zlib as ZlibZstd
   // Node silently ignores all frames after the first.
   if (zstdDecompressSync === undefined || content.frames > 1) return decompressZstdWasm(data, maxBytes)
   const chunkSize = Math.min(Math.max(content.maxBytes, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES)

@@ -1,6 +1,6 @@
-import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
+import { systemRandom } from './system-random.ts'
 
 /** Content of a lock file: the process that wrote it. Odradek 0.1.0 writes only the first four fields. */
 export interface Holder {
@@ -27,7 +27,7 @@ export function thisProcess(): Holder {
     boot: procFile('/proc/sys/kernel/random/boot_id').trim(),
     host: os.hostname(),
     pids: namespaceOfPids(),
-    id: randomUUID(),
+    id: systemRandom.bytes(16).toString('hex'),
   }
   return self
 }

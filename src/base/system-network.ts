@@ -42,14 +42,14 @@ export const systemNetwork: Network = {
         const holder = error.code === 'EADDRINUSE' ? portHolder(address.port) : undefined
         reject(networkError(error, holder))
       })
-      const options = { port: address.port, backlog, exclusive: true }
-      server.listen(address.host === '' ? options : { ...options, host: address.host }, () => {
+      server.once('listening', () => {
         server.removeAllListeners('error')
         // An error after listening concerns a single connection that could not be accepted (EMFILE); the listener
         // continues.
         server.on('error', (error) => onError?.(networkError(error)))
         resolve(new SystemListening(server))
       })
+      listen(server, address, backlog)
     })
   },
 
@@ -80,6 +80,23 @@ export const systemNetwork: Network = {
       })
     })
   },
+}
+
+const LOOPBACK_FAMILIES = new Map([
+  ['127.0.0.1', 4],
+  ['::1', 6],
+])
+
+/**
+ * `server.listen` loads the modules for DNS and for clusters of processes, and compiles a large regular expression for
+ * IPv6, which is a tenth of a start. The default addresses need none of that, and use the method that it ends in.
+ */
+function listen(server: net.Server, { host, port }: HostPort, backlog: number): void {
+  const family = LOOPBACK_FAMILIES.get(host)
+  const { _listen2: bind } = server as { _listen2?: (...args: [string, number, number, number]) => void }
+  if (family !== undefined && port === (port & 0xffff) && typeof bind === 'function')
+    bind.call(server, host, port, family, backlog)
+  else server.listen({ port, backlog, exclusive: true, ...(host === '' ? {} : { host }) })
 }
 
 /** On Windows a read starts before data is available, so each socket would need its own buffer. */

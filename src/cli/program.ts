@@ -22,30 +22,6 @@ import { usageError } from './usage-error.ts'
 
 const NAME = 'odradek'
 
-/** Errors whose message is written for users; all others are printed with their stack. */
-const EXPECTED = new Set([
-  'CommandError',
-  'ConfigError',
-  'DiskError',
-  'LogDirError',
-  'NetworkError',
-  'PeerError',
-  'ProtocolError',
-  'QuorumError',
-])
-
-/** Runs the command in `args`. Resolves to false, with the error on standard error, if it failed. */
-export async function runProgram(args: readonly string[]): Promise<boolean> {
-  try {
-    await createProgram(args).parseAsync()
-    return true
-  } catch (thrown) {
-    const error = thrown as Error
-    process.stderr.write(`odradek: ${EXPECTED.has(error.name) ? error.message : (error.stack ?? error.message)}\n`)
-    return false
-  }
-}
-
 /**
  * Returns all commands with their options. `parseAsync` runs the command in `args`, and throws CommandError for wrong
  * usage.

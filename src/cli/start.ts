@@ -1,4 +1,4 @@
-import type { CommandModule } from 'yargs'
+import type { CommandModule, Options } from 'yargs'
 import type { LogLevel } from '../base/logger.ts'
 import { LOG_LEVELS } from '../base/logger.ts'
 import { brokerConfig, readPropertiesFile } from '../node/config/config.ts'
@@ -10,7 +10,7 @@ import { keyValue } from './options.ts'
 const MAX_BROKERS = 16
 const MAX_PROCESSES = 64
 
-interface StartArguments {
+export interface StartArguments {
   port: number | undefined
   host: string | undefined
   dataDir: string | undefined
@@ -28,95 +28,91 @@ interface StartArguments {
   logFormat: 'text' | 'json' | undefined
 }
 
+export const START_OPTIONS = {
+  port: { alias: 'p', type: 'number', describe: 'port to listen on; 0 for any free port [default: 9092]' },
+  host: { type: 'string', describe: 'address to listen on [default: 127.0.0.1 and ::1]' },
+  'data-dir': {
+    alias: 'd',
+    type: 'string',
+    describe: 'directory for data [default: a temporary directory, removed at exit]',
+  },
+  config: { alias: 'config-file', type: 'string', describe: 'a server.properties file' },
+  'as-version': {
+    type: 'string',
+    choices: brokerConfig['odradek.as.version'].values,
+    describe: 'release of Apache Kafka whose APIs, features and defaults clients get [default: the newest one]',
+  },
+  set: {
+    alias: 'c',
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'a configuration key, key=value; may be repeated',
+  },
+  topic: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'a topic to create, name:partitions[:replication factor]; may be repeated',
+  },
+  brokers: {
+    type: 'number',
+    default: 1,
+    describe: 'number of nodes to run in this process as one cluster, on consecutive ports',
+  },
+  processes: {
+    type: 'number',
+    requiresArg: true,
+    conflicts: ['controls', 'port', 'host'],
+    describe: 'number of nodes of a configured cluster to run on this machine, each as a process, to use more cores',
+  },
+  child: { type: 'boolean', hidden: true },
+  metrics: { type: 'string', describe: 'port on 127.0.0.1, or host:port, that serves GET /metrics and /health' },
+  controls: {
+    type: 'string',
+    conflicts: 'metrics',
+    describe: 'like --metrics; tests also control the broker there: odradek control --help',
+  },
+  'node-id': { type: 'number', describe: 'id of this node [default: 1]' },
+  'log-level': { alias: 'l', choices: LOG_LEVELS, describe: 'least severe level to log [default: info]' },
+  'log-format': { choices: ['text', 'json'], describe: 'format of log lines [default: text]' },
+} satisfies Record<string, Options>
+
 /** `odradek [start]`: runs a broker until a signal ends it. */
 export const startCommand: CommandModule = {
   command: ['start', '$0'],
   describe: 'run a broker',
-  builder: (yargs) =>
-    yargs
-      .option('port', {
-        alias: 'p',
-        type: 'number',
-        describe: 'port to listen on; 0 for any free port [default: 9092]',
-      })
-      .option('host', { type: 'string', describe: 'address to listen on [default: 127.0.0.1 and ::1]' })
-      .option('data-dir', {
-        alias: 'd',
-        type: 'string',
-        describe: 'directory for data [default: a temporary directory, removed at exit]',
-      })
-      .option('config', { alias: 'config-file', type: 'string', describe: 'a server.properties file' })
-      .option('as-version', {
-        type: 'string',
-        choices: brokerConfig['odradek.as.version'].values,
-        describe: 'release of Apache Kafka whose APIs, features and defaults clients get [default: the newest one]',
-      })
-      .option('set', {
-        alias: 'c',
-        type: 'string',
-        array: true,
-        nargs: 1,
-        describe: 'a configuration key, key=value; may be repeated',
-      })
-      .option('topic', {
-        type: 'string',
-        array: true,
-        nargs: 1,
-        describe: 'a topic to create, name:partitions[:replication factor]; may be repeated',
-      })
-      .option('brokers', {
-        type: 'number',
-        default: 1,
-        describe: 'number of nodes to run in this process as one cluster, on consecutive ports',
-      })
-      .option('processes', {
-        type: 'number',
-        requiresArg: true,
-        describe:
-          'number of nodes of a configured cluster to run on this machine, each as a process, to use more cores',
-      })
-      .option('child', { type: 'boolean', hidden: true })
-      .option('metrics', {
-        type: 'string',
-        describe: 'port on 127.0.0.1, or host:port, that serves GET /metrics and /health',
-      })
-      .option('controls', {
-        type: 'string',
-        describe: 'like --metrics; tests also control the broker there: odradek control --help',
-      })
-      .conflicts('controls', 'metrics')
-      .conflicts('processes', ['controls', 'port', 'host'])
-      .option('node-id', { type: 'number', describe: 'id of this node [default: 1]' })
-      .option('log-level', { alias: 'l', choices: LOG_LEVELS, describe: 'least severe level to log [default: info]' })
-      .option('log-format', { choices: ['text', 'json'] as const, describe: 'format of log lines [default: text]' }),
-  handler: async (parsed) => {
-    const args = parsed as unknown as StartArguments
-    check(args)
-    if (args.child) return (await machineProcesses()).startChildProcess()
-    const file = args.config === undefined ? {} : readPropertiesFile(args.config)
-    const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
-    const options = {
-      file,
-      environment: process.env,
-      flags: {
-        ...settings(args.set ?? []),
-        ...given(args.asVersion, 'odradek.as.version'),
-        ...given(args.metrics ?? args.controls, 'odradek.admin.listener'),
-        ...(args.controls === undefined ? {} : { 'odradek.controls.enable': 'true' }),
-      },
-      topics: (args.topic ?? []).map(parseTopicSpec),
-      ...given(args.port, 'port'),
-      ...given(args.host, 'host'),
-      ...given(args.dataDir, 'dataDir'),
-      ...given(args.nodeId, 'nodeId'),
-      ...given(args.logLevel, 'logLevel'),
-      ...given(args.logFormat, 'logFormat'),
-    }
-    if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
-    // Imported here, so that the other commands start without loading the broker.
-    const { startClusterProcess, startProcess } = await import('../node/process/process.ts')
-    await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
-  },
+  builder: (yargs) => yargs.options(START_OPTIONS),
+  handler: (parsed) => start(parsed as unknown as StartArguments),
+}
+
+/** Resolves when the broker is ready. */
+export async function start(args: StartArguments): Promise<void> {
+  check(args)
+  if (args.child) return (await machineProcesses()).startChildProcess()
+  const file = args.config === undefined ? {} : readPropertiesFile(args.config)
+  const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
+  const options = {
+    file,
+    environment: process.env,
+    flags: {
+      ...settings(args.set ?? []),
+      ...given(args.asVersion, 'odradek.as.version'),
+      ...given(args.metrics ?? args.controls, 'odradek.admin.listener'),
+      ...(args.controls === undefined ? {} : { 'odradek.controls.enable': 'true' }),
+    },
+    topics: (args.topic ?? []).map(parseTopicSpec),
+    ...given(args.port, 'port'),
+    ...given(args.host, 'host'),
+    ...given(args.dataDir, 'dataDir'),
+    ...given(args.nodeId, 'nodeId'),
+    ...given(args.logLevel, 'logLevel'),
+    ...given(args.logFormat, 'logFormat'),
+  }
+  if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
+  // Imported here, so that the other commands start without loading the broker.
+  const { startClusterProcess, startProcess } = await import('../node/process/process.ts')
+  await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
 }
 
 const machineProcesses = () => import('../node/process/machine-processes.ts')

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Readable, Writable } from 'node:stream'
-import { runProgram } from '../../src/cli/program.ts'
+import { runProgram } from '../../src/cli/run.ts'
 
 export interface CommandResult {
   code: number | null

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { createProgram } from '../../src/cli/program.ts'
+import { parsed } from './parsed.ts'
 
 /** Has a list of flags for each release, with lines such as `topics create: --partitions`. */
 const RELEASED = '../shared/released'
@@ -63,29 +64,6 @@ const NUMBERS = new Set(
     'max-moves',
   ),
 )
-
-/** Thrown instead of running the command. */
-class Accepted extends Error {
-  readonly args: Readonly<Record<string, unknown>>
-  constructor(args: Readonly<Record<string, unknown>>) {
-    super('accepted')
-    this.args = args
-  }
-}
-
-async function parsed(line: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
-  try {
-    await createProgram(line)
-      .middleware((args) => {
-        throw new Accepted({ ...args })
-      })
-      .parseAsync()
-  } catch (error) {
-    if (error instanceof Accepted) return error.args
-    throw error
-  }
-  throw new Error('no command was run')
-}
 
 /** Returns the output of `--help` and `--version`, which end the parsing. */
 const printed = (line: readonly string[]): Promise<string> =>

@@ -7,6 +7,7 @@ import { ignoreWriteErrors } from '../../base/system-output.ts'
 import { QuorumError } from '../../quorum/quorum-error.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { DEFAULT_PORT, type NodeSetup, type StartOptions, setUp, setUpCluster } from '../config/options.ts'
+import { isLoopback } from '../loopback.ts'
 import { Node } from '../node.ts'
 import { awaitDataDirs } from '../storage/data-dirs.ts'
 import { banner, clusterBanner } from './banner.ts'
@@ -51,7 +52,9 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
     () => broker.flushedLogs,
   )
   await starting
-  for (const listener of broker.listeners) warnIfUnresolvable(listener.advertised.host, logger)
+  for (const { advertised } of broker.listeners) {
+    if (!isLoopback(advertised.host)) warnIfUnresolvable(advertised.host, logger)
+  }
   return broker
 }
 

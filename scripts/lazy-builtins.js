@@ -1,0 +1,19 @@
+/** Modules of Node that take a millisecond or more to load, and that a start does not need. */
+const LAZY = /^node:(child_process|crypto|dns|fs\/promises|perf_hooks|zlib)$/
+
+/**
+ * An esbuild plugin that loads these modules when one of their exports is first read. The bundle reads an import where
+ * it is used, from a copy of the module that has the same prototype; so the prototype is what loads the module.
+ */
+export const lazyBuiltins = {
+  name: 'lazy-builtins',
+  setup(build) {
+    build.onResolve({ filter: LAZY }, ({ path, namespace }) =>
+      namespace === 'lazy' ? { path, external: true } : { path, namespace: 'lazy' },
+    )
+    build.onLoad({ filter: LAZY, namespace: 'lazy' }, ({ path }) => ({
+      contents: `let loaded
+        module.exports = Object.create(new Proxy({}, { get: (_, name) => (loaded ??= require('${path}'))[name] }))`,
+    }))
+  },
+}

@@ -1,0 +1,25 @@
+import { createProgram } from '../../src/cli/program.ts'
+
+/** Thrown instead of running the command. */
+class Accepted extends Error {
+  readonly args: Readonly<Record<string, unknown>>
+  constructor(args: Readonly<Record<string, unknown>>) {
+    super('accepted')
+    this.args = args
+  }
+}
+
+/** Returns what yargs makes of a command line, without running the command. */
+export async function parsed(line: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
+  try {
+    await createProgram(line)
+      .middleware((args) => {
+        throw new Accepted({ ...args })
+      })
+      .parseAsync()
+  } catch (error) {
+    if (error instanceof Accepted) return error.args
+    throw error
+  }
+  throw new Error('no command was run')
+}
