@@ -191,7 +191,7 @@ class SystemSocket implements Socket {
     }
     const reader = ++readers
     const onData = (chunk: Buffer) => {
-      noteReceived(reader)
+      noteReceived(reader, this.#writer.isBulk)
       handlers.onData(chunk)
     }
     if (this.#readTarget === undefined) socket.on('data', onData)

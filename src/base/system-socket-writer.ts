@@ -12,6 +12,8 @@ export class SocketWriter {
   /** Bytes for later steps, and after the last bytes of a write its `onTaken`. */
   readonly #backlog: (Uint8Array | (() => void))[] = []
   #backlogBytes = 0
+  /** Whether the last write was large. */
+  isBulk = false
   /** Called when the operating system has taken the last step. */
   onDrain: () => void = () => {}
 
@@ -30,8 +32,9 @@ export class SocketWriter {
     if (!this.#isOpen()) return true
     let bytes = 0
     for (const chunk of chunks) bytes += chunk.length
+    this.isBulk = bytes > WHOLE_BYTES
     const isFirst = this.#backlog.length === 0
-    if (isFirst && (bytes <= WHOLE_BYTES || bytes <= this.#stepBytes(0))) {
+    if (isFirst && (!this.isBulk || bytes <= this.#stepBytes(0))) {
       this.#send(chunks, onTaken)
     } else {
       for (const chunk of chunks) this.#backlog.push(chunk)

@@ -13,19 +13,23 @@ const LONG_READ_BYTES = 512 * 1024
 const REST_MS = 1
 
 let lastConnection = 0
+let wasBulk = false
 let sharedMs = Number.NEGATIVE_INFINITY
 
 const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 
-/** To be called when a connection has received data, with a number that no other connection has. */
-export function noteReceived(connection: number): void {
-  if (connection === lastConnection) return
+/**
+ * To be called when a connection has received data, with a number that no other connection has.
+ * @param isBulk its last write was large. Such connections wait for large copies anyway, and need no steps among them.
+ */
+export function noteReceived(connection: number, isBulk: boolean): void {
+  if (connection !== lastConnection && !(isBulk && wasBulk)) sharedMs = performance.now()
   lastConnection = connection
-  sharedMs = performance.now()
+  wasBulk = isBulk
 }
 
 /**
- * Returns the limit for the next step; Infinity if only one connection is active. It grows with the time since the last
+ * Returns the limit for the next step; Infinity if no other connection could be delayed. It grows with the time since the last
  * step, so that consumers and followers keep up with producers that make the turns of the event loop long.
  */
 export function stepBytes(waitedMs: number): number {
