@@ -124,9 +124,8 @@ export interface KeptBytes {
 export class Tail {
   readonly #memory: TailMemory
   readonly #limit: number
-  /** Oldest first; those before `#first` have been released. */
-  #chunks: Chunk[] = []
-  #first = 0
+  /** Oldest first. A released chunk leaves at once, or its buffer would live until a full garbage collection. */
+  readonly #chunks: Chunk[] = []
   #bytes = 0
   #hasLateReader = false
   #arenaBytes = MIN_ARENA_BYTES
@@ -179,7 +178,7 @@ export class Tail {
 
   #isTooLong(): boolean {
     if (this.#bytes > this.#limit) return true
-    return !this.#hasLateReader && this.#bytes > SHORT_TAIL_BYTES && this.#chunks.length - this.#first > 1
+    return !this.#hasLateReader && this.#bytes > SHORT_TAIL_BYTES && this.#chunks.length > 1
   }
 
   /** Returns the size of a new buffer for copies: small at first, larger while the log is busy. */
@@ -190,29 +189,22 @@ export class Tail {
   }
 
   evictOldest(): void {
-    const chunk = this.#chunks[this.#first]
+    const chunk = this.#chunks.shift()
     assert(chunk !== undefined, 'there is no chunk to release')
     this.#memory.remove(chunk)
     this.#bytes -= chunk.used
-    this.#first++
-    if (this.#first === this.#chunks.length) {
-      this.#chunks = []
-      this.#first = 0
-      this.#arenaBytes = MIN_ARENA_BYTES
-      this.#hasLateReader = false
-    } else if (this.#first > 64 && this.#first * 2 > this.#chunks.length) {
-      this.#chunks = this.#chunks.slice(this.#first)
-      this.#first = 0
-    }
+    if (this.#chunks.length > 0) return
+    this.#arenaBytes = MIN_ARENA_BYTES
+    this.#hasLateReader = false
   }
 
   /** Releases the chunks that end below `offset`. */
   releaseBelow(offset: number): void {
-    while ((this.#chunks[this.#first]?.lasts.at(-1) ?? offset) < offset) this.evictOldest()
+    while ((this.#chunks[0]?.lasts.at(-1) ?? offset) < offset) this.evictOldest()
   }
 
   clear(): void {
-    while (this.#chunks.length > this.#first) this.evictOldest()
+    while (this.#chunks.length > 0) this.evictOldest()
   }
 
   /** Marks a chunk and all later ones as used, since a reader continues there. */
@@ -233,7 +225,7 @@ export class Tail {
    * (base/slabs.ts).
    */
   read(offset: number, maxBytes: number, upTo: number, minOneBatch: boolean): TailSlice | undefined {
-    const oldest = this.#chunks[this.#first]
+    const oldest = this.#chunks[0]
     if (oldest === undefined || offset < oldest.firstOffset) {
       this.#hasLateReader = true
       return undefined
@@ -269,7 +261,7 @@ export class Tail {
 
   /** Returns the index of the first chunk that ends at or above `offset`. */
   #chunkOf(offset: number): number {
-    let [low, high] = [this.#first, this.#chunks.length]
+    let [low, high] = [0, this.#chunks.length]
     while (low < high) {
       const middle = (low + high) >>> 1
       if (this.#chunks[middle]!.lasts.at(-1)! < offset) low = middle + 1
