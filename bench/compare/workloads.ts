@@ -144,6 +144,8 @@ export const ONE_NODE: Workloads = {
   'Java producer, acks=1': javaProduce({ config: ['acks=1'] }),
   'Java producer, 100-byte records': javaProduce({ recordBytes: 100, share: 0.3 }),
   'Java producer, lz4': javaProduce({ share: 0.3, config: ['compression.type=lz4'] }),
+  'Java producer, snappy': javaProduce({ share: 0.3, config: ['compression.type=snappy'] }),
+  'Java producer, zstd': javaProduce({ share: 0.3, config: ['compression.type=zstd'] }),
   'Java producer, 100 partitions': javaProduce({ partitions: 100, share: 0.5 }),
   'Java producer, 1,000 partitions': javaProduce({ partitions: 1000, share: 0.3 }),
   'Java producer beside 1,000 idle connections': besideIdleConnections(1000, javaProduce({ share: 0.5 })),

@@ -22,10 +22,23 @@ export class Cursor {
 
   /** Reads 32 bits from at most 5 bytes. */
   varint(): number {
-    const first = this.byte()
-    if (first < 0x80) return (first >>> 1) ^ -(first & 1)
-    let raw = first & 0x7f
-    for (let shift = 7; shift < 35; shift += 7) {
+    const { buffer, at } = this
+    // Most have one or two bytes. This part is short enough for V8 to inline it for each field of a record.
+    if (at + 2 > this.end) return this.#anyVarint()
+    let raw = buffer[at]!
+    if (raw < 0x80) {
+      this.at = at + 1
+    } else {
+      raw = (raw & 0x7f) | (buffer[at + 1]! << 7)
+      if (raw >= 0x4000) return this.#anyVarint()
+      this.at = at + 2
+    }
+    return (raw >>> 1) ^ -(raw & 1)
+  }
+
+  #anyVarint(): number {
+    let raw = 0
+    for (let shift = 0; shift < 35; shift += 7) {
       const byte = this.byte()
       raw |= (byte & 0x7f) << shift
       if (byte < 0x80) return (raw >>> 1) ^ -(raw & 1)

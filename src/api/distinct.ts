@@ -4,6 +4,7 @@
  */
 export function distinct<T>(entries: readonly T[], keyOf: (entry: T) => string | number): readonly T[] {
   if (entries.length < 2) return entries
-  const byKey = new Map(entries.map((entry) => [keyOf(entry), entry]))
+  const byKey = new Map<string | number, T>()
+  for (const entry of entries) byKey.set(keyOf(entry), entry)
   return byKey.size === entries.length ? entries : [...byKey.values()]
 }

@@ -45,16 +45,8 @@ export const appended = (
   logStartOffset: number,
   firstOffset: number,
   lastOffset: number,
-  more: Partial<AppendInfo> = {},
-): AppendInfo => ({
-  firstOffset,
-  lastOffset,
-  logAppendTimeMs: -1,
-  logStartOffset,
-  duplicate: false,
-  sizeBytes: 0,
-  ...more,
-})
+  { logAppendTimeMs = -1, duplicate = false, sizeBytes = 0 }: Partial<AppendInfo> = {},
+): AppendInfo => ({ firstOffset, lastOffset, logAppendTimeMs, logStartOffset, duplicate, sizeBytes })
 
 /** Records the start offsets of the batches' leader epochs. Returns the total size of the batches. */
 export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]): number {

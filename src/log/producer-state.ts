@@ -227,6 +227,7 @@ export class ProducerState {
 
   /** First offset of the oldest transaction that is open, or completed but not yet below the high watermark. */
   get firstUnstableOffset(): number | undefined {
+    if (this.#ongoing.size + this.#unreplicated.size === 0) return undefined
     let [first] = this.#ongoing.keys()
     for (const decided of this.#unreplicated.keys()) if (first === undefined || decided < first) first = decided
     return first

@@ -5,12 +5,9 @@ export function reportFailedAssertions<Args extends unknown[], Result>(
   handle: (...args: Args) => Promise<Result>,
   onFatal: (cause: unknown) => void,
 ): (...args: Args) => Promise<Result> {
-  return async (...args) => {
-    try {
-      return await handle(...args)
-    } catch (error) {
-      if (error instanceof AssertionFailure) onFatal(error)
-      throw error
-    }
+  const report = (error: unknown): never => {
+    if (error instanceof AssertionFailure) onFatal(error)
+    throw error
   }
+  return (...args) => handle(...args).catch(report)
 }
