@@ -8,6 +8,8 @@
 export interface Disk {
   /** Number of segment files that may stay open; undefined if there is no known limit. */
   readonly maxOpenFiles?: number | undefined
+  /** Returns whether large reads are slowed down now, so that they do not delay clients with small requests. */
+  isPacing?(): boolean
   /**
    * Opens for reading and writing, or with `readOnly` only for reading, which needs fewer rights. Without `create`, a
    * missing file is a DiskError ENOENT.

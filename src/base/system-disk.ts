@@ -4,7 +4,7 @@ import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } fro
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './system-descriptors.ts'
 import { takeLock } from './system-lock.ts'
 import { removeDirectory, removeFile } from './system-removal.ts'
-import { afterRead, stepBytes } from './system-steps.ts'
+import { afterRead, isShared, stepBytes } from './system-steps.ts'
 
 /** Returns the disk port for the file systems of this machine. */
 export function createSystemDisk(): Disk {
@@ -14,6 +14,7 @@ export function createSystemDisk(): Disk {
 
 class SystemDisk implements Disk {
   readonly maxOpenFiles = maxSegmentFiles()
+  readonly isPacing = isShared
 
   open(file: string, options: { create?: boolean; readOnly?: boolean } = {}): DiskFile {
     const { O_RDONLY, O_RDWR, O_CREAT } = fs.constants

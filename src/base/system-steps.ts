@@ -16,7 +16,8 @@ let lastConnection = 0
 let wasBulk = false
 let sharedMs = Number.NEGATIVE_INFINITY
 
-const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
+/** Returns whether a large copy could delay another connection. */
+export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 
 /**
  * To be called when a connection has received data, with a number that no other connection has.

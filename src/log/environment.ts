@@ -45,7 +45,7 @@ export function createLogEnvironment(system: Omit<System, 'network'>, logger: Lo
     files: new OpenFiles(disk),
     tails: new TailMemory(MAX_TAIL_BYTES, () => clock.monotonicMs()),
     slabs,
-    readAhead: new ReadAhead(slabs, clock),
+    readAhead: new ReadAhead(slabs, clock, disk),
     flushes: new DurationHistogram(),
     dirSyncs: new DirSyncs(disk),
     newLogs: new TaskQueue(NEW_LOGS_AT_A_TIME),

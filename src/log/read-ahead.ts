@@ -1,4 +1,4 @@
-import { DiskError } from '../base/disk.ts'
+import { type Disk, DiskError } from '../base/disk.ts'
 import { MAX_SLAB_BYTES, release, type SlabPool } from '../base/slabs.ts'
 import type { Clock } from '../base/time.ts'
 import type { ReadStep } from './disk-reader.ts'
@@ -26,13 +26,15 @@ interface Ahead extends ReadStep {
 export class ReadAhead {
   readonly #slabs: SlabPool
   readonly #clock: Clock
+  readonly #disk: Disk
   /** Oldest first. */
   readonly #waiting = new Set<Ahead>()
   #bytes = 0
 
-  constructor(slabs: SlabPool, clock: Clock) {
+  constructor(slabs: SlabPool, clock: Clock, disk: Disk) {
     this.#slabs = slabs
     this.#clock = clock
+    this.#disk = disk
   }
 
   /** Size of the reads that no reader has taken yet. */
@@ -44,7 +46,8 @@ export class ReadAhead {
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
     if (length < MIN_AHEAD_BYTES || length > MAX_SLAB_BYTES || position + length > segment.writtenBytes) return
     this.releaseIdle()
-    if (this.#bytes + length > MAX_AHEAD_BYTES) return
+    // A read beside the sending of a response would take the processor that pacing leaves to others.
+    if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
     const into = this.#slabs.take(length)
     const bytes = segment.readInto(position, into).then(
       (read) => into.subarray(0, read),

@@ -52,6 +52,13 @@ t.test('reading ahead begins when a reader continues where it has ended', async 
   t.equal(world.aheadBytes, READ_BYTES)
 })
 
+t.test('nothing is read ahead while the disk paces its reads', async (t) => {
+  const world = new World()
+  Object.assign(world.disk, { isPacing: () => true })
+  await world.beginSequence()
+  t.equal(world.aheadBytes, 0)
+})
+
 t.test('a sequential reader gets every batch once, across segments, and leaves nothing behind', async (t) => {
   const world = new World(60, { 'segment.bytes': 23 * BATCH_BYTES })
   const offsets: number[] = []
