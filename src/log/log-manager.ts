@@ -566,9 +566,11 @@ export class LogManager {
     this.cleaner.start(this.#tasks)
     this.#tasks.every(config['producer.id.expiration.check.interval.ms'], () => this.#expireProducers())
     this.#tasks.every(TAIL_IDLE_MS / 2, () => {
-      this.environment.tails.evictIdle(this.environment.clock.monotonicMs() - TAIL_IDLE_MS)
-      this.environment.readAhead.releaseIdle()
-      this.environment.slabs.trim()
+      const { clock, tails, readAhead, slabs } = this.environment
+      const beforeMs = clock.monotonicMs() - TAIL_IDLE_MS
+      tails.evictIdle(beforeMs)
+      readAhead.evictIdle(beforeMs)
+      slabs.trim()
     })
   }
 

@@ -3,6 +3,7 @@ import { readMessages } from '../../protocol/records/legacy.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { lend } from '../base/slabs.ts'
 import { eachBatch, headerAt, type Reading } from './disk-reader.ts'
+import type { OffsetPosition } from './offset-index.ts'
 import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 
@@ -42,8 +43,8 @@ export interface SegmentSlice {
   segment: Segment
   position: number
   firstBatchBytes: number
-  /** Position after the last whole batch that was read from disk: the reader continues there. */
-  nextPosition?: number
+  /** Offset and position after the last whole batch of a read from disk: the reader continues there. */
+  next?: OffsetPosition
 }
 
 /**
@@ -105,10 +106,7 @@ function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number):
     at += batch.sizeInBytes
     next = batch.nextOffset
   }
-  if (next >= 0) {
-    slice.nextPosition = slice.position + at
-    slice.segment.markRead(next, slice.nextPosition)
-  }
+  if (next >= 0) slice.next = { offset: next, position: slice.position + at }
   return limit
 }
 

@@ -45,19 +45,27 @@ export class LogReader {
     let segment = segments.holding(options.offset)
     while (segment !== undefined) {
       const { truncations } = segment
-      const isSequential = segment.readMark(options.offset) !== undefined
       const slice = await this.#readBatches(segment, options)
       // The log was truncated meanwhile; the bytes read may no longer be valid.
       if (segment.truncations !== truncations || segment.isRemoved) {
         if (slice !== undefined) giveBack(slice.records)
         return this.read(options)
       }
-      if (isSequential && slice?.nextPosition !== undefined && !this.#log.isClosed)
-        this.#log.environment.readAhead.maybeStart(segment, { position: slice.nextPosition, length: options.maxBytes })
-      if (slice !== undefined) return this.#fetched(slice, options)
+      if (slice !== undefined) {
+        this.#prepareNextRead(slice, options)
+        return this.#fetched(slice, options)
+      }
       segment = segments.next(segment)
     }
     return this.#nothing(options)
+  }
+
+  /** Only for a read without a truncation meanwhile: its position would point into other batches. */
+  #prepareNextRead({ segment, next }: SegmentSlice, { offset, maxBytes }: ReadOptions): void {
+    if (next === undefined || this.#log.isClosed) return
+    const isSequential = segment.readMark(offset) !== undefined
+    segment.markRead(next.offset, next.position)
+    if (isSequential) this.#log.environment.readAhead.maybeStart(segment, { position: next.position, length: maxBytes })
   }
 
   #readBatches(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {

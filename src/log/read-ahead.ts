@@ -8,8 +8,6 @@ import type { Segment } from './segment.ts'
 export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
 /** Smaller reads are not done ahead, which keeps the number of waiting ones low. */
 export const MIN_AHEAD_BYTES = 128 * 1024
-/** Bytes that no reader has taken after this time are released. */
-export const AHEAD_IDLE_MS = 1000
 
 interface Ahead extends ReadStep {
   readonly segment: Segment
@@ -20,8 +18,8 @@ interface Ahead extends ReadStep {
 }
 
 /**
- * Reads the next bytes for a sequential reader while it receives the last ones. Consumers and followers have one Fetch
- * in flight, so they would wait for each read. The read-ahead of the operating system only fills the page cache.
+ * Reads the next bytes for a sequential reader while it receives the last ones. A consumer has one Fetch
+ * in flight, so it would wait for each read. The read-ahead of the operating system only fills the page cache.
  */
 export class ReadAhead {
   readonly #slabs: SlabPool
@@ -45,7 +43,6 @@ export class ReadAhead {
   /** Starts a read, if all of its bytes are written and it is within the limits. */
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
     if (length < MIN_AHEAD_BYTES || length > MAX_SLAB_BYTES || position + length > segment.writtenBytes) return
-    this.releaseIdle()
     // A read beside the sending of a response would take the processor that pacing leaves to others.
     if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
     const into = this.#slabs.take(length)
@@ -75,10 +72,10 @@ export class ReadAhead {
     return undefined
   }
 
-  releaseIdle(): void {
-    const beforeMs = this.#clock.monotonicMs() - AHEAD_IDLE_MS
+  /** Releases the bytes of reads that were started before `beforeMs`: their readers have not returned. */
+  evictIdle(beforeMs: number): void {
     for (const ahead of this.#waiting) {
-      if (ahead.startedMs > beforeMs) return
+      if (ahead.startedMs >= beforeMs) return
       this.#discard(ahead)
     }
   }

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { batches } from '../../protocol/records/batch.ts'
+import { BatchView, batches } from '../../protocol/records/batch.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import { giveBack } from '../../src/base/slabs.ts'
-import { AHEAD_IDLE_MS, MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../src/log/read-ahead.ts'
+import { MAX_AHEAD_BYTES, MIN_AHEAD_BYTES } from '../../src/log/read-ahead.ts'
 import { batchOf, LogWorld } from './world.ts'
 
 const BATCH_BYTES = 50_000
@@ -93,6 +93,17 @@ t.test('bytes that were read ahead are not returned after a truncation', async (
   t.ok(read.equals(world.stored(8)))
 })
 
+t.test('a read during a truncation leaves no position of the removed batches behind', async (t) => {
+  const world = new World()
+  await world.beginSequence()
+  const reading = world.read(8)
+  world.log.truncateTo(9)
+  await reading
+  for (let i = 0; i < 40; i++) world.append(batchOf(BATCH_BYTES / 2))
+  world.forgetTail()
+  t.equal(BatchView.at(await world.read(12)).baseOffset, 12)
+})
+
 t.test('a failed read ahead is repeated by the reader, and leaves the log online', async (t) => {
   const world = new World()
   world.log.segments[0]!.readInto = () => Promise.reject(new DiskError('EIO', 'cannot read'))
@@ -106,11 +117,9 @@ t.test('the buffer of a reader that does not return is reused', async (t) => {
   const { readAhead, slabs } = world.environment
   await world.beginSequence()
   const { freeBytes } = slabs
-  await world.time.run(AHEAD_IDLE_MS - 1)
-  readAhead.releaseIdle()
+  readAhead.evictIdle(world.time.monotonicMs())
   t.equal(world.aheadBytes, READ_BYTES)
-  await world.time.run(1)
-  readAhead.releaseIdle()
+  readAhead.evictIdle(world.time.monotonicMs() + 1)
   await world.time.settle()
   t.equal(world.aheadBytes, 0)
   t.ok(slabs.freeBytes >= freeBytes + READ_BYTES)
