@@ -5,7 +5,7 @@ import type { Settings } from '../main.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row, runFetch, runProduce, touchPageCache } from '../throughput.ts'
 import { batchOf, createTopic, deleteTopic, PRODUCE_VERSION, produceRequest } from '../workload.ts'
 import { type Contender, type Figures, rated, settle } from './contender.ts'
-import type { JavaLoad } from './java-load.ts'
+import { JavaLoad } from './java-load.ts'
 import { rebalanceMs } from './rebalance.ts'
 
 const RECORD_BYTES = 1000
@@ -102,6 +102,19 @@ const javaLatency = (...config: string[]): Workload => ({
   },
 })
 
+/** Returns a workload whose clients run in a JVM that has just started, as with kafka-producer-perf-test. */
+const inNewJvm = (workload: Workload): Workload => ({
+  partitions: workload.partitions,
+  async measure(run) {
+    const java = new JavaLoad()
+    try {
+      return await workload.measure({ ...run, java })
+    } finally {
+      await java.end()
+    }
+  },
+})
+
 const besideIdleConnections = (count: number, workload: Workload): Workload => ({
   partitions: workload.partitions,
   async measure(run) {
@@ -166,6 +179,7 @@ export const THREE_NODES: Workloads = {
   '3 nodes, Java producer, defaults': javaProduce({ share: 0.5 }),
   '3 nodes, 1,000 records a second': javaLatency(),
   '3 nodes, 1,000 records a second, linger.ms=0': javaLatency('linger.ms=0'),
+  '3 nodes, 1,000 records a second, client just started': inNewJvm(javaLatency()),
 }
 
 export const BESIDE_KFAKE: Workloads = {
