@@ -3,8 +3,8 @@
  * limited to 6 GB/s, a fifth of the CPU time for large Produce requests; this is almost twice as fast.
  *
  * x^209 + x^144 + x^54 + x^39 + x^14 + 1 is a multiple of the CRC's polynomial, and so is its 32nd power, which has the
- * same terms with x^32 in place of x. So the first four bytes of a message can be removed if they are added to five later
- * places. Repeated along the message, that leaves only its end.
+ * same terms with x^32 in place of x. So the first four bytes of a message can be removed if they are added to five
+ * later places. Repeated along the message, that leaves only its end.
  */
 
 /** The members used here. Node's types do not declare this global. */

@@ -25,7 +25,6 @@ const shared = {
   format: 'cjs',
   define: { 'import.meta.url': 'bundleUrl' },
   external,
-  plugins: [lazyBuiltins],
   alias: { 'string-width': './scripts/text-width.js' },
   // Halves the source to parse at each start. Keeps names, so that stack traces stay readable.
   minifyWhitespace: true,
@@ -41,6 +40,8 @@ await build({
   ...shared,
   banner: { js: `(function (require, __filename) { 'use strict'; ${bundleUrl}` },
   footer: { js: '})' },
+  // Not for the library: Jest refuses a `require` after the end of a test file, where a broker may still be stopping.
+  plugins: [lazyBuiltins],
   supported: { 'dynamic-import': false },
   entryPoints: ['dist/src/cli/main.js'],
   outfile: 'dist/program/main.js',

@@ -30,8 +30,8 @@ export function noteReceived(connection: number, isBulk: boolean): void {
 }
 
 /**
- * Returns the limit for the next step; Infinity if no other connection could be delayed. It grows with the time since the last
- * step, so that consumers and followers keep up with producers that make the turns of the event loop long.
+ * Returns the limit for the next step; Infinity if no other connection could be delayed. It grows with the time since
+ * the last step, so that consumers and followers keep up with producers that make the turns of the event loop long.
  */
 export function stepBytes(waitedMs: number): number {
   if (!isShared()) return Number.POSITIVE_INFINITY
