@@ -83,7 +83,10 @@ export const startCommand: CommandModule = {
   command: ['start', '$0'],
   describe: 'run a broker',
   builder: (yargs) => yargs.options(START_OPTIONS),
-  handler: (parsed) => start(parsed as unknown as StartArguments),
+  handler: (parsed) => {
+    checkValues(parsed)
+    return start(parsed as unknown as StartArguments)
+  },
 }
 
 /** Resolves when the broker is ready. */
@@ -116,6 +119,17 @@ export async function start(args: StartArguments): Promise<void> {
 }
 
 const machineProcesses = () => import('../node/process/machine-processes.ts')
+
+/** yargs makes an array of a repeated option, false of `--no-option`, and '' of a text option without its value. */
+function checkValues(parsed: Readonly<Record<string, unknown>>): void {
+  for (const [name, { type, array }] of Object.entries<Options>(START_OPTIONS)) {
+    if (type !== 'string' && type !== 'number') continue
+    const values = [parsed[name]].flat()
+    if (values.length > 1 && !array) throw new CommandError(`--${name} is given more than once: leave out all but one.`)
+    if (values.includes(false)) throw new CommandError(`--no-${name} is not an option: leave it out.`)
+  }
+  if (parsed.dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
+}
 
 function check({ port, brokers, processes, nodeId, child }: StartArguments): void {
   checkRange('port', port, 0, 65_535)
