@@ -1,6 +1,6 @@
 /**
  * Shortens a message without changing its CRC-32C, with nothing but XOR on vectors of 16 bytes. The native package is
- * limited to 6 GB/s, a fifth of the CPU time for large Produce requests; this is almost twice as fast.
+ * limited to 6 GB/s, a fifth of the CPU time for large Produce requests; this reaches about 10.
  *
  * x^209 + x^144 + x^54 + x^39 + x^14 + 1 is a multiple of the CRC's polynomial, and so is its 32nd power, which has the
  * same terms with x^32 in place of x. So the first four bytes of a message can be removed if they are added to five
