@@ -1,91 +1,9 @@
-// Compiles everything to dist/, then bundles the program, which starts much faster from one file than from hundreds.
-import { isAscii } from 'node:buffer'
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
-import { lazyBuiltins } from './lazy-builtins.js'
+// Builds what has changed: the JavaScript of all files, the bundles, and the type declarations.
+// With --no-types it leaves out the declarations, which take longest and which only a package needs.
+import { bundle } from './bundle.js'
+import { compile } from './compile.js'
+import { declarations } from './declarations.js'
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)))
-rmSync('dist', { recursive: true, force: true })
-
-const compiled = spawnSync(process.execPath, ['node_modules/typescript/bin/tsc'], { stdio: 'inherit' })
-if (compiled.status !== 0) process.exit(compiled.status ?? 1)
-
-/**
- * Not bundled: native and WebAssembly packages, which load their own files at their first use, and prom-client, which
- * only metrics need.
- */
-const external = ['lz4-napi', 'snappy', '@node-rs/crc32', '@bokuweb/zstd-wasm', 'prom-client']
-const shared = {
-  bundle: true,
-  platform: 'node',
-  target: 'node20',
-  format: 'cjs',
-  define: { 'import.meta.url': 'bundleUrl' },
-  external,
-  alias: { 'string-width': './scripts/text-width.js' },
-  // Halves the source to parse at each start. Keeps names, so that stack traces stay readable.
-  minifyWhitespace: true,
-  minifySyntax: true,
-  // Node.js prints the whole source line of an uncaught error.
-  lineLimit: 160,
-  legalComments: 'none',
-  logLevel: 'warning',
-}
-const bundleUrl = "const bundleUrl = require('node:url').pathToFileURL(__filename).href;"
-// One function, which bin/load-program.js compiles and calls.
-await build({
-  ...shared,
-  banner: { js: `(function (require, __filename) { 'use strict'; ${bundleUrl}` },
-  footer: { js: '})' },
-  // Not for the library: Jest refuses a `require` after the end of a test file, where a broker may still be stopping.
-  plugins: [lazyBuiltins],
-  supported: { 'dynamic-import': false },
-  entryPoints: ['dist/src/cli/main.js'],
-  outfile: 'dist/program/main.js',
-})
-if (!isAscii(readFileSync('dist/program/main.js')))
-  throw new Error('dist/program/main.js is read as ASCII: escape the other characters in regular expressions')
-// The environment is left out: its KAFKA_* variables could name a real data directory or cluster.
-const { TMPDIR, TEMP, SystemRoot } = process.env
-// With `=` the command line goes through yargs, whose bytecode the other commands need.
-const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port=0', '--topic=first:1'], {
-  env: { TMPDIR, TEMP, SystemRoot },
-  timeout: 30_000,
-})
-if (cached.status !== 0)
-  process.stderr.write(`no compile cache was written, so the program starts slower:\n${cached.stderr}`)
-await build({
-  ...shared,
-  banner: { js: bundleUrl },
-  entryPoints: ['dist/src/index.js'],
-  outfile: 'dist/index.cjs',
-})
-writeFileSync('dist/index.mjs', "export * from './index.cjs'\n")
-
-const RELATIVE_IMPORT = /(from '\.[^']*)\.ts'/g
-
-/** Copies the type declarations of a module and its imports, for ES modules and for CommonJS. */
-function copyTypes(file, done = new Set()) {
-  if (done.has(file)) return
-  done.add(file)
-  const text = readFileSync(join('dist/src', `${file}.d.ts`), 'utf8')
-  const target = join('dist/types', file)
-  mkdirSync(dirname(target), { recursive: true })
-  for (const [declaration, module] of [
-    ['d.ts', 'js'],
-    ['d.cts', 'cjs'],
-  ]) {
-    writeFileSync(`${target}.${declaration}`, text.replace(RELATIVE_IMPORT, `$1.${module}'`))
-  }
-  for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) {
-    copyTypes(join(dirname(file), specifier.slice(specifier.indexOf("'") + 1)), done)
-  }
-}
-copyTypes('index')
-// Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
-for (const index of ['dist/types/index.d.ts', 'dist/types/index.d.cts'])
-  writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)
-writeFileSync('dist/.built', '')
+await compile()
+await bundle()
+if (!process.argv.includes('--no-types')) declarations()

@@ -1,17 +1,12 @@
-// Runs before `npm start` and `npm test`: installs the packages and builds, if something changed since the last time.
+// Runs before `npm start` and `npm test`: installs the packages, if they changed since the last time.
 // Without install scripts: the broker needs none, and they would fail on a machine without a compiler.
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { isBuilt, modifiedMs } from './freshness.js'
-
-const root = fileURLToPath(new URL('..', import.meta.url))
+import { modifiedMs } from './freshness.js'
 
 function run(command, args, what) {
   process.stderr.write(`${what} ...\n`)
   const { status } = spawnSync(command, args, {
-    cwd: root,
     stdio: ['ignore', 'ignore', 'inherit'],
     shell: process.platform === 'win32',
   })
@@ -24,12 +19,11 @@ function run(command, args, what) {
 if (modifiedMs('node_modules/.package-lock.json') < modifiedMs('package-lock.json')) {
   run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], 'installing')
 }
-if (!isBuilt()) run('npm', ['run', 'build'], 'building')
 // tap must be built with the plugins that .taprc selects.
 if (
   process.argv[2] === 'test' &&
   modifiedMs('node_modules/.tap-built') < Math.max(modifiedMs('.taprc'), modifiedMs('node_modules/.package-lock.json'))
 ) {
   run('npx', ['tap', 'build'], 'preparing tap')
-  writeFileSync(join(root, 'node_modules/.tap-built'), '')
+  writeFileSync('node_modules/.tap-built', '')
 }

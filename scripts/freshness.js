@@ -1,23 +1,23 @@
+// Paths are relative to the repository: importing this file makes that the working directory.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
-const SOURCES = ['protocol', 'src', 'test', 'bench', 'scripts']
+process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 
-/** Returns the modification time of a file in the repository; 0 if it does not exist. */
-export const modifiedMs = (path) => (existsSync(join(root, path)) ? statSync(join(root, path)).mtimeMs : 0)
+/** Returns the modification time of a file; 0 if it does not exist. */
+export const modifiedMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
 
-/** Returns whether dist/ is newer than all source files. */
-export function isBuilt() {
-  const folders = SOURCES.filter((folder) => existsSync(join(root, folder)))
-  return modifiedMs('dist/.built') >= Math.max(...folders.map(newestMs), modifiedMs('package.json'))
+/** Returns the paths, with slashes, of all files below a folder that need not exist. */
+export function filesIn(folder) {
+  if (!existsSync(folder)) return []
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name).replaceAll('\\', '/'))
 }
 
-function newestMs(folder) {
-  let newest = 0
-  for (const entry of readdirSync(join(root, folder), { recursive: true, withFileTypes: true })) {
-    if (entry.isFile()) newest = Math.max(newest, statSync(join(entry.parentPath, entry.name)).mtimeMs)
-  }
-  return newest
+/** Returns whether a result of the build is newer than all files that the package is made of. */
+export function isFresh(output) {
+  const inputs = ['protocol', 'src', 'scripts'].flatMap(filesIn).concat('package.json')
+  return inputs.every((input) => modifiedMs(input) < modifiedMs(output))
 }

@@ -2,14 +2,17 @@
 // Files named *.long.test.ts hold whole clusters and properties with many cases: `npm run test:long` runs only those.
 // Most files take less time than the start of a process, so those of a folder share one.
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { bundle } from './bundle.js'
+import { compile } from './compile.js'
 
 const FILES_PER_PROCESS = 20
 const LONG = '.long.test.ts'
 const GROUPS = 'dist/groups'
+/** What a test or its helpers must name to get the bundles. */
+const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index)/
 
-process.chdir(fileURLToPath(new URL('..', import.meta.url)))
 const args = process.argv.slice(2)
 const long = args[0] === '--long'
 if (long) args.shift()
@@ -28,6 +31,9 @@ const files = readdirSync('test', { recursive: true })
   .sort()
 if (files.length === 0) fail(`There are no ${long ? 'long ' : ''}tests in ${parts.join(', ')}.`)
 
+await compile()
+if ([...withHelpers(files).values()].some((text) => NAMES_BUNDLE.test(text))) await bundle()
+
 // One file for each group, which imports its test files.
 rmSync(GROUPS, { recursive: true, force: true })
 mkdirSync(GROUPS, { recursive: true })
@@ -35,11 +41,27 @@ const groups = long ? files.map((file) => [file]) : grouped(files)
 const runs = groups.map((group) => {
   const modules = group.map((file) => file.replace(/^test\/(.*)ts$/, '$1js'))
   const run = `${GROUPS}/${modules[0].replaceAll('/', '-')}`
-  writeFileSync(run, modules.map((module) => `import '../test/${module}'\n`).join(''))
+  writeFileSync(run, ['property-seed.js', ...modules].map((module) => `import '../test/${module}'\n`).join(''))
   return run
 })
+// The long run tries new cases each time. A failed property prints its seed.
+if (long) process.env.PROPERTY_SEED ??= String(Math.floor(Math.random() * 2 ** 31))
 const tap = ['node_modules/tap/dist/esm/run.mjs', ...options, ...runs]
 process.exit(spawnSync(process.execPath, tap, { stdio: 'inherit' }).status ?? 1)
+
+/** Returns the texts of test files and of the files in test/ that they import, by path. */
+function withHelpers(paths, texts = new Map()) {
+  for (const path of paths) {
+    if (texts.has(path) || !path.startsWith('test/') || !existsSync(path)) continue
+    texts.set(path, readFileSync(path, 'utf8'))
+    const imports = [...texts.get(path).matchAll(/from '(\.[^']+)'/g)]
+    withHelpers(
+      imports.map(([, name]) => join(dirname(path), name).replaceAll('\\', '/')),
+      texts,
+    )
+  }
+  return texts
+}
 
 function isIn(folders, file) {
   return folders.length === 0 || folders.some((folder) => file.startsWith(`${folder}/`))

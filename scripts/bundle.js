@@ -1,0 +1,73 @@
+// Bundles the program and the library, which start much faster from one file than from hundreds.
+import { isAscii } from 'node:buffer'
+import { spawnSync } from 'node:child_process'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { build } from 'esbuild'
+import { isFresh } from './freshness.js'
+import { lazyBuiltins } from './lazy-builtins.js'
+
+/**
+ * Not bundled: native and WebAssembly packages, which load their own files at their first use, and prom-client, which
+ * only metrics need.
+ */
+const external = ['lz4-napi', 'snappy', '@node-rs/crc32', '@bokuweb/zstd-wasm', 'prom-client']
+const shared = {
+  bundle: true,
+  platform: 'node',
+  target: 'node20',
+  format: 'cjs',
+  define: { 'import.meta.url': 'bundleUrl' },
+  external,
+  alias: { 'string-width': './scripts/text-width.js' },
+  // Halves the source to parse at each start. Keeps names, so that stack traces stay readable.
+  minifyWhitespace: true,
+  minifySyntax: true,
+  // Node.js prints the whole source line of an uncaught error.
+  lineLimit: 160,
+  legalComments: 'none',
+  logLevel: 'warning',
+}
+const bundleUrl = "const bundleUrl = require('node:url').pathToFileURL(__filename).href;"
+
+/** Bundles the compiled files, unless the bundles are up to date. */
+export async function bundle() {
+  if (isFresh('dist/index.mjs')) return
+  await bundleProgram()
+  await bundleLibrary()
+}
+
+async function bundleProgram() {
+  rmSync('dist/program', { recursive: true, force: true })
+  // One function, which bin/load-program.js compiles and calls.
+  await build({
+    ...shared,
+    banner: { js: `(function (require, __filename) { 'use strict'; ${bundleUrl}` },
+    footer: { js: '})' },
+    // Not for the library: Jest refuses a `require` after the end of a test file, where a broker may still be stopping.
+    plugins: [lazyBuiltins],
+    supported: { 'dynamic-import': false },
+    entryPoints: ['dist/src/cli/main.js'],
+    outfile: 'dist/program/main.js',
+  })
+  if (!isAscii(readFileSync('dist/program/main.js')))
+    throw new Error('dist/program/main.js is read as ASCII: escape the other characters in regular expressions')
+  // The environment is left out: its KAFKA_* variables could name a real data directory or cluster.
+  const { TMPDIR, TEMP, SystemRoot } = process.env
+  // With `=` the command line goes through yargs, whose bytecode the other commands need.
+  const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port=0', '--topic=first:1'], {
+    env: { TMPDIR, TEMP, SystemRoot },
+    timeout: 30_000,
+  })
+  if (cached.status !== 0)
+    process.stderr.write(`no compile cache was written, so the program starts slower:\n${cached.stderr}`)
+}
+
+async function bundleLibrary() {
+  await build({
+    ...shared,
+    banner: { js: bundleUrl },
+    entryPoints: ['dist/src/index.js'],
+    outfile: 'dist/index.cjs',
+  })
+  writeFileSync('dist/index.mjs', "export * from './index.cjs'\n")
+}

@@ -1,0 +1,34 @@
+// Turns the TypeScript files that have changed into JavaScript in dist/. `npm run check` checks the types.
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { transform } from 'esbuild'
+import { filesIn, modifiedMs } from './freshness.js'
+
+const FOLDERS = ['protocol', 'src', 'test', 'bench']
+const RELATIVE_IMPORT = /((?:\bfrom |\bimport |\bimport\()"\.[^"]*)\.ts"/g
+
+const outputOf = (source) => `dist/${source.slice(0, -'.ts'.length)}.js`
+
+export async function compile() {
+  const sources = FOLDERS.flatMap(filesIn).filter((file) => file.endsWith('.ts'))
+  await Promise.all(sources.filter((source) => modifiedMs(source) >= modifiedMs(outputOf(source))).map(compileFile))
+  for (const output of FOLDERS.flatMap((folder) => filesIn(`dist/${folder}`))) {
+    if (!existsSync(output.replace(/^dist\/(.*)\.js(\.map)?$/, '$1.ts'))) rmSync(output)
+  }
+}
+
+async function compileFile(source) {
+  const output = outputOf(source)
+  const { code, map } = await transform(readFileSync(source, 'utf8'), {
+    loader: 'ts',
+    target: 'node20',
+    sourcefile: `${'../'.repeat(source.split('/').length)}${source}`,
+    sourcemap: true,
+    sourcesContent: false,
+    tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
+  })
+  mkdirSync(dirname(output), { recursive: true })
+  writeFileSync(`${output}.map`, map)
+  const mapName = `${output.slice(output.lastIndexOf('/') + 1)}.map`
+  writeFileSync(output, `${code.replace(RELATIVE_IMPORT, '$1.js"')}//# sourceMappingURL=${mapName}\n`)
+}

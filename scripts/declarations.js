@@ -1,0 +1,41 @@
+// Writes the type declarations of the package to dist/types.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { isFresh } from './freshness.js'
+
+/** Declarations of all that src/index.ts imports, of which the package needs few. */
+const EMITTED = 'dist/declarations'
+const RELATIVE_IMPORT = /(from '\.[^']*)\.ts'/g
+
+/** Copies the type declarations of a module and its imports, for ES modules and for CommonJS. */
+function copyTypes(file, done = new Set()) {
+  if (done.has(file)) return
+  done.add(file)
+  const text = readFileSync(join(EMITTED, 'src', `${file}.d.ts`), 'utf8')
+  const target = join('dist/types', file)
+  mkdirSync(dirname(target), { recursive: true })
+  for (const [declaration, module] of [
+    ['d.ts', 'js'],
+    ['d.cts', 'cjs'],
+  ]) {
+    writeFileSync(`${target}.${declaration}`, text.replace(RELATIVE_IMPORT, `$1.${module}'`))
+  }
+  for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) {
+    copyTypes(join(dirname(file), specifier.slice(specifier.indexOf("'") + 1)), done)
+  }
+}
+
+/** Does nothing if the declarations are up to date. */
+export function declarations() {
+  if (isFresh('dist/types/index.d.cts')) return
+  const tsc = ['node_modules/typescript/bin/tsc', '--project', 'scripts/tsconfig.declarations.json']
+  const { status } = spawnSync(process.execPath, tsc, { stdio: 'inherit' })
+  if (status !== 0) process.exit(status ?? 1)
+  rmSync('dist/types', { recursive: true, force: true })
+  copyTypes('index')
+  // Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
+  for (const index of ['dist/types/index.d.ts', 'dist/types/index.d.cts'])
+    writeFileSync(index, `/// <reference lib="esnext.disposable" />\n${readFileSync(index, 'utf8')}`)
+  rmSync(EMITTED, { recursive: true })
+}
