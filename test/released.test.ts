@@ -7,8 +7,8 @@ import { API_KEY } from '../protocol/api/index.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { batches } from '../protocol/records/batch.ts'
 import { readRecords } from '../protocol/records/record.ts'
-import { startCluster } from '../src/node/cluster/start-cluster.ts'
-import { startBroker } from '../src/node/start-broker.ts'
+import { startBroker } from '../src/library/start-broker.ts'
+import { startCluster } from '../src/library/start-cluster.ts'
 import { Wire } from './api/harness.ts'
 
 // Data directories written by earlier releases, a folder of archives for each: the current broker must serve them all.

@@ -33,8 +33,8 @@ const PORTS: readonly [what: string, pattern: RegExp][] = [
 ]
 const PORT_MODULES = ['fs', 'fs/promises', 'net', 'tls', 'dgram', 'child_process', 'timers', 'timers/promises', 'dns']
 const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
-const REAL_PORTS = /^src\/base\/system[^/]*\.ts$/
-const PROCESS_FOLDERS = /^src\/(?:node|cli)\//
+const REAL_PORTS = /^src\/base\/system\//
+const PROCESS_FOLDERS = /^src\/(?:node|instruments|library|process|cli)\//
 
 /** Files outside the ports that may read the code of a package from disk, as `import` cannot load it. */
 const PACKAGE_LOADERS = ['protocol/compression/zstd-wasm.ts']
@@ -91,7 +91,8 @@ function violationsIn(path: string, source: string): string[] {
     if (pattern.test(code) && !mayTouchProcess(path))
       found.push(`${path}: ${what} must be reached through a port of src/base`)
   }
-  if (PROCESS.test(code) && !mayTouchProcess(path)) found.push(`${path}: only src/node and src/cli may use the process`)
+  if (PROCESS.test(code) && !mayTouchProcess(path))
+    found.push(`${path}: only src/node and the folders that import it may use the process`)
   for (const [what, pattern] of NOT_ERASABLE) if (pattern.test(code)) found.push(`${path}: ${what} cannot be erased`)
   if (/\beval\s*\(/.test(code)) found.push(`${path}: eval`)
   const lines = source.split('\n').length - 1
@@ -294,7 +295,7 @@ t.test('the checks find planted violations', async (t) => {
   check('src/log/a.ts', "throw new Error('no Date.now here') // setTimeout", undefined)
   check('src/log/a.ts', "process.on('exit', go)", /may use the process/)
   check('src/log/a.ts', 'console.log(1)', /may use the process/)
-  check('src/base/system-disk.ts', "import fs from 'node:fs'\nsetTimeout(go, 1)", undefined)
+  check('src/base/system/disk.ts', "import fs from 'node:fs'\nsetTimeout(go, 1)", undefined)
   check('src/testing/memory-disk.ts', "import fs from 'node:fs'", /node:fs/)
   check('src/node/a.ts', "process.on('SIGTERM', stop)", undefined)
 

@@ -1,6 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import type { HostPort, Socket } from '../../src/base/network.ts'
-import { systemNetwork } from '../../src/base/system-network.ts'
+import { systemNetwork } from '../../src/base/system/network.ts'
 
 /** The thread of threaded-node.ts that owns one listener and its sockets. Buffers change threads without a copy. */
 export type SocketEvent =

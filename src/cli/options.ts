@@ -1,4 +1,4 @@
-import { createSystem } from '../base/system.ts'
+import { createSystem } from '../base/system/create-system.ts'
 import type { PeerOptions } from '../net/peer.ts'
 import { readPropertiesFile } from '../node/config/config.ts'
 import { clientLogin } from '../node/sasl.ts'

@@ -114,11 +114,11 @@ export async function start(args: StartArguments): Promise<void> {
   }
   if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
   // Imported here, so that the other commands start without loading the broker.
-  const { startClusterProcess, startProcess } = await import('../node/process/process.ts')
+  const { startClusterProcess, startProcess } = await import('../process/process.ts')
   await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
 }
 
-const machineProcesses = () => import('../node/process/machine-processes.ts')
+const machineProcesses = () => import('../process/machine-processes.ts')
 
 /** yargs makes an array of a repeated option, false of `--no-option`, and '' of a text option without its value. */
 function checkValues(parsed: Readonly<Record<string, unknown>>): void {

@@ -1,5 +1,5 @@
 import type { Argv, CommandModule } from 'yargs'
-import { createSystem } from '../base/system.ts'
+import { createSystem } from '../base/system/create-system.ts'
 import { type BrokerConfig, readPropertiesFile, resolveConfig } from '../node/config/config.ts'
 import { machineNodes } from '../node/config/machine-nodes.ts'
 import { refuseShared } from '../node/storage/data-dirs.ts'

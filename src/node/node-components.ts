@@ -98,8 +98,8 @@ function servicesOf({ system, setup, live, logger, logs, quorum }: NodeResources
     clock: system.clock,
     timers: system.timers,
     logger,
-    faults: setup.instruments?.faults,
-    requests: setup.instruments?.records.requests,
+    faults: setup.hooks?.faults,
+    requests: setup.hooks?.requests,
     // Until the image has caught up only super users are served: a partial log may lack a DENY entry.
     authorizer: authorizerOf(values, () => (parts.isCaughtUp() ? image().security.acls : undefined)),
     image,

@@ -14,9 +14,8 @@ import type { SaslServer } from '../security/sasl-server.ts'
 import type { TopicToCreate } from './config/config-sources.ts'
 import { isBroker, isController, type NodeListeners, nodeListeners } from './config/listeners.ts'
 import { LiveConfig } from './config/live-config.ts'
-import type { Instruments, NodeSetup } from './config/options.ts'
+import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
-import { instrumentsOf } from './instruments/test-controls.ts'
 import { type AdminServer, openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { quorumPeers } from './quorum-peers.ts'
@@ -66,18 +65,11 @@ export class Node {
   #isBrokerStopped = false
   #serves = false
   #admin: AdminServer | undefined
-  /** For tests that control this node over HTTP only. */
-  readonly #ownInstruments: Instruments | undefined
 
   /** @param onFatal called if the node must stop: an assertion failed, or its disks have failed (a DiskError) */
   constructor(system: System, setup: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
     this.#system = system
     this.#setup = setup
-    if (setup.instruments === undefined && setup.config.values['odradek.controls.enable']) {
-      const nodes = () => (this.#components ? [this.#components] : [])
-      this.#ownInstruments = instrumentsOf(system, logger, { topics: () => setup.topics, nodes })
-      this.#setup = { ...setup, instruments: this.#ownInstruments }
-    }
     this.#logger = logger
     this.#onFatal = onFatal
     const { values } = setup.config
@@ -144,8 +136,7 @@ export class Node {
     this.#admin = await openAdmin({
       config: this.#live.values,
       clock: this.#system.clock,
-      timers: this.#system.timers,
-      controls: this.#setup.instruments?.controls,
+      hooks: this.#setup.hooks,
       components: () => this.#components,
       status: () => (this.#stopping || this.#isBrokerStopped ? 'stopping' : this.#serves ? 'ok' : 'starting'),
     })
@@ -247,7 +238,6 @@ export class Node {
     if (this.#stopping) return
     this.#stopping = true
     this.#failing?.cancel()
-    this.#ownInstruments?.faults.clear()
     await this.stopBroker()
     const components = this.#components
     this.#components = undefined
@@ -276,9 +266,8 @@ export class Node {
   }
 
   async #openLogs(): Promise<LogManager> {
-    const { dataDirs, clusterId, freshClusterId } = this.#setup
-    const { instruments } = this.#setup
-    const time = instruments && { clock: instruments.time, timers: instruments.time }
+    const { dataDirs, clusterId, freshClusterId, hooks } = this.#setup
+    const time = hooks && { clock: hooks.time, timers: hooks.time }
     const logs = await LogManager.start({
       system: { ...this.#system, ...time },
       dirs: dataDirs,

@@ -1,4 +1,4 @@
-import { reactionsDone } from '../base/system-time.ts'
+import { reactionsDone } from '../base/system/time.ts'
 import type { Clock, Timer, Timers } from '../base/time.ts'
 
 /** Default start time: 2026-01-01T00:00:00Z. */

@@ -2,7 +2,7 @@ import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { CONFIG_TYPE, type ConfigType } from '../../src/base/config.ts'
-import { BROKER_KEYS, keysOf, TOPIC_KEYS } from '../node/kafka-4.4-keys.ts'
+import { BROKER_KEYS, keysOf, TOPIC_KEYS } from '../node/config/kafka-4.4-keys.ts'
 import { TestBroker, versionsOf } from './harness.ts'
 
 const TOPIC = 2

@@ -8,8 +8,8 @@ import { batches } from '../../protocol/records/batch.ts'
 import { type BatchInput, buildBatch } from '../../protocol/records/build.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
+import { type BrokerOptions, type RunningBroker, startBroker } from '../../src/library/start-broker.ts'
 import { FrameReader } from '../../src/net/frames.ts'
-import { type BrokerOptions, type RunningBroker, startBroker } from '../../src/node/start-broker.ts'
 
 /** Versions of each API that clients can use: ApiVersions must return exactly these, and tests run in each of them. */
 export const SERVED: Readonly<Record<number, readonly [oldest: number, newest: number]>> = {

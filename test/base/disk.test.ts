@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { type Disk, DiskError } from '../../src/base/disk.ts'
-import { createSystemDisk } from '../../src/base/system-disk.ts'
+import { createSystemDisk } from '../../src/base/system/disk.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 
 const kinds: Record<string, (root: string) => Disk> = {

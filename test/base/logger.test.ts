@@ -1,5 +1,5 @@
 import t from 'tap'
-import { createLogger } from '../../src/base/system-logger.ts'
+import { createLogger } from '../../src/base/system/logger.ts'
 
 function lines() {
   const written: string[] = []

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { type Listening, type Network, NetworkError, type Socket } from '../../src/base/network.ts'
-import { systemNetwork } from '../../src/base/system-network.ts'
-import { loopTurn } from '../../src/base/system-time.ts'
+import { systemNetwork } from '../../src/base/system/network.ts'
+import { loopTurn } from '../../src/base/system/time.ts'
 import { MemoryNetwork } from '../../src/testing/memory-network.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
 

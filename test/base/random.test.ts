@@ -1,6 +1,6 @@
 import t from 'tap'
 import { randomUuid } from '../../src/base/random.ts'
-import { systemRandom } from '../../src/base/system-random.ts'
+import { systemRandom } from '../../src/base/system/random.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 t.test('equal seeds give equal sequences', async (t) => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { startCluster } from '../../src/node/cluster/start-cluster.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
 import { runCommand } from './command.ts'
 
 t.test('commands for clusters', async (t) => {

@@ -27,7 +27,7 @@ t.test('a broker with a record in each of 300 partitions stops cleanly', async (
 
 /** Returns the exit code of a process whose stop takes `stopMs`, with a limit of 200 ms that flushed logs extend. */
 async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
-  const module = pathToFileURL(join(ROOT, 'dist/src/node/process/process-shutdown.js')).href
+  const module = pathToFileURL(join(ROOT, 'dist/src/process/process-shutdown.js')).href
   const script = `
     import { ProcessShutdown } from '${module}'
     let stopping = false

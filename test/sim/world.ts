@@ -1,5 +1,5 @@
 import { DiskError } from '../../src/base/disk.ts'
-import { loopTurn } from '../../src/base/system-time.ts'
+import { loopTurn } from '../../src/base/system/time.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { MemoryNetwork } from '../../src/testing/memory-network.ts'

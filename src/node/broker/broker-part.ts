@@ -282,7 +282,7 @@ export class BrokerPart {
   /** Time of records, groups and transactions, which a test may set forward. */
   get #recordTime(): { readonly clock: Clock; readonly timers: Timers; wallMs(): number } {
     const { system, setup } = this.#resources
-    const time = setup.instruments?.time
+    const time = setup.hooks?.time
     const clock = time ?? system.clock
     return { clock, timers: time ?? system.timers, wallMs: () => clock.wallMs() }
   }
@@ -292,7 +292,7 @@ export class BrokerPart {
     const { clock, timers } = this.#recordTime
     const image = () => quorum.loader.image
     return new GroupCoordinator({
-      onEvent: setup.instruments?.records.groupEvents.add,
+      onEvent: setup.hooks?.onGroupEvent,
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),

@@ -1,12 +1,9 @@
 import { resolve } from 'node:path'
-import type { InjectedFaults } from '../../api/faults/faults.ts'
-import type { AdjustableTime } from '../../base/adjustable-time.ts'
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
+import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
-import type { Records } from '../instruments/activity.ts'
-import type { TestControls } from '../instruments/controls.ts'
-import { makeTemporaryDirectory } from '../process/temporary-directory.ts'
+import type { NodeHooks } from '../hooks.ts'
 import { clusterIdByConfig } from './cluster-id.ts'
 import { ConfigError, type ResolvedConfig, resolveConfig } from './config.ts'
 import { parseTopicSpec, type TopicToCreate } from './config-sources.ts'
@@ -41,17 +38,8 @@ export interface NodeSetup {
   readonly logFormat: 'text' | 'json'
   /** Feature levels that the node supports. Default: those of this release. Tests set it. */
   readonly features?: ReadonlyMap<string, VersionRange>
-  /** With which a test controls the node. */
-  readonly instruments?: Instruments
-}
-
-export interface Instruments {
-  readonly faults: InjectedFaults
-  readonly records: Records
-  /** Time of records, groups, transactions, retention and compaction. */
-  readonly time: AdjustableTime
-  /** What a test gets, also over HTTP. */
-  readonly controls: TestControls
+  /** Set if a test controls the node. */
+  readonly hooks?: NodeHooks
 }
 
 export const DEFAULT_PORT = 9092

@@ -1,11 +1,10 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type HostPort, NetworkError } from '../../base/network.ts'
-import type { Clock, Timers } from '../../base/time.ts'
+import type { Clock } from '../../base/time.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { BrokerConfig } from '../config/config.ts'
-import type { TestControls } from '../instruments/controls.ts'
-import type { JsonResponse } from '../instruments/http-controls.ts'
+import type { ControlsHandler, NodeHooks } from '../hooks.ts'
 import { isLoopback, loopbackHost } from '../loopback.ts'
 import type { NodeComponents } from '../node-components.ts'
 import type { RenderedMetrics } from './render.ts'
@@ -36,8 +35,7 @@ interface Health {
 }
 
 export interface AdminPages {
-  /** Answers requests of tests; undefined for other paths. */
-  controls?(request: IncomingMessage): Promise<JsonResponse | undefined>
+  readonly controls?: ControlsHandler
   health(): Health
   metrics(): Promise<RenderedMetrics>
 }
@@ -104,17 +102,14 @@ function send(response: ServerResponse, status: number, type: string, body: stri
 export interface AdminOptions {
   readonly config: BrokerConfig
   readonly clock: Clock
-  readonly timers: Timers
-  readonly controls: TestControls | undefined
+  readonly hooks: NodeHooks | undefined
   components(): NodeComponents | undefined
   status(): Health['status']
 }
 
-async function controlPages({ controls, timers, config }: AdminOptions): Promise<Partial<AdminPages>> {
-  if (controls === undefined || !config['odradek.controls.enable']) return {}
-  const token = config['odradek.controls.token']
-  const { answerControls } = await import('../instruments/http-controls.ts')
-  return { controls: (request) => answerControls(request, { controls, timers, token }) }
+async function controlPages({ hooks, config }: AdminOptions): Promise<Partial<AdminPages>> {
+  if (hooks === undefined || !config['odradek.controls.enable']) return {}
+  return { controls: await hooks.loadControlsHandler(config['odradek.controls.token']) }
 }
 
 /**

@@ -1,6 +1,6 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { createSystem } from '../../../src/base/system.ts'
+import { createSystem } from '../../../src/base/system/create-system.ts'
 import type {
   AddPartitionsRequest,
   EndTransactionRequest,

@@ -1,0 +1,16 @@
+import type { System } from '../ports.ts'
+import { createSystemDisk } from './disk.ts'
+import { systemNetwork } from './network.ts'
+import { systemRandom } from './random.ts'
+import { systemClock, systemTimers } from './time.ts'
+
+/** Returns the ports of the real operating system. */
+export function createSystem(): System {
+  return {
+    clock: systemClock,
+    timers: systemTimers,
+    random: systemRandom,
+    disk: createSystemDisk(),
+    network: systemNetwork,
+  }
+}

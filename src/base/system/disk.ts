@@ -1,0 +1,248 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from '../disk.ts'
+import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './descriptors.ts'
+import { takeLock } from './lock.ts'
+import { removeDirectory, removeFile } from './removal.ts'
+import { afterRead, isShared, stepBytes } from './steps.ts'
+
+/** Returns the disk port for the file systems of this machine. */
+export function createSystemDisk(): Disk {
+  keepSpareDescriptors()
+  return new SystemDisk()
+}
+
+class SystemDisk implements Disk {
+  readonly maxOpenFiles = maxSegmentFiles()
+  readonly isPacing = isShared
+
+  open(file: string, options: { create?: boolean; readOnly?: boolean } = {}): DiskFile {
+    const { O_RDONLY, O_RDWR, O_CREAT } = fs.constants
+    const flags = (options.readOnly ? O_RDONLY : O_RDWR) | (options.create ? O_CREAT : 0)
+    return attempt('open', file, () => new SystemFile(file, fs.openSync(file, flags)))
+  }
+
+  exists(file: string): boolean {
+    return fs.existsSync(file)
+  }
+
+  stat(file: string): FileStat | undefined {
+    return attempt('stat', file, () => {
+      const stat = fs.statSync(file, { throwIfNoEntry: false })
+      return stat && { size: stat.size, modifiedMs: Math.floor(stat.mtimeMs), isDirectory: stat.isDirectory() }
+    })
+  }
+
+  space(file: string): { totalBytes: number; usableBytes: number } {
+    return attempt('statfs', file, () => {
+      const { bsize, blocks, bavail } = fs.statfsSync(file)
+      return { totalBytes: bsize * blocks, usableBytes: bsize * bavail }
+    })
+  }
+
+  makeDir(dir: string): void {
+    attempt('create directory', dir, () => makeDirs(dir))
+  }
+
+  list(dir: string): DirEntry[] {
+    return attempt('list', dir, () =>
+      fs.readdirSync(dir, { withFileTypes: true }).map((entry) => ({
+        name: entry.name,
+        isDirectory: entry.isSymbolicLink() ? isDirectory(path.join(dir, entry.name)) : entry.isDirectory(),
+      })),
+    )
+  }
+
+  rename(from: string, to: string): void {
+    attempt('rename', from, () => fs.renameSync(from, to))
+  }
+
+  setModified(file: string, modifiedMs: number): void {
+    attempt('utimes', file, () => fs.utimesSync(file, modifiedMs / 1000, modifiedMs / 1000))
+  }
+
+  remove(file: string): void {
+    attempt('remove', file, () => unlessMissing(() => removeFile(file)))
+  }
+
+  removeTree(dir: string): void {
+    attempt('remove', dir, () => removeDirectory(dir))
+  }
+
+  readFile(file: string): Buffer {
+    return attempt('read', file, () => fs.readFileSync(file))
+  }
+
+  replaceFile(file: string, data: Buffer | string, options?: { sync?: boolean }): void {
+    const temporary = `${file}.tmp`
+    attempt('write', temporary, () => {
+      const fd = fs.openSync(temporary, 'w')
+      try {
+        fs.writeFileSync(fd, data)
+        if (options?.sync) fs.fsyncSync(fd)
+      } finally {
+        fs.closeSync(fd)
+      }
+    })
+    this.rename(temporary, file)
+    if (options?.sync) this.syncDir(path.dirname(file))
+  }
+
+  syncDir(dir: string): void {
+    // Windows cannot open a directory for fsync; NTFS journals the entries itself.
+    if (process.platform === 'win32') return
+    attempt('sync directory', dir, () => {
+      const fd = fs.openSync(dir, 'r')
+      try {
+        fs.fsyncSync(fd)
+      } finally {
+        fs.closeSync(fd)
+      }
+    })
+  }
+
+  async syncDirAsync(dir: string): Promise<void> {
+    if (process.platform === 'win32') return
+    const fd = attempt('sync directory', dir, () => fs.openSync(dir, 'r'))
+    try {
+      await new Promise<void>((resolve, reject) => {
+        fs.fsync(fd, (error) => (error ? reject(diskError('sync directory', dir, error)) : resolve()))
+      })
+    } finally {
+      fs.closeSync(fd)
+    }
+  }
+
+  lock(file: string): { release(): void } {
+    return attempt('lock', file, () => takeLock(file))
+  }
+}
+
+/** Creates missing parents too. Node's recursive mkdir would hang below /proc, where nothing can be created. */
+function makeDirs(dir: string): void {
+  try {
+    fs.mkdirSync(dir)
+  } catch (error) {
+    if (isDirectory(dir)) return
+    const parent = path.dirname(dir)
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || fs.existsSync(parent)) throw error
+    makeDirs(parent)
+    fs.mkdirSync(dir)
+  }
+}
+
+function isDirectory(file: string): boolean {
+  return fs.statSync(file, { throwIfNoEntry: false })?.isDirectory() ?? false
+}
+
+class SystemFile implements DiskFile {
+  readonly path: string
+  readonly #fd: number
+  #closed = false
+
+  constructor(file: string, fd: number) {
+    this.path = file
+    this.#fd = fd
+  }
+
+  size(): number {
+    return attempt('stat', this.path, () => fs.fstatSync(this.#fd).size)
+  }
+
+  write(position: number, buffers: readonly Uint8Array[]): void {
+    attempt('write', this.path, () => {
+      if (buffers.length === 1) return this.#writeOne(position, buffers[0]!)
+      let total = 0
+      for (const buffer of buffers) total += buffer.length
+      const written = fs.writevSync(this.#fd, buffers, position)
+      // A partial write (a signal, a nearly full disk): write the rest one by one, until it succeeds or fails with an
+      // error.
+      if (written < total) this.#writeRest(position, buffers, written)
+    })
+  }
+
+  #writeRest(position: number, buffers: readonly Uint8Array[], written: number): void {
+    let start = 0
+    for (const buffer of buffers) {
+      const done = Math.min(Math.max(written - start, 0), buffer.length)
+      if (done < buffer.length) this.#writeOne(position + start + done, buffer.subarray(done))
+      start += buffer.length
+    }
+  }
+
+  #writeOne(position: number, buffer: Uint8Array): void {
+    for (let done = 0; done < buffer.length; ) {
+      done += fs.writeSync(this.#fd, buffer, done, buffer.length - done, position + done)
+    }
+  }
+
+  read(position: number, into: Uint8Array): number {
+    return attempt('read', this.path, () => {
+      let done = 0
+      while (done < into.length) {
+        const read = fs.readSync(this.#fd, into, done, into.length - done, position + done)
+        if (read === 0) break
+        done += read
+      }
+      return done
+    })
+  }
+
+  readAsync(position: number, into: Uint8Array): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const step = (done: number, waitedMs: number): void => {
+        const startedMs = performance.now()
+        const length = Math.min(into.length - done, stepBytes(waitedMs))
+        fs.read(this.#fd, into, done, length, position + done, (error, read) => {
+          if (error) reject(diskError('read', this.path, error))
+          else if (read === 0 || done + read === into.length) afterRead(done + read, () => resolve(done + read))
+          else step(done + read, performance.now() - startedMs)
+        })
+      }
+      step(0, 0)
+    })
+  }
+
+  truncate(size: number): void {
+    attempt('truncate', this.path, () => fs.ftruncateSync(this.#fd, size))
+  }
+
+  sync(): void {
+    attempt('sync', this.path, () => fs.fdatasyncSync(this.#fd))
+  }
+
+  syncAsync(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      fs.fdatasync(this.#fd, (error) => (error ? reject(diskError('sync', this.path, error)) : resolve()))
+    })
+  }
+
+  close(): void {
+    if (this.#closed) return
+    this.#closed = true
+    attempt('close', this.path, () => fs.closeSync(this.#fd))
+  }
+}
+
+function attempt<T>(what: string, file: string, action: () => T): T {
+  try {
+    return action()
+  } catch (error) {
+    if (hasFreedDescriptor(error)) return attempt(what, file, action)
+    throw diskError(what, file, error)
+  }
+}
+
+function diskError(what: string, file: string, cause: unknown): DiskError {
+  if (cause instanceof DiskError) return cause
+  const code = (cause as NodeJS.ErrnoException).code ?? 'EIO'
+  return new DiskError(code, `cannot ${what} ${file}: ${code}`, cause)
+}
+
+function unlessMissing(action: () => void): void {
+  try {
+    action()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  }
+}

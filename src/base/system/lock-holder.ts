@@ -1,0 +1,118 @@
+import fs from 'node:fs'
+import os from 'node:os'
+import { systemRandom } from './random.ts'
+
+/** Content of a lock file: the process that wrote it. Odradek 0.1.0 writes only the first four fields. */
+export interface Holder {
+  pid: number
+  /** Start of the process in clock ticks since boot; empty if unknown. */
+  started: string
+  /** Boot id of the kernel, shared by all containers of a machine; empty except on Linux. */
+  boot: string
+  host: string
+  /** Process id namespace; a pid can only be looked up in its own one. */
+  pids?: string
+  /** Random id of the process, since the pid in a container is always 1. */
+  id?: string
+  /** True if the process also has a kernel lock on the file. */
+  kernel?: boolean
+}
+
+let self: Holder | undefined
+
+export function thisProcess(): Holder {
+  self ??= {
+    pid: process.pid,
+    started: startOf(process.pid),
+    boot: procFile('/proc/sys/kernel/random/boot_id').trim(),
+    host: os.hostname(),
+    pids: namespaceOfPids(),
+    id: systemRandom.bytes(16).toString('hex'),
+  }
+  return self
+}
+
+/** Returns undefined for an empty file, which Apache Kafka and a clean shutdown leave, and for unreadable content. */
+export function parseHolder(content: string): Holder | undefined {
+  try {
+    // Only the first line counts; the rest may be left from a longer, earlier text.
+    const holder = JSON.parse(content.split('\n', 1)[0]!) as Partial<Holder> | null
+    return typeof holder?.pid === 'number' ? { started: '', boot: '', host: '', ...holder, pid: holder.pid } : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * Returns whether the holder is still running; `unknown` if it cannot be checked, since it is on another machine or in
+ * another container.
+ *
+ * @param lockIsFree the kernel lock on the file could be acquired
+ */
+export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone' | 'unknown' {
+  const self = thisProcess()
+  if (holder.id === self.id) return 'running'
+  const isHere = holder.boot === self.boot && (self.boot !== '' || holder.host === self.host)
+  if (isHere && lockIsFree && holder.kernel) return 'gone'
+  if (isHere && (holder.pids ?? self.pids) === self.pids) {
+    if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
+    // If the start time of the holder is unknown, another program may have its pid by now.
+    if (holder.started !== '' || holder.id === undefined) return 'running'
+  }
+  // Odradek 0.1.0 does not refresh its lock file.
+  return holder.id === undefined ? 'gone' : 'unknown'
+}
+
+export function describeHolder(holder: Holder): string {
+  const self = thisProcess()
+  if (holder.id === self.id) return 'this process'
+  const isLocal = holder.host === self.host && (holder.pids ?? self.pids) === self.pids
+  return isLocal ? `process ${holder.pid}` : `process ${holder.pid} on ${holder.host}`
+}
+
+/**
+ * Returns the process in this pid namespace with an fcntl lock on the file, such as an Apache Kafka broker. Linux only.
+ */
+export function fcntlHolder(file: string): number | undefined {
+  const { ino } = fs.statSync(file)
+  const line = procFile('/proc/locks')
+    .split('\n')
+    .find((line) => line.includes(' POSIX ') && line.includes(' WRITE ') && line.includes(`:${ino} `))
+  const pid = Number(line?.trim().split(/\s+/)[4])
+  return pid > 0 ? pid : undefined
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0)
+    return true
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM'
+  }
+}
+
+/**
+ * Returns the start time, field 22 of /proc/<pid>/stat; the second field is the program name in brackets and may
+ * contain spaces. Empty for a zombie, which has ended but was not yet reaped by its parent.
+ */
+function startOf(pid: number): string {
+  const stat = procFile(`/proc/${pid}/stat`)
+  const [state, ...fields] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return state === 'Z' || state === 'X' ? '' : (fields[18] ?? '')
+}
+
+function namespaceOfPids(): string {
+  try {
+    return fs.readlinkSync('/proc/self/ns/pid')
+  } catch {
+    return ''
+  }
+}
+
+function procFile(file: string): string {
+  try {
+    return fs.readFileSync(file, 'utf8')
+  } catch {
+    return ''
+  }
+}

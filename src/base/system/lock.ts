@@ -1,0 +1,218 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { DiskError } from '../disk.ts'
+import { type KernelLockResult, tryKernelLock } from './kernel-lock.ts'
+import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from './lock-holder.ts'
+
+/**
+ * Lock of a data directory, in the same file that Apache Kafka locks.
+ *
+ * The kernel lock decides if there is one: between processes, containers and Apache Kafka on one machine, and between
+ * machines on file systems that share locks. The file also names its holder, which refreshes the modification time.
+ * That decides on volumes that do not share locks, and on platforms without a binary.
+ *
+ * A release empties the file but does not remove it: a process that had already opened a removed file could lock it,
+ * too.
+ */
+interface Lock {
+  release(): void
+}
+
+const REFRESH_MS = 2000
+
+/** Time without a refresh after which a holder on another machine counts as gone. */
+export const HOLDER_GONE_AFTER_MS = 10_000
+
+/**
+ * Assumed limit of clock differences between machines that share a volume. If a lock file is older, its holder has
+ * ended.
+ */
+const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
+
+/** Attempts while other processes take or clear the same lock. */
+const MAX_ATTEMPTS = 8
+
+/** @throws DiskError ELOCKED, which names the holder */
+export function takeLock(file: string, kernelLock = tryKernelLock): Lock {
+  const result = tryLock(file, kernelLock)
+  if ('release' in result) return result
+  throw lockedBy(file, result.holder)
+}
+
+/**
+ * Waits until `takeLock` can tell whether the holder named in the lock file is alive, which takes up to
+ * HOLDER_GONE_AFTER_MS: after a crash on another machine, or a restart of this one, it still names the old process.
+ * Calls `onWait` once if it waits.
+ */
+export async function awaitLockState(
+  file: string,
+  onWait: (holder: string) => void,
+  kernelLock = tryKernelLock,
+): Promise<void> {
+  if (!fs.existsSync(file)) return
+  for (let isFirst = true; ; isFirst = false) {
+    let result: Lock | Refusal
+    try {
+      result = tryLock(file, kernelLock)
+    } catch {
+      // `takeLock` reports the problem.
+      return
+    }
+    if ('release' in result) return result.release()
+    if (!result.isUnsure) return
+    if (isFirst) onWait(result.holder)
+    await new Promise((resolve) => setTimeout(resolve, REFRESH_MS / 4))
+  }
+}
+
+/** Reason why a lock was not taken. */
+interface Refusal {
+  holder: string
+  /** The holder may be gone; it must be watched for longer. */
+  isUnsure: boolean
+}
+
+function tryLock(file: string, kernelLock: typeof tryKernelLock): Lock | Refusal {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const fd = fs.openSync(file, fs.constants.O_RDWR | fs.constants.O_CREAT)
+    let keepsOpen = false
+    try {
+      const kernel = kernelLock(fd)
+      const seen = fs.readFileSync(fd, 'utf8')
+      const refusal = refusalOf(file, seen, fs.fstatSync(fd).mtimeMs, kernel)
+      if (refusal !== undefined) return refusal
+      const text = `${JSON.stringify({ ...thisProcess(), kernel: kernel === 'locked' })}\n`
+      keepsOpen = kernel === 'locked' && writeInPlace(file, fd, text)
+      if (keepsOpen || (kernel !== 'locked' && replace(file, seen, text))) {
+        return hold(file, text, keepsOpen ? fd : undefined)
+      }
+    } finally {
+      if (!keepsOpen) fs.closeSync(fd)
+    }
+  }
+  return { holder: 'another process that is starting', isUnsure: false }
+}
+
+function refusalOf(file: string, content: string, modifiedMs: number, kernel: KernelLockResult): Refusal | undefined {
+  const holder = parseHolder(content)
+  if (kernel === 'refused' || holder === undefined) {
+    const pid = kernel === 'locked' ? undefined : fcntlHolder(file)
+    if (kernel !== 'refused' && pid === undefined) return undefined
+    const other = holder === undefined ? 'another process' : describeHolder(holder)
+    return { holder: pid === undefined ? other : `process ${pid}`, isUnsure: false }
+  }
+  const state = stateOf(holder, kernel === 'locked')
+  if (state === 'gone') return undefined
+  if (state === 'running') return { holder: describeHolder(holder), isUnsure: false }
+  const watched = watch(file, modifiedMs)
+  return watched === 'silent' ? undefined : { holder: describeHolder(holder), isUnsure: watched === 'unsure' }
+}
+
+/** Modification time of each lock file whose holder cannot be checked, and since when it is unchanged. */
+const watched = new Map<string, { modifiedMs: number; sinceMs: number }>()
+
+function watch(file: string, modifiedMs: number): 'refreshed' | 'silent' | 'unsure' {
+  if (Date.now() - modifiedMs > MAX_CLOCK_DIFFERENCE_MS) return 'silent'
+  const before = watched.get(file)
+  if (before?.modifiedMs !== modifiedMs) {
+    watched.set(file, { modifiedMs, sinceMs: performance.now() })
+    return before === undefined ? 'unsure' : 'refreshed'
+  }
+  if (performance.now() - before.sinceMs < HOLDER_GONE_AFTER_MS) return 'unsure'
+  watched.delete(file)
+  return 'silent'
+}
+
+/** Writes the text while holding the kernel lock. Returns false if the file was replaced meanwhile. */
+function writeInPlace(file: string, fd: number, text: string): boolean {
+  try {
+    fs.writeSync(fd, text, 0)
+    fs.ftruncateSync(fd, Buffer.byteLength(text))
+  } catch (error) {
+    // On a full disk the kernel lock is sufficient without the text.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
+    fs.ftruncateSync(fd, 0)
+  }
+  return fs.statSync(file, { throwIfNoEntry: false })?.ino === fs.fstatSync(fd).ino
+}
+
+/** Replaces the lock file, without a kernel lock. Returns false if its content has changed since it was read. */
+function replace(file: string, seen: string, text: string): boolean {
+  const [mine, aside] = [`${file}.${process.pid}`, `${file}.${process.pid}.stale`]
+  fs.writeFileSync(mine, text)
+  try {
+    unlessMissing(() => fs.renameSync(file, aside))
+    // Another process may have taken a new lock meanwhile.
+    if (fs.existsSync(aside) && fs.readFileSync(aside, 'utf8') !== seen) {
+      link(aside, file)
+      return false
+    }
+    return link(mine, file)
+  } finally {
+    for (const name of [mine, aside]) unlessMissing(() => fs.unlinkSync(name))
+  }
+}
+
+/**
+ * Gives a complete file its final name. Returns false if that exists, so that only one of several processes succeeds.
+ */
+function link(from: string, to: string): boolean {
+  try {
+    fs.linkSync(from, to)
+    return true
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'EEXIST') return false
+    if (code !== 'EPERM' && code !== 'ENOTSUP' && code !== 'EOPNOTSUPP' && code !== 'ENOSYS') throw error
+  }
+  // Some file systems have no hard links, such as FAT and some network volumes.
+  try {
+    fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL)
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
+    throw error
+  }
+}
+
+/**
+ * Refreshes the file until the lock is released.
+ *
+ * @param fd the open file with the kernel lock
+ */
+function hold(file: string, text: string, fd: number | undefined): Lock {
+  let isHeld = true
+  const timer = setInterval(() => {
+    fs.readFile(file, 'utf8', (error, content) => {
+      if (!isHeld || error) return
+      const holder = parseHolder(content)
+      // This process was suspended for so long that another one took over. Two writers would damage the logs.
+      if (holder !== undefined && content !== text) throw lockedBy(file, describeHolder(holder))
+      const now = new Date()
+      fs.utimes(file, now, now, () => {})
+    })
+  }, REFRESH_MS).unref()
+  return {
+    release() {
+      if (!isHeld) return
+      isHeld = false
+      clearInterval(timer)
+      unlessMissing(() => {
+        if (fs.readFileSync(file, 'utf8') === text) fs.truncateSync(file)
+      })
+      if (fd !== undefined) fs.closeSync(fd)
+    },
+  }
+}
+
+function lockedBy(file: string, holder: string): DiskError {
+  return new DiskError('ELOCKED', `${path.dirname(file)} is in use by ${holder} (it holds ${file})`)
+}
+
+function unlessMissing(action: () => void): void {
+  try {
+    action()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  }
+}

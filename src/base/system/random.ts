@@ -1,0 +1,41 @@
+import { assert } from '../assert.ts'
+import type { Random } from '../random.ts'
+
+const WORDS = 1024
+
+/**
+ * The operating system's cryptographic source, through the global Web Crypto object: loading node:crypto would take 3
+ * ms.
+ */
+class SystemRandom implements Random {
+  readonly #words = new Uint32Array(WORDS)
+  #next = WORDS
+
+  bytes(length: number): Buffer {
+    const bytes = Buffer.allocUnsafe(length)
+    // getRandomValues accepts at most 65,536 bytes.
+    for (let at = 0; at < length; at += 65536) globalThis.crypto.getRandomValues(bytes.subarray(at, at + 65536))
+    return bytes
+  }
+
+  below(bound: number): number {
+    assert(Number.isInteger(bound) && bound > 0 && bound <= 2 ** 53, `invalid bound ${bound}`)
+    for (;;) {
+      const wide = bound > 2 ** 32
+      const value = wide ? (this.#word() & 0x1fffff) * 2 ** 32 + this.#word() : this.#word()
+      const range = wide ? 2 ** 53 : 2 ** 32
+      // Values in the last, incomplete multiple of `bound` would favour small results.
+      if (value < range - (range % bound)) return value % bound
+    }
+  }
+
+  #word(): number {
+    if (this.#next === WORDS) {
+      globalThis.crypto.getRandomValues(this.#words)
+      this.#next = 0
+    }
+    return this.#words[this.#next++]!
+  }
+}
+
+export const systemRandom: Random = new SystemRandom()

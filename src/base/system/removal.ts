@@ -1,0 +1,55 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { maxSegmentFiles } from './descriptors.ts'
+
+/** From this size on, freeing the blocks and cached pages of a file takes long: up to 0.5 s for 1 GiB. */
+const LARGE_BYTES = 16 * 1024 * 1024
+/** Limit of removed files that wait; further ones are freed at once. */
+const MAX_WAITING = Math.min(1000, Math.floor((maxSegmentFiles() ?? 200) / 2))
+
+/** Descriptors of removed files. The first one is being closed. */
+const waiting: number[] = []
+
+/**
+ * Removes a file. A large one stays open until a thread of Node closes it: only then does the file system free its
+ * content, which would hold up the event loop.
+ */
+export function removeFile(file: string): void {
+  const fd = openIfLarge(file)
+  try {
+    fs.unlinkSync(file)
+  } finally {
+    if (fd !== undefined && waiting.push(fd) === 1) closeNext()
+  }
+}
+
+/** Removes a directory with its content. Removes only the link if `dir` is one. */
+export function removeDirectory(dir: string): void {
+  if (fs.lstatSync(dir, { throwIfNoEntry: false })?.isDirectory()) {
+    for (const entry of fs.readdirSync(dir, { withFileTypes: true }))
+      if (entry.isFile()) removeFile(path.join(dir, entry.name))
+  }
+  fs.rmSync(dir, { recursive: true, force: true })
+}
+
+function openIfLarge(file: string): number | undefined {
+  // On Windows the name of an open file may stay until it is closed.
+  if (process.platform === 'win32' || waiting.length >= MAX_WAITING) return undefined
+  const size = fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0
+  if (size < LARGE_BYTES) return undefined
+  try {
+    return fs.openSync(file, 'r')
+  } catch {
+    return undefined
+  }
+}
+
+/** One at a time, so that the other threads can read and sync. */
+function closeNext(): void {
+  const [fd] = waiting
+  if (fd === undefined) return
+  fs.close(fd, () => {
+    waiting.shift()
+    closeNext()
+  })
+}

@@ -1,0 +1,123 @@
+import { writeSync, writevSync } from 'node:fs'
+import type net from 'node:net'
+import { MIN_STEP_BYTES } from './steps.ts'
+
+/** Up to this size one write is no longer than two steps with a turn of the event loop between them. */
+const WHOLE_BYTES = 2 * MIN_STEP_BYTES
+
+/** Writes to a socket, large amounts in steps between which the event loop serves other connections. */
+export class SocketWriter {
+  readonly #socket: net.Socket
+  readonly #stepBytes: (waitedMs: number) => number
+  /** Bytes for later steps, and after the last bytes of a write its `onTaken`. */
+  readonly #backlog: (Uint8Array | (() => void))[] = []
+  #backlogBytes = 0
+  /** Whether the last write was large. */
+  isBulk = false
+  /** Called when the operating system has taken the last step. */
+  onDrain: () => void = () => {}
+
+  /** @param stepBytes returns the limit for a step that has waited for so long */
+  constructor(socket: net.Socket, stepBytes: (waitedMs: number) => number) {
+    this.#stepBytes = stepBytes
+    this.#socket = socket
+  }
+
+  get queuedBytes(): number {
+    return this.#backlogBytes + this.#socket.writableLength
+  }
+
+  /** See `Socket.write`. */
+  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+    if (!this.#isOpen()) return true
+    let bytes = 0
+    for (const chunk of chunks) bytes += chunk.length
+    this.isBulk = bytes > WHOLE_BYTES
+    const isFirst = this.#backlog.length === 0
+    if (isFirst && (!this.isBulk || bytes <= this.#stepBytes(0))) {
+      this.#send(chunks, onTaken)
+    } else {
+      for (const chunk of chunks) this.#backlog.push(chunk)
+      if (onTaken !== undefined) this.#backlog.push(onTaken)
+      this.#backlogBytes += bytes
+      if (isFirst) this.#step(MIN_STEP_BYTES)
+    }
+    return this.queuedBytes < this.#socket.writableHighWaterMark
+  }
+
+  /** Sends all queued bytes, then closes. */
+  end(): void {
+    this.#step(Number.POSITIVE_INFINITY)
+    this.#socket.destroySoon()
+  }
+
+  #isOpen(): boolean {
+    return !this.#socket.destroyed && !this.#socket.writableEnded
+  }
+
+  #step(maxBytes: number): void {
+    if (!this.#isOpen() || this.#backlog.length === 0) return
+    const parts = this.#take(maxBytes)
+    const isLast = this.#backlog.length === 0
+    this.#send(
+      parts.filter((part) => typeof part !== 'function'),
+      () => {
+        for (const part of parts) if (typeof part === 'function') part()
+        const takenMs = performance.now()
+        if (isLast) process.nextTick(this.onDrain)
+        else setImmediate(() => this.#step(this.#stepBytes(performance.now() - takenMs)))
+      },
+    )
+  }
+
+  /** Removes up to `maxBytes` from the backlog, with the callbacks of the writes that end in them. */
+  #take(maxBytes: number): (Uint8Array | (() => void))[] {
+    let room = Math.min(maxBytes, this.#backlogBytes)
+    this.#backlogBytes -= room
+    let count = 0
+    for (const part of this.#backlog) {
+      if (typeof part !== 'function' && part.length > room)
+        return [...this.#backlog.splice(0, count + 1, part.subarray(room)).slice(0, count), part.subarray(0, room)]
+      if (typeof part !== 'function') room -= part.length
+      count++
+    }
+    return this.#backlog.splice(0)
+  }
+
+  #send(chunks: readonly Uint8Array[], onTaken: (() => void) | undefined): void {
+    const socket = this.#socket
+    const rest = withoutFirst(chunks, writeDirectly(socket, chunks))
+    if (rest.length === 0) {
+      onTaken?.()
+      return
+    }
+    const done = onTaken === undefined ? undefined : (error?: Error | null) => void (error || onTaken())
+    socket.cork()
+    rest.forEach((chunk, place) => void socket.write(chunk, place === rest.length - 1 ? done : undefined))
+    socket.uncork()
+  }
+}
+
+/**
+ * Writes to the socket's descriptor if nothing is queued, which spares the stream's work for each chunk. Returns the
+ * number of bytes that the operating system has taken. On Windows sockets have no descriptor.
+ */
+function writeDirectly(socket: net.Socket, chunks: readonly Uint8Array[]): number {
+  const fd = (socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
+  if (fd < 0 || socket.writableLength > 0) return 0
+  try {
+    return chunks.length === 1 ? writeSync(fd, chunks[0]!) : writevSync(fd, chunks)
+  } catch {
+    // The stream waits for room, or fails too and reports it.
+    return 0
+  }
+}
+
+function withoutFirst(chunks: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {
+  if (bytes === 0) return chunks
+  let left = bytes
+  for (let at = 0; at < chunks.length; left -= chunks[at++]!.length) {
+    if (left < chunks[at]!.length) return [chunks[at]!.subarray(left), ...chunks.slice(at + 1)]
+  }
+  return []
+}

@@ -1,0 +1,110 @@
+import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
+import { LOG_LEVELS, type Logger } from '../base/logger.ts'
+import { nearestName } from '../base/nearest-name.ts'
+import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
+
+/** Configs by Kafka's keys. Numbers and booleans are converted to text. */
+export type Config = Readonly<Record<string, string | number | boolean>>
+
+/** Options of a topic that the broker creates at its start. */
+export interface TopicOptions {
+  /** Default: num.partitions, which is 1 unless set. */
+  partitions?: number
+  /** Default: default.replication.factor. */
+  replicationFactor?: number
+  /** Topic configs by Kafka's keys: `{ 'cleanup.policy': 'compact' }`. */
+  config?: Config
+}
+
+/**
+ * Topics by name, each with its options or its number of partitions: `{ orders: 3 }`. Or a list in the form of
+ * `--topic`: `['orders', 'payments:3']`.
+ */
+export type Topics = readonly string[] | Readonly<Record<string, number | TopicOptions>>
+
+const MAX_PORT = 65_535
+const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config']
+
+/** @throws ConfigError */
+export function checkLogLevel(level: string): void {
+  if (!LOG_LEVELS.some((known) => known === level))
+    throw new ConfigError(`logLevel ${level}: choose one of ${LOG_LEVELS.join(', ')}`)
+}
+
+/** Returns the setting for the option `asVersion`. @throws ConfigError */
+export function asVersionSetting(release: string | undefined): Record<string, string> {
+  if (release === undefined) return {}
+  if (typeof release !== 'string') throw new ConfigError("asVersion must be a string, such as '3.9'")
+  if (!KAFKA_RELEASES.some((known) => known === release))
+    throw new ConfigError(`asVersion ${release}: choose one of ${KAFKA_RELEASES.join(', ')}`)
+  return { 'odradek.as.version': release }
+}
+
+/** Returns the settings for the option `controls`. @throws ConfigError */
+export function controlsSettings(port: number | undefined): Record<string, string> {
+  if (port === undefined) return {}
+  if (!(Number.isInteger(port) && port >= 0 && port <= MAX_PORT))
+    throw new ConfigError(`controls must be a port, 0 for a free one; got ${port}`)
+  return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
+}
+
+/** Refuses unknown options, so that a misspelt one is not ignored. @throws ConfigError */
+export function checkOptions(owner: string, options: object, known: readonly string[]): void {
+  for (const name of Object.keys(options)) {
+    if (known.includes(name)) continue
+    const near = nearestName(known, name, Math.max(2, Math.floor(name.length / 3)))
+    const hint = near === undefined ? `its options are ${known.join(', ')}` : `did you mean ${near}?`
+    throw new ConfigError(`${owner} has no option ${name}: ${hint}`)
+  }
+}
+
+/** @throws ConfigError */
+export function configTexts(owner: string, config: Config): Record<string, string> {
+  const texts: Record<string, string> = {}
+  for (const [key, value] of Object.entries(config)) {
+    if (value === undefined) continue
+    if (!['string', 'number', 'boolean'].includes(typeof value))
+      throw new ConfigError(`${owner}: ${key} must be a string, a number or a boolean`)
+    texts[key] = String(value)
+  }
+  return texts
+}
+
+/** @throws ConfigError */
+export function topicsToCreate(topics: Topics): TopicToCreate[] {
+  if (isList(topics)) return topics.map(listedTopic)
+  if (typeof topics !== 'object' || topics === null)
+    throw new ConfigError(
+      "topics must be a list, such as ['orders', 'payments:3'], or an object, such as { orders: 3 }",
+    )
+  return Object.entries(topics).map(([name, value]) => {
+    const options = typeof value === 'number' ? { partitions: value } : value
+    if (typeof options !== 'object' || options === null)
+      throw new ConfigError(
+        `topics: ${name} must be a number of partitions or an object with ${TOPIC_OPTIONS.join(', ')}`,
+      )
+    checkOptions(`topic ${name}`, options, TOPIC_OPTIONS)
+    const { partitions = -1, replicationFactor = -1, config = {} } = options
+    return { name, partitions, replicationFactor, configs: configTexts(`topic ${name}`, config) }
+  })
+}
+
+const isList = (topics: Topics): topics is readonly string[] => Array.isArray(topics)
+
+function listedTopic(spec: unknown): TopicToCreate {
+  if (typeof spec !== 'string')
+    throw new ConfigError("topics: a list must contain names, such as ['orders', 'payments:3']")
+  const topic = parseTopicSpec(spec)
+  return spec.includes(':') ? topic : { ...topic, partitions: -1 }
+}
+
+const logged = new Set<string>()
+
+/** Logs each warning once in a process. */
+export function warnOnce(warnings: readonly string[], logger: Logger): void {
+  for (const warning of warnings) {
+    if (logged.has(warning)) continue
+    logged.add(warning)
+    logger.warn(warning)
+  }
+}

@@ -1,0 +1,117 @@
+import type { LogLevel } from '../base/logger.ts'
+import { createSystem } from '../base/system/create-system.ts'
+import { createLogger } from '../base/system/logger.ts'
+import { removeTemporaryDirectory } from '../base/system/temporary-directory.ts'
+import type { TestControls } from '../instruments/controls.ts'
+import { instrumentedNode } from '../instruments/instrumented-node.ts'
+import { formatHostPort } from '../net/listener.ts'
+import { setUp } from '../node/config/options.ts'
+import { loopbackHost } from '../node/loopback.ts'
+import { awaitDataDirs } from '../node/storage/data-dirs.ts'
+import {
+  asVersionSetting,
+  type Config,
+  checkLogLevel,
+  checkOptions,
+  configTexts,
+  controlsSettings,
+  type Topics,
+  topicsToCreate,
+  warnOnce,
+} from './library-options.ts'
+
+export interface BrokerOptions {
+  /** Default 0: the operating system chooses. */
+  port?: number
+  /** Address to listen on. Default: 127.0.0.1 and ::1. */
+  host?: string
+  /** Directory for data that outlives `stop`. Default: a temporary directory, removed by `stop`. */
+  dataDir?: string
+  /** Broker configs by Kafka's keys. */
+  config?: Config
+  /** Topics that exist when `startBroker` resolves. */
+  topics?: Topics
+  nodeId?: number
+  /** Release of Apache Kafka whose APIs, features and defaults clients get, such as '3.9'. Default: the newest one. */
+  asVersion?: string
+  /** Port on loopback where other processes control the broker over HTTP; 0: a free one. Default: none. */
+  controls?: number
+  /** Default error. The log goes to standard error. */
+  logLevel?: LogLevel
+}
+
+const OPTIONS = ['port', 'host', 'dataDir', 'config', 'topics', 'nodeId', 'asVersion', 'controls', 'logLevel']
+
+/** A broker in this process. */
+export interface RunningBroker extends TestControls, AsyncDisposable {
+  /** `host:port` of the first listener, for the bootstrap setting of clients. */
+  readonly bootstrapServers: string
+  readonly port: number
+  readonly nodeId: number
+  readonly clusterId: string
+  /** Address for `controls`, such as `http://127.0.0.1:9404`; undefined without them. */
+  readonly controlsUrl: string | undefined
+  /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
+  stop(): Promise<void>
+}
+
+/**
+ * Starts a broker in this process and resolves when it serves clients.
+ * @throws ConfigError, NetworkError (such as a port in use) or DiskError (such as a locked data directory)
+ */
+export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
+  checkOptions('startBroker', options, OPTIONS)
+  const { host, dataDir, config = {}, topics = {}, nodeId, logLevel = 'error' } = options
+  checkLogLevel(logLevel)
+  const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
+  const setup = setUp({
+    flags: {
+      ...configTexts('config', config),
+      ...asVersionSetting(options.asVersion),
+      ...controlsSettings(options.controls),
+    },
+    logLevel,
+    topics: topicsToCreate(topics),
+    ...(port === undefined ? {} : { port }),
+    ...(host === undefined ? {} : { host }),
+    ...(dataDir === undefined ? {} : { dataDir }),
+    ...(nodeId === undefined ? {} : { nodeId }),
+  })
+  const logger = createLogger({ level: setup.logLevel })
+  const warnings = createLogger({ level: options.logLevel ?? 'warn' })
+  warnOnce(setup.config.warnings, warnings)
+  const onFatal = (error: Error) => {
+    throw error
+  }
+  const { node: broker, controls } = instrumentedNode(createSystem(), setup, { logger, warnings, onFatal })
+  const removeData = async () => {
+    if (setup.temporary) await Promise.all(setup.dataDirs.map(removeTemporaryDirectory))
+  }
+  await awaitDataDirs(setup.dataDirs, logger)
+  try {
+    await broker.start()
+  } catch (error) {
+    await removeData()
+    throw error
+  }
+  let stopped: Promise<void> | undefined
+  const stop = () => {
+    controls.faults.clear()
+    stopped ??= broker.stop().then(removeData)
+    return stopped
+  }
+  const { advertised } = broker.listeners[0]!
+  return {
+    bootstrapServers: formatHostPort({
+      ...advertised,
+      host: advertised.host === 'localhost' ? loopbackHost() : advertised.host,
+    }),
+    port: advertised.port,
+    nodeId: broker.nodeId,
+    clusterId: broker.clusterId,
+    controlsUrl: broker.adminAddress && `http://${formatHostPort(broker.adminAddress)}`,
+    ...controls,
+    stop,
+    [Symbol.asyncDispose]: stop,
+  }
+}

@@ -1,0 +1,199 @@
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t, { type Test } from 'tap'
+import { awaitLockState, HOLDER_GONE_AFTER_MS, takeLock } from '../../../src/base/system/lock.ts'
+
+const linux = process.platform === 'linux'
+const boot = linux ? fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() : ''
+const host = os.hostname()
+const noKernelLock = () => 'unavailable' as const
+const write = (file: string, holder: object) => fs.writeFileSync(file, `${JSON.stringify(holder)}\n`)
+const textOf = (file: string) => fs.readFileSync(file, 'utf8')
+
+const MODULE = fileURLToPath(new URL('../../../src/base/system/lock.js', import.meta.url))
+const hasNamespaces = linux && spawnSync('unshare', ['--uts', '--pid', '--fork', '--mount-proc', 'true']).status === 0
+const hasPython = spawnSync('python3', ['-c', 'import fcntl']).status === 0
+
+/** Runs a program that prints a line once it has the lock, and holds the lock until it is killed. */
+async function holder(t: Test, command: string, ...args: string[]): Promise<ChildProcess> {
+  const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+  t.teardown(() => child.kill('SIGKILL'))
+  await once(child.stdout, 'data')
+  return child
+}
+
+const program = (file: string, kernelLock = '') =>
+  `import(${JSON.stringify(`file://${MODULE}`)}).then(({ takeLock }) => {
+    takeLock(${JSON.stringify(file)}${kernelLock && `, ${kernelLock}`})
+    process.stdin.resume()
+    console.log('locked')
+  })`
+
+for (const [name, kernelLock] of [
+  ['with the kernel lock', undefined],
+  ['without a kernel lock', noKernelLock],
+] as const) {
+  t.test(name, async (t) => {
+    const take = (file: string) => takeLock(file, kernelLock)
+
+    t.test('a lock can be taken once, and again after its release, which leaves an empty file', async (t) => {
+      const file = path.join(t.testdir(), '.lock')
+      const lock = take(file)
+      t.throws(() => take(file), { code: 'ELOCKED', message: /in use by this process/ })
+      lock.release()
+      lock.release()
+      take(file).release()
+      t.same(fs.readdirSync(path.dirname(file)), ['.lock'])
+      t.equal(textOf(file), '')
+    })
+
+    t.test(
+      'another process is refused with the name of the holder, and the lock of a killed holder is free at once',
+      async (t) => {
+        const file = path.join(t.testdir(), '.lock')
+        const child = await holder(t, process.execPath, '-e', program(file, kernelLock && "() => 'unavailable'"))
+        t.throws(() => take(file), { code: 'ELOCKED', message: new RegExp(`process ${child.pid} `) })
+        child.kill('SIGKILL')
+        await once(child, 'exit')
+        take(file).release()
+      },
+    )
+
+    t.test('a running process of Odradek 0.1.0 is respected', { skip: !linux }, async (t) => {
+      const child = spawn(process.execPath, ['-e', 'process.stdin.resume()'], { stdio: ['pipe', 'ignore', 'ignore'] })
+      await once(child, 'spawn')
+      const file = path.join(t.testdir(), '.lock')
+      const stat = textOf(`/proc/${child.pid}/stat`)
+      const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
+      write(file, { pid: child.pid, started, boot, host: 'another name of this machine' })
+      t.throws(() => take(file), { code: 'ELOCKED', message: new RegExp(`process ${child.pid} `) })
+      child.stdin!.end()
+      await once(child, 'exit')
+      take(file).release()
+    })
+
+    t.test(
+      'stale files of Odradek 0.1.0 are taken over: dead process, or another start, pid, boot or host',
+      async (t) => {
+        const file = path.join(t.testdir(), '.lock')
+        const stale = [
+          { pid: 2 ** 22 + 1, started: '1', boot, host },
+          { pid: process.ppid, started: 'earlier', boot, host },
+          { pid: process.pid, started: '1', boot, host },
+          { pid: process.ppid, started: '1', boot: 'another', host },
+          { pid: process.ppid, started: '1', boot: 'another', host: 'another' },
+        ]
+        for (const holder of stale) {
+          write(file, holder)
+          const lock = take(file)
+          t.match(JSON.parse(textOf(file)), { pid: process.pid, host })
+          lock.release()
+        }
+      },
+    )
+
+    t.test('a holder on another machine counts as alive while it refreshes the file', async (t) => {
+      const file = path.join(t.testdir(), '.lock')
+      let nowMs = 1000
+      t.intercept(performance, 'now', { value: () => nowMs })
+      write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x', kernel: true })
+      const isRefused = () => t.throws(() => take(file), { code: 'ELOCKED', message: /process 7 on far / })
+      isRefused()
+      nowMs += HOLDER_GONE_AFTER_MS
+      const refreshed = new Date(Date.now() - 1000)
+      fs.utimesSync(file, refreshed, refreshed)
+      isRefused()
+      nowMs += HOLDER_GONE_AFTER_MS - 1
+      isRefused()
+      nowMs += 1
+      take(file).release()
+    })
+
+    t.test('a holder that stopped long ago is not watched', async (t) => {
+      const file = path.join(t.testdir(), '.lock')
+      write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
+      const old = new Date(Date.now() - 3_600_000)
+      fs.utimesSync(file, old, old)
+      take(file).release()
+    })
+
+    t.test('a start can wait until a holder on another machine is known to be alive', async (t) => {
+      const file = path.join(t.testdir(), '.lock')
+      const waits: string[] = []
+      const refresh = (holder: string) => {
+        waits.push(holder)
+        const now = new Date(Date.now() + 1000)
+        fs.utimesSync(file, now, now)
+      }
+      await awaitLockState(file, refresh, kernelLock)
+      t.notOk(fs.existsSync(file), 'no wait for a new directory')
+      write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
+      await awaitLockState(file, refresh, kernelLock)
+      t.same(waits, ['process 7 on far'])
+      t.throws(() => take(file), { code: 'ELOCKED' })
+    })
+
+    t.test(
+      'a container with another host name and pid on the same machine is respected',
+      {
+        skip: !hasNamespaces && 'needs unshare',
+      },
+      async (t) => {
+        const file = path.join(t.testdir(), '.lock')
+        const script = 'hostname other-container; exec "$0" -e "$1"'
+        const args = ['--uts', '--pid', '--fork', '--kill-child', '--mount-proc', 'sh', '-c', script]
+        const code = program(file, kernelLock && "() => 'unavailable'")
+        const child = await holder(t, 'unshare', ...args, process.execPath, code)
+        t.throws(() => take(file), { code: 'ELOCKED', message: /process 1 on other-container / })
+        child.kill('SIGKILL')
+        await once(child, 'close')
+        if (kernelLock === undefined) take(file).release()
+      },
+    )
+  })
+}
+
+t.test(
+  'fcntl locks of other programs, as Java takes them, conflict with ours in both directions',
+  {
+    skip: !(linux && hasPython) && 'needs Linux and python3',
+  },
+  async (t) => {
+    const file = path.join(t.testdir({ '.lock': '' }), '.lock')
+    const lockf = `import fcntl, sys
+f = open(sys.argv[1], 'r+')
+fcntl.lockf(f, fcntl.LOCK_EX | fcntl.LOCK_NB)
+print('locked', flush=True)
+sys.stdin.read()`
+    const child = await holder(t, 'python3', '-c', lockf, file)
+    const message = new RegExp(`process ${child.pid} `)
+    t.throws(() => takeLock(file), { code: 'ELOCKED', message })
+    t.throws(() => takeLock(file, noKernelLock), { code: 'ELOCKED', message })
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+    const lock = takeLock(file)
+    const { status, stderr } = spawnSync('python3', ['-c', lockf, file], { encoding: 'utf8' })
+    t.equal(status, 1)
+    t.match(stderr, /BlockingIOError/)
+    lock.release()
+  },
+)
+
+t.test('a process that lost its lock while it was suspended exits instead of writing', async (t) => {
+  const file = path.join(t.testdir(), '.lock')
+  const child = spawn(process.execPath, ['-e', program(file)], { stdio: ['pipe', 'pipe', 'pipe'] })
+  t.teardown(() => child.kill('SIGKILL'))
+  await once(child.stdout, 'data')
+  write(file, { pid: 7, started: '1', boot: 'another', host: 'far', pids: 'pid:[1]', id: 'x' })
+  let stderr = ''
+  child.stderr.on('data', (text) => {
+    stderr += text
+  })
+  const [code] = await once(child, 'close')
+  t.not(code, 0)
+  t.match(stderr, /in use by process 7 on far/)
+})

@@ -1,0 +1,298 @@
+import { Kafka, logLevel } from 'kafkajs'
+import t, { type Test } from 'tap'
+import { type RunningBroker, startBroker } from '../../src/library/start-broker.ts'
+
+/** A consumer that notices changes at once. */
+const QUICK = { heartbeatInterval: 100, maxWaitTimeInMs: 100 }
+
+async function start(t: Test, topics: Record<string, number>): Promise<{ broker: RunningBroker; kafka: Kafka }> {
+  const broker = await startBroker({ topics })
+  t.teardown(() => broker.stop())
+  const kafka = new Kafka({
+    brokers: [broker.bootstrapServers],
+    logLevel: logLevel.NOTHING,
+    retry: { initialRetryTime: 10, retries: 5 },
+  })
+  return { broker, kafka }
+}
+
+t.test('a producer retries over errors of one topic, while others get their records', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1, other: 1 })
+  const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'orders', times: 2 })
+  // Otherwise kafkajs writes the records of the other topic again with each retry.
+  const producer = kafka.producer({ idempotent: true })
+  await producer.connect()
+  const sent = await producer.sendBatch({
+    topicMessages: ['orders', 'other'].map((topic) => ({ topic, messages: [{ value: 'x' }] })),
+  })
+  await producer.disconnect()
+  t.same(sent.map(({ topicName, baseOffset }) => [topicName, baseOffset]).sort(), [
+    ['orders', '0'],
+    ['other', '0'],
+  ])
+  t.equal(fault.hits, 2)
+  t.same(broker.faults.list(), [], 'a fault ends after `times` requests')
+})
+
+t.test('a consumer gets an error, a delay and a closed connection, and reads everything', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const producer = kafka.producer()
+  await producer.connect()
+  await producer.send({ topic: 'orders', messages: ['a', 'b', 'c'].map((value) => ({ value })) })
+  await producer.disconnect()
+  const faults = [
+    broker.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'orders', partition: 0, times: 1 }),
+    broker.faults.delay('Fetch', 50, { times: 1 }),
+    broker.faults.disconnect('Heartbeat', { times: 1 }),
+    broker.faults.error('JoinGroup', 'COORDINATOR_LOAD_IN_PROGRESS', { times: 1 }),
+  ]
+  const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  const values: string[] = []
+  await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
+  await Promise.all(faults.map((fault) => fault.hit()))
+  while (values.length < 3) await new Promise((resolve) => setTimeout(resolve, 10))
+  await consumer.disconnect()
+  t.same(values, ['a', 'b', 'c'])
+})
+
+t.test('a week of retention passes in one call, and sessions end', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const [producer, consumer, admin] = [
+    kafka.producer(),
+    kafka.consumer({ groupId: 'readers', ...QUICK }),
+    kafka.admin(),
+  ]
+  await Promise.all([producer.connect(), consumer.connect(), admin.connect()])
+  await producer.send({ topic: 'orders', messages: [{ value: 'old' }] })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  const joins: number[] = []
+  consumer.on(consumer.events.GROUP_JOIN, () => joins.push(broker.clock.now.getTime()))
+  await consumer.run({ eachMessage: async () => {} })
+  while (joins.length < 1) await new Promise((resolve) => setTimeout(resolve, 10))
+  const before = broker.clock.now.getTime()
+  await broker.clock.advance('8d')
+  t.ok(broker.clock.now.getTime() - before >= 8 * 86_400_000)
+  const { low, high } = (await admin.fetchTopicOffsets('orders'))[0]!
+  t.same([low, high], ['1', '1'])
+  // The session of the member is over, so it joins again.
+  while (joins.length < 2) await new Promise((resolve) => setTimeout(resolve, 10))
+  await Promise.all([producer.disconnect(), consumer.disconnect(), admin.disconnect()])
+})
+
+t.test('a fault or a time that does not exist is refused with what is allowed', async (t) => {
+  const { broker } = await start(t, {})
+  const { faults, clock } = broker
+  t.throws(() => faults.error('produce', 'NOT_ENOUGH_REPLICAS'), {
+    message: 'there is no API produce; did you mean Produce?',
+  })
+  t.throws(() => faults.error('Produce', 'NOT_ENOUGH_REPLICA'), { message: /did you mean NOT_ENOUGH_REPLICAS\?$/ })
+  t.throws(() => faults.error('Prod', 'NOT_ENOUGH_REPLICAS'), {
+    message: 'there is no API Prod; did you mean Produce?',
+  })
+  t.throws(() => faults.error('Produce', { topic: 'x' } as never), { message: 'the name of an error must be a string' })
+  t.throws(() => faults.error('Produce', 'BROKEN_CHAIR'), {
+    message: /^there is no error BROKEN_CHAIR: UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, /,
+  })
+  t.throws(() => faults.delay('Produce', 1, { topics: 'x' } as never), {
+    message: /^a fault has no option topics: topic/,
+  })
+  t.throws(() => faults.delay('Fetch', 10, { partition: 1 }), { message: 'a fault for a partition needs its topic' })
+  await t.rejects(clock.advance('a week'), { message: /such as 90s, 2h or 7d; got a week$/ })
+  await t.rejects(clock.advance(-1), { message: 'a clock cannot be set back' })
+})
+
+t.test('a test in another process controls the broker', async (t) => {
+  const broker = await startBroker({ topics: ['orders'], controls: 0 })
+  t.teardown(() => broker.stop())
+  broker.faults.delay('Produce', 1)
+  const response = await fetch(`${broker.controlsUrl}/reset`, { method: 'POST' })
+  t.equal(response.status, 200)
+  t.same(broker.faults.list(), [])
+  t.equal((await start(t, {})).broker.controlsUrl, undefined)
+})
+
+t.test('a test waits for a group and for messages, and reads them', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2 })
+  const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ eachMessage: async () => {} })
+  t.match(await broker.waitForGroup('readers'), {
+    groupId: 'readers',
+    state: 'Stable',
+    members: [{ clientId: 'kafkajs' }],
+  })
+  const waiting = broker.waitForMessages('orders', 2)
+  const producer = kafka.producer({ transactionalId: 't', idempotent: true, maxInFlightRequests: 1 })
+  await producer.connect()
+  const messages = [
+    { partition: 1, key: 'k', value: 'a', headers: { h: 'x' }, timestamp: '2000' },
+    { partition: 0, value: null, timestamp: '1000' },
+  ]
+  for (const isCommitted of [false, true]) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic: 'orders', messages })
+    await (isCommitted ? transaction.commit() : transaction.abort())
+  }
+  t.same(
+    (await waiting).map(({ partition, offset, key, value, headers }) => ({ partition, offset, key, value, headers })),
+    [
+      { partition: 0, offset: 2, key: null, value: null, headers: {} },
+      { partition: 1, offset: 2, key: 'k', value: 'a', headers: { h: 'x' } },
+    ],
+    'without the aborted ones',
+  )
+  await Promise.all([producer.disconnect(), consumer.disconnect()])
+  await t.rejects(broker.waitForMessages('orders', 3, { timeoutMs: 20 }), {
+    message: 'topic orders has 2 of 3 records after 20 ms',
+  })
+  await t.rejects(broker.waitForGroup('readers', { timeout: 1 } as never), {
+    message: 'there is no option timeout: timeoutMs, members',
+  })
+  await t.rejects(broker.waitForMessages('orders', undefined as never), { message: /needs a number of records/ })
+  await t.rejects(broker.messages('nope'), { message: 'there is no topic nope: orders' })
+})
+
+t.test('reset leaves only the topics of the start, without records, groups and faults', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2 })
+  const [producer, consumer, admin] = [
+    kafka.producer(),
+    kafka.consumer({ groupId: 'readers', ...QUICK }),
+    kafka.admin(),
+  ]
+  await Promise.all([producer.connect(), consumer.connect(), admin.connect()])
+  await admin.createTopics({ topics: [{ topic: 'more' }] })
+  await producer.send({ topic: 'orders', messages: [{ value: 'a' }] })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage: async () => {} })
+  await broker.waitForGroup('readers')
+  await consumer.disconnect()
+  broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS')
+  await broker.reset()
+  t.same((await admin.listTopics()).sort(), ['__consumer_offsets', 'orders'])
+  t.same((await admin.listGroups()).groups, [])
+  t.same(await broker.messages('orders'), [])
+  await producer.send({ topic: 'orders', messages: [{ value: 'b' }] })
+  t.match(await broker.messages('orders'), [{ offset: 0, value: 'b' }])
+  await Promise.all([producer.disconnect(), admin.disconnect()])
+})
+
+t.test('a snapshot brings back topics, records with their offsets, and group offsets', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2 })
+  const [producer, admin] = [kafka.producer(), kafka.admin()]
+  await Promise.all([producer.connect(), admin.connect()])
+  t.teardown(() => Promise.all([producer.disconnect(), admin.disconnect()]))
+  const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value, partition: 1 }] })
+  for (const value of ['a', 'b', 'c']) await send(value)
+  // kafkajs deletes records only of topics that it knows.
+  await admin.fetchTopicOffsets('orders')
+  await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 1, offset: '1' }] })
+  await admin.setOffsets({ groupId: 'readers', topic: 'orders', partitions: [{ partition: 1, offset: '2' }] })
+  await broker.snapshot('filled')
+
+  await admin.createTopics({ topics: [{ topic: 'other' }] })
+  await send('d')
+  await broker.reset()
+  t.same(await broker.messages('orders'), [])
+  for (let times = 0; times < 2; times++) {
+    await broker.restore('filled')
+    t.same(
+      (await broker.messages('orders')).map(({ offset, value }) => [offset, value]),
+      [
+        [1, 'b'],
+        [2, 'c'],
+      ],
+    )
+    t.notOk((await admin.listTopics()).includes('other'))
+    const [committed] = await admin.fetchOffsets({ groupId: 'readers', topics: ['orders'] })
+    t.match(
+      committed!.partitions.find(({ partition }) => partition === 1),
+      { offset: '2' },
+    )
+    const [sent] = await send('next')
+    t.equal(sent!.baseOffset, '3')
+  }
+  await t.rejects(broker.restore('else'), { message: 'there is no snapshot else: filled' })
+})
+
+t.test('a snapshot has what was committed, and producers go on after it is restored', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const [producer, transactional] = [
+    kafka.producer({ idempotent: true }),
+    kafka.producer({ transactionalId: 't', idempotent: true, maxInFlightRequests: 1 }),
+  ]
+  await Promise.all([producer.connect(), transactional.connect()])
+  const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] })
+  const inTransaction = async (value: string) => {
+    const transaction = await transactional.transaction()
+    await transaction.send({ topic: 'orders', messages: [{ value }] })
+    return transaction
+  }
+  const values = async () => (await broker.messages('orders')).map(({ offset, value }) => `${offset} ${value}`)
+  await (await inTransaction('aborted')).abort()
+  await send('a')
+  await (await inTransaction('b')).commit()
+  t.same(await values(), ['2 a', '3 b'], 'a committed transaction is there at once')
+  await broker.clock.advance('1d')
+  await broker.snapshot()
+
+  await send('c')
+  const open = await inTransaction('d')
+  await t.rejects(broker.snapshot(), {
+    message: 'orders-0 has an open transaction: commit or abort it before a snapshot',
+  })
+  await open.commit()
+  await broker.restore()
+  await send('e')
+  await (await inTransaction('f')).commit()
+  t.same(await values(), ['2 a', '3 b', '5 e', '6 f'])
+
+  await broker.clock.advance('8d')
+  await broker.restore()
+  t.ok(broker.clock.now.getTime() - Date.now() < 2 * 86_400_000, 'the clock shows the time of the snapshot')
+  await broker.clock.advance('5d')
+  t.same(await values(), ['2 a', '3 b'], 'records are as old as they were')
+  await Promise.all([broker.reset(), broker.reset()])
+  t.ok(broker.clock.now.getTime() - Date.now() < 3_600_000, 'reset sets the clock to the real time')
+  await Promise.all([producer.disconnect(), transactional.disconnect()])
+})
+
+t.test('a member that a fault calls unknown joins again at once', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ eachMessage: async () => {} })
+  const { members } = await broker.waitForGroup('readers')
+  await broker.faults.error('Heartbeat', 'UNKNOWN_MEMBER_ID', { times: 1 }).hit()
+  const joined = await broker.waitForGroup('readers')
+  t.equal(joined.members.length, 1)
+  t.not(joined.members[0]!.memberId, members[0]!.memberId)
+  await consumer.disconnect()
+})
+
+t.test('requests, clients and rebalances can be looked up', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 1 })
+  const producer = kafka.producer()
+  await producer.connect()
+  broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { times: 1 })
+  await producer.send({ topic: 'orders', messages: [{ value: 'x' }] })
+  t.match(broker.activity.requests({ api: 'Produce' }), [
+    { clientId: 'kafkajs', error: 'NOT_ENOUGH_REPLICAS', version: 7 },
+    { clientId: 'kafkajs', error: null },
+  ])
+  t.match(broker.activity.clients(), [{ clientId: 'kafkajs', address: /^127\.0\.0\.1:\d+$/, software: null }])
+  const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ eachMessage: async () => {} })
+  await broker.waitForGroup('readers')
+  await Promise.all([consumer.disconnect(), producer.disconnect()])
+  t.match(broker.activity.groupEvents('readers'), [
+    { event: 'join', reason: /^member kafkajs-\S+ joined$/ },
+    { event: 'rebalance', reason: /^member kafkajs-\S+ joined$/ },
+  ])
+  t.same(broker.activity.producers(), [])
+})

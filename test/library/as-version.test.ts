@@ -1,0 +1,173 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
+import { startBroker } from '../../src/library/start-broker.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
+import { batchOf, rawRequest, SERVED, SOFTWARE, TestBroker, Wire } from '../api/harness.ts'
+
+async function offered(wire: Pick<Wire, 'send'>) {
+  const { apiKeys, supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await wire.send(
+    API_KEY.API_VERSIONS,
+    3,
+    SOFTWARE,
+  )
+  return {
+    versions: new Map(apiKeys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, [minVersion, maxVersion]])),
+    supported: Object.fromEntries(supportedFeatures.map(({ name, maxVersion }) => [name, maxVersion])),
+    finalized: Object.fromEntries(finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel])),
+    epoch: finalizedFeaturesEpoch,
+  }
+}
+
+t.test('as 2.8, a broker offers the versions of 2.8 and no features', async (t) => {
+  const broker = await TestBroker.start(t, { asVersion: '2.8' })
+  const { versions, supported, finalized, epoch } = await offered(broker)
+  t.strictSame(versions.get(API_KEY.PRODUCE), [0, 9])
+  t.strictSame(versions.get(API_KEY.FETCH), [0, 12])
+  t.strictSame(versions.get(API_KEY.API_VERSIONS), [0, 3])
+  t.notOk(versions.has(API_KEY.DESCRIBE_TRANSACTIONS), 'new in 3.0')
+  t.notOk(versions.has(API_KEY.DESCRIBE_QUORUM), 'needs KRaft')
+  t.strictSame([supported, finalized, epoch], [{}, {}, 0n])
+})
+
+t.test('as 4.0, a broker lists Produce from v0, but closes the connection of a client that sends it', async (t) => {
+  const broker = await TestBroker.start(t, { asVersion: '4.0' })
+  const { versions } = await offered(broker)
+  t.strictSame(versions.get(API_KEY.PRODUCE), [0, 12])
+  t.strictSame(versions.get(API_KEY.FETCH), [4, 17])
+  broker.wire.write(rawRequest(API_KEY.PRODUCE, 2, 1))
+  await broker.wire.closed
+})
+
+const RANGES = resolve('../shared/kafka/messages-4.x/api-versions.json')
+const skip = existsSync(RANGES) ? false : 'needs ../shared/kafka'
+
+t.test('a broker offers the versions that Apache Kafka 4 offers, as far as it serves them', { skip }, async (t) => {
+  type Range = { min: number; max: number; unstable?: number } | null
+  const facts: ({ key: number } & Record<string, Range>)[] = JSON.parse(readFileSync(RANGES, 'utf8'))
+  for (const asVersion of KAFKA_RELEASES.filter((release) => release >= '4.0')) {
+    const wanted = facts.flatMap(({ key, [asVersion]: range }) => {
+      const served = SERVED[key]
+      if (!range || !served) return []
+      const newest = Math.min(range.unstable === undefined ? range.max : range.unstable - 1, served[1])
+      return newest < range.min ? [] : [[key, [key === API_KEY.PRODUCE ? 0 : range.min, newest]]]
+    })
+    const { versions } = await offered(await TestBroker.start(t, { asVersion }))
+    t.strictSame(Object.fromEntries(versions), Object.fromEntries(wanted), asVersion)
+  }
+})
+
+t.test('a request of a version that the release does not have is refused', async (t) => {
+  const broker = await TestBroker.start(t, { asVersion: '3.9' })
+  const request = { topics: [], allowAutoTopicCreation: false }
+  t.ok(await broker.send(API_KEY.METADATA, 12, request))
+  await t.rejects(broker.send(API_KEY.METADATA, 13, request), { message: /closed the connection/ })
+
+  const wire = await broker.connect()
+  wire.write(rawRequest(API_KEY.API_VERSIONS, 5, 1, Buffer.from([0, 1, 2, 3])))
+  const answer = await wire.frame()
+  t.equal(answer.readInt16BE(4), ErrorCode.UNSUPPORTED_VERSION)
+  t.strictSame([answer.readInt16BE(12), answer.readInt16BE(14)], [0, 4], 'the range of ApiVersions')
+  t.ok(await wire.send(API_KEY.API_VERSIONS, 4, SOFTWARE), 'the connection stays open')
+})
+
+t.test('a new cluster has the feature levels of the release, and keeps to them', async (t) => {
+  const levels = {
+    '3.3': { 'metadata.version': 7 },
+    '3.9': { 'metadata.version': 21, 'kraft.version': 1 },
+    '4.0': { 'metadata.version': 25, 'kraft.version': 1, 'transaction.version': 2 },
+  }
+  for (const [asVersion, wanted] of Object.entries(levels)) {
+    const broker = await TestBroker.start(t, { asVersion })
+    t.strictSame((await offered(broker)).finalized, wanted, asVersion)
+    const level = wanted['metadata.version'] + 1
+    const { errorCode } = await broker.send(API_KEY.UPDATE_FEATURES, 1, {
+      featureUpdates: [{ feature: 'metadata.version', maxVersionLevel: level, upgradeType: 1 }],
+    })
+    t.equal(errorCode, ErrorCode.INVALID_UPDATE_VERSION, `level ${level}`)
+  }
+})
+
+t.test('a broker on the data of a newer release shows the levels of its own', async (t) => {
+  const dataDir = t.testdir()
+  const newer = await startBroker({ dataDir })
+  await newer.stop()
+  const broker = await TestBroker.start(t, { dataDir, asVersion: '3.9' })
+  t.strictSame((await offered(broker)).finalized, { 'metadata.version': 21, 'kraft.version': 1 })
+  await broker.stop()
+})
+
+t.test('the nodes of a cluster replicate and forward requests in versions that clients do not get', async (t) => {
+  for (const asVersion of ['2.8', '3.3', '3.9']) {
+    const config = { 'min.insync.replicas': 3 }
+    const cluster = await startCluster({ asVersion, config, topics: { orders: 1 } })
+    t.teardown(() => cluster.stop())
+    const wires = await Promise.all([1, 2, 3].map((id) => Wire.open(cluster.node(id).port)))
+    t.teardown(() => wires.map((wire) => wire.close()))
+    const { topics } = await wires[0]!.send(API_KEY.METADATA, 9, { topics: [{ name: 'orders' }] })
+    const partitionData = [{ index: 0, records: batchOf(['one']) }]
+    const { responses } = await wires[topics[0]!.partitions[0]!.leaderId - 1]!.send(API_KEY.PRODUCE, 9, {
+      acks: -1,
+      timeoutMs: 10_000,
+      topicData: [{ name: 'orders', partitionData }],
+    })
+    t.equal(
+      responses[0]!.partitionResponses[0]!.errorCode,
+      ErrorCode.NONE,
+      `${asVersion}: all replicas have the record`,
+    )
+    for (const [index, wire] of wires.entries()) {
+      const topic = { name: `by-${index}`, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }
+      const created = await wire.send(API_KEY.CREATE_TOPICS, 7, { topics: [topic], timeoutMs: 10_000 })
+      t.equal(created.topics[0]!.errorCode, ErrorCode.NONE, `${asVersion}: topic created through node ${index + 1}`)
+    }
+  }
+})
+
+t.test('defaults are those of the release, as DescribeConfigs shows them and as they work', async (t) => {
+  const key = 'message.timestamp.after.max.ms'
+  const topics = { orders: 1 }
+  const inOneDay = batchOf(['early'], { timestamp: Date.now() + 86_400_000 })
+  const outcome = async (options: Parameters<typeof TestBroker.start>[1]) => {
+    const broker = await TestBroker.start(t, { topics, ...options })
+    const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, 4, {
+      resources: [
+        { resourceType: 4, resourceName: '1', configurationKeys: [`log.${key}`, 'group.coordinator.threads'] },
+        { resourceType: 2, resourceName: 'orders', configurationKeys: [key] },
+      ],
+    })
+    const { errorCode } = await broker.produce('orders', 0, inOneDay)
+    return {
+      configs: Object.fromEntries(results.flatMap(({ configs }) => configs.map(({ name, value }) => [name, value]))),
+      errorCode,
+    }
+  }
+  const unlimited = '9223372036854775807'
+  t.strictSame(await outcome({ asVersion: '3.9' }), {
+    configs: { [`log.${key}`]: unlimited, [key]: unlimited, 'group.coordinator.threads': '1' },
+    errorCode: ErrorCode.NONE,
+  })
+  t.strictSame(await outcome({ asVersion: '4.0' }), {
+    configs: { [`log.${key}`]: '3600000', [key]: '3600000', 'group.coordinator.threads': '4' },
+    errorCode: ErrorCode.INVALID_TIMESTAMP,
+  })
+  t.strictSame(
+    await outcome({ asVersion: '3.9', config: { [`log.${key}`]: 60_000 } }),
+    {
+      configs: { [`log.${key}`]: '60000', [key]: '60000', 'group.coordinator.threads': '1' },
+      errorCode: ErrorCode.INVALID_TIMESTAMP,
+    },
+    'a setting precedes the default of the release',
+  )
+})
+
+t.test('an unknown release is an error that names the known ones', async (t) => {
+  const known = KAFKA_RELEASES.join(', ')
+  await t.rejects(startBroker({ asVersion: '5.0' }), { message: `asVersion 5.0: choose one of ${known}` })
+  await t.rejects(startBroker({ config: { 'odradek.as.version': '2.7' } }), {
+    message: `odradek.as.version=2.7: expected one of ${known}`,
+  })
+})

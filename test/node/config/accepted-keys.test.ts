@@ -1,0 +1,35 @@
+import t from 'tap'
+import type { ConfigKey, ConfigTable } from '../../../src/base/config.ts'
+import { topicConfig } from '../../../src/log/topic-config.ts'
+import { acceptedKeys } from '../../../src/node/config/accepted-keys.ts'
+import { brokerConfig } from '../../../src/node/config/config.ts'
+import { BROKER_KEYS, keysOf, TOPIC_KEYS } from './kafka-4.4-keys.ts'
+
+/** Keys whose defaults differ, so that a single node starts without a file and groups form without a delay. */
+const OWN_DEFAULTS = [
+  'controller.listener.names',
+  'group.initial.rebalance.delay.ms',
+  'listeners',
+  'node.id',
+  'process.roles',
+]
+
+const describe = ({ type, default: value, update, format }: ConfigKey) => ({ type, default: format(value), update })
+
+t.test('every public key of Apache Kafka 4.4 exists with its type, default and update mode', async (t) => {
+  const brokerKeys: ConfigTable = { ...brokerConfig, ...acceptedKeys() }
+  for (const { name, type, default: value, update } of keysOf(BROKER_KEYS)) {
+    const key = brokerKeys[name]
+    const expected = { type, default: OWN_DEFAULTS.includes(name) ? key?.format(key.default) : value, update }
+    t.strictSame(key && describe(key), expected, name)
+  }
+  for (const { name, type, default: value } of keysOf(TOPIC_KEYS))
+    t.match(topicConfig[name as keyof typeof topicConfig] ?? {}, { type, update: 'cluster-wide' }, `${name}=${value}`)
+})
+
+t.test('a key is either used or accepted without effect', async (t) => {
+  for (const [name, key] of Object.entries(acceptedKeys())) {
+    t.notOk(Object.hasOwn(brokerConfig, name), name)
+    t.ok(key.inert || name === 'broker.id', name)
+  }
+})

@@ -1,0 +1,125 @@
+import { writeFileSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { machineNodes } from '../../src/node/config/machine-nodes.ts'
+import { Wire } from '../api/harness.ts'
+import { Program, ready, run } from '../node/broker-process.ts'
+
+const CONTROLLER = '127.0.0.1:21293'
+const SETTINGS = {
+  'controller.quorum.voters': `1@${CONTROLLER}`,
+  'controller.listener.names': 'CONTROLLER',
+  listeners: `PLAINTEXT://127.0.0.1:0,CONTROLLER://${CONTROLLER}`,
+  'broker.heartbeat.interval.ms': '100',
+}
+const FLAGS = Object.entries(SETTINGS).flatMap(([key, value]) => ['-c', `${key}=${value}`])
+
+const start = (dir: string) =>
+  ready(new Program({ args: ['start', '-d', dir, ...FLAGS, '--processes', '3', '--topic', 'spread:3'] }))
+
+t.test('start --processes runs brokers on one rack that end together and keep their records', async (t) => {
+  const dir = t.testdir()
+  const first = await start(dir)
+  const wire = await Wire.open(first.port)
+  const { brokers, topics } = await wire.send(API_KEY.METADATA, 9, { topics: [{ name: 'spread' }] })
+  wire.close()
+  t.same(
+    brokers.map(({ rack }) => rack),
+    Array(3).fill(hostname()),
+  )
+  t.same(topics[0]!.partitions.map(({ leaderId }) => leaderId).sort(), [1, 1001, 2001])
+  for (const partition of ['0', '1', '2'])
+    await run(['produce', 'spread', '--partition', partition, '-b', first.bootstrap], { input: `${partition}\n` })
+  process.kill(Number(/^node 1001: .* pid (\d+)/m.exec(first.program.stdout)![1]), 'SIGKILL')
+  t.equal((await first.program.exited).code, 1)
+  t.match(first.program.stderr, /node 1001 has ended .*the other nodes of this machine stop/)
+
+  t.match(await run(['start', '-d', dir, ...FLAGS]), {
+    code: 1,
+    stderr: /other nodes \(node-1, node-1001, node-2001\)/,
+  })
+
+  // The children share the pipes of their parent, so this also waits for their end.
+  await (await start(dir)).program.kill()
+
+  const last = await start(dir)
+  const { stdout } = await run(['consume', 'spread', '--from-beginning', '--max-messages', '3', '-b', last.bootstrap])
+  t.same(stdout.trim().split('\n').sort(), ['0', '1', '2'])
+  last.program.signal('SIGTERM')
+  t.equal((await last.program.exited).code, 0)
+})
+
+t.test('if a further process cannot start, all end', async (t) => {
+  const dir = t.testdir({ 'node-1001': 'not a directory' })
+  t.match(await run(['start', '-d', dir, ...FLAGS, '--processes', '2']), {
+    code: 1,
+    stdout: /^$/,
+    stderr: /node-1001.*node 1001 has ended \(exit code 1\)/s,
+  })
+})
+
+t.test('storage formats the first node with --processes, and then refuses the shared directory without', async (t) => {
+  const dir = t.testdir()
+  const config = join(dir, 'server.properties')
+  const settings = { ...SETTINGS, 'log.dirs': dir.replaceAll('\\', '/') }
+  writeFileSync(
+    config,
+    Object.entries(settings)
+      .map((pair) => pair.join('='))
+      .join('\n'),
+  )
+  const format = ['storage', 'format', '-t', '4L6g3nShT-eMCtK--X86sw', '-c', config]
+  t.match(await run([...format, '--processes', '2']), { code: 0, stdout: /^Formatted .*node-1\./ })
+  t.match(await run(format), { code: 1, stderr: /other nodes \(node-1\): give --processes/ })
+})
+
+t.test('directories of nodes that no longer run are named', async (t) => {
+  const formatted = () => ({ 'meta.properties': '' })
+  const dataDir = t.testdir({ 'node-1': formatted(), 'node-1001': formatted(), 'node-2001': formatted() })
+  t.same(machineNodes({ file: SETTINGS, dataDir }, 2).unused, ['node-2001'])
+})
+
+t.test('--processes without a number is a usage error', async (t) => {
+  t.match(await run(['start', '--processes']), { code: 1, stderr: /^odradek: Not enough arguments.*\nUsage/ })
+})
+
+t.test('each further node has its own id, ports and directories', async (t) => {
+  const [one, two, metadata] = ['one', 'two', 'metadata'].map((name) => join(t.testdirName, name))
+  const file = {
+    ...SETTINGS,
+    listeners: `PLAINTEXT://:9092,CONTROLLER://${CONTROLLER}`,
+    'advertised.listeners': `PLAINTEXT://[::1]:7000,CONTROLLER://${CONTROLLER}`,
+    'odradek.admin.listener': '9404',
+    'log.dirs': `${one},${two}`,
+    'cordoned.log.dirs': two!,
+    'metadata.log.dir': metadata!,
+    'broker.rack': 'east',
+  }
+  const { nodeId, flags } = machineNodes({ file }, 3).others[1]!
+  t.equal(nodeId, 2001)
+  t.strictSame(flags, {
+    'process.roles': 'broker',
+    listeners: 'PLAINTEXT://:9292',
+    'advertised.listeners': 'PLAINTEXT://[::1]:7200',
+    'odradek.admin.listener': '127.0.0.1:9604',
+    'log.dirs': `${join(one!, 'node-2001')},${join(two!, 'node-2001')}`,
+    'cordoned.log.dirs': join(two!, 'node-2001'),
+    'metadata.log.dir': join(metadata!, 'node-2001'),
+    'broker.rack': 'east',
+  })
+})
+
+t.test('a configuration that does not fit --processes is refused with its cause', async (t) => {
+  const dir = t.testdir({ used: { 'meta.properties': '' } })
+  for (const [changed, message] of [
+    [{ 'controller.quorum.voters': '' }, /needs controller.quorum.voters/],
+    [{ 'process.roles': 'controller' }, /process.roles lacks broker/],
+    [{ 'node.id': '1000' }, /node.id below 1000/],
+    [{ 'log.dirs': join(dir, 'used') }, /move its content to .*node-1\./],
+    [{ listeners: `PLAINTEXT://:65500,CONTROLLER://${CONTROLLER}` }, /65600/],
+  ] as const) {
+    t.throws(() => machineNodes({ file: { ...SETTINGS, 'log.dirs': dir, ...changed } }, 2), message)
+  }
+})

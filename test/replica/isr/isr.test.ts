@@ -1,0 +1,249 @@
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
+
+t.test('below min.insync.replicas acks=all is refused, and records of acks=1 stay uncommitted', async (t) => {
+  const c = await clusterWithTopic()
+  for (const id of [2, 3]) {
+    c.kill(id)
+    c.fence(id)
+  }
+  c.change({ isr: [1] })
+  const partition = c.node(1).partition()
+  t.equal((await c.settled(c.append(['a']))).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS)
+  t.equal(partition.log.logEndOffset, 0)
+  t.match(await c.settled(c.append(['b'], { acks: 1 })), { errorCode: ErrorCode.NONE, baseOffset: 0 })
+  t.same([partition.log.logEndOffset, partition.highWatermark], [1, 0])
+  t.same((await c.read(c.node(1), 0)).records, [])
+})
+
+t.test('an append with acks=all does not succeed if the ISR shrinks while it waits (scenario F4)', async (t) => {
+  const c = await clusterWithTopic()
+  c.pause(2, 3)
+  const waiting = c.append(['a'], { timeoutMs: 5_000 })
+  await c.run(1_000)
+  c.change({ isr: [1] })
+  await c.run(5_000)
+  t.equal((await waiting).errorCode, ErrorCode.REQUEST_TIMED_OUT, 'the high watermark does not advance')
+  t.equal(c.node(1).partition().log.logEndOffset, 1, 'the record stays in the log')
+})
+
+t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 seconds (scenario F5)', async (t) => {
+  const c = await clusterWithTopic()
+  c.pause(3)
+  let answered = 0
+  const send = () => c.append(['x'], { timeoutMs: 120_000 }).then(() => answered++)
+  send()
+  await c.run(10_000)
+  t.same([answered, c.registration().isr], [0, [1, 2, 3]])
+  c.resume(3)
+  await c.run(ROUNDS_MS)
+  t.equal(answered, 1)
+  c.pause(3)
+  send()
+  await c.run(28_000)
+  t.same([answered, c.registration().isr], [1, [1, 2, 3]])
+  await c.run(17_000 + 1_000)
+  t.same([answered, c.registration().isr], [2, [1, 2]], 'after 30 s, at the latest after 45 s')
+  t.equal(c.node(1).replicas.isr!.shrinks, 1)
+  t.same(c.node(1).replicas.counts().underReplicatedPartitions, 1)
+})
+
+t.test('a caught-up follower is added to the ISR by one request with broker epochs (scenario F6)', async (t) => {
+  const c = await clusterWithTopic()
+  c.pause(3)
+  c.change({ isr: [1, 2] })
+  for (let i = 0; i < 3; i++) await c.settled(c.append(['x'], { acks: 1 }))
+  await c.run(ROUNDS_MS)
+  c.controllerResponds = false
+  c.resume(3)
+  await c.run(ROUNDS_MS)
+  const partition = c.node(1).partition()
+  t.same(
+    [partition.isr, partition.leaderState!.maximalIsr],
+    [
+      [1, 2],
+      [1, 2, 3],
+    ],
+  )
+  c.pause(3)
+  const waiting = c.append(['y'], { timeoutMs: 60_000 })
+  await c.run(ROUNDS_MS)
+  t.same([partition.log.logEndOffset, partition.highWatermark], [4, 3], 'the follower counts as soon as it is proposed')
+  c.controllerResponds = true
+  c.resume(3)
+  await c.run(ROUNDS_MS)
+  t.equal((await waiting).errorCode, ErrorCode.NONE)
+  t.equal(c.alterRequests.length, 1)
+  const [change] = c.alterRequests[0]!.topics[0]!.partitions
+  const epochs = [1, 2, 3].map((id) => ({ brokerId: id, brokerEpoch: BigInt(c.node(id).epoch) }))
+  t.same(change!.newIsrWithEpochs, epochs)
+  t.same(c.registration().isr, [1, 2, 3])
+  t.equal(c.node(1).replicas.isr!.expands, 1)
+})
+
+t.test('a fetch of an earlier incarnation is refused and adds no replica to the ISR (scenario F7)', async (t) => {
+  const c = await clusterWithTopic()
+  c.pause(3)
+  c.change({ isr: [1, 2] })
+  const old = c.node(3).epoch
+  const fetch = (replicaEpoch: number) => c.read(c.node(1), 0, { replicaId: 3, replicaEpoch, currentLeaderEpoch: 0 })
+  c.register(3)
+  t.equal((await fetch(old)).errorCode, ErrorCode.NONE, 'a registered but fenced broker may fetch')
+  await c.run(1_000)
+  t.same([c.alterRequests.length, c.registration().isr], [0, [1, 2]], 'but is not added')
+  c.fence(3, false)
+  t.equal((await fetch(old)).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  await c.run(1_000)
+  t.same([c.alterRequests.length, c.registration().isr], [0, [1, 2]])
+  t.equal((await fetch(c.node(3).epoch)).errorCode, ErrorCode.NONE)
+  await c.run(1_000)
+  t.same(c.registration().isr, [1, 2, 3])
+})
+
+t.test('a fenced follower that keeps fetching is added once it is unfenced (scenario F8)', async (t) => {
+  const c = await clusterWithTopic()
+  c.fence(3)
+  c.change({ isr: [1, 2] })
+  await c.run(5_000)
+  t.same([c.alterRequests.length, c.registration().isr], [0, [1, 2]])
+  c.fence(3, false)
+  await c.run(1_000)
+  t.same(c.registration().isr, [1, 2, 3])
+})
+
+t.test('a leader with old metadata keeps its ISR change pending until it has caught up (scenario F9)', async (t) => {
+  const c = await clusterWithTopic()
+  const leader = c.node(1)
+  leader.receivesMetadata = false
+  c.pause(3)
+  c.change({ isr: [1, 2, 3] })
+  await c.settled(c.append(['a'], { acks: 1 }))
+  await c.run(46_000)
+  t.equal(c.alterRequests.length, 1)
+  t.equal(leader.replicas.isr!.failures, 1, 'refused with INVALID_UPDATE_VERSION')
+  t.equal(leader.partition().leaderState?.proposal?.kind, 'shrink', 'pending, so that no other change is proposed')
+  leader.receivesMetadata = true
+  leader.applyMetadata()
+  t.equal(leader.partition().leaderState?.proposal, undefined)
+  await c.run(15_000)
+  t.same(c.registration().isr, [1, 2])
+})
+
+t.test('after NEW_LEADER_ELECTED an ISR change is pending until the new leader is known (scenario F28)', async (t) => {
+  const c = await clusterWithTopic()
+  c.pause(3)
+  c.nextErrors.push({ partition: ErrorCode.NEW_LEADER_ELECTED })
+  await c.settled(c.append(['a'], { acks: 1 }))
+  await c.run(46_000)
+  const partition = c.node(1).partition()
+  t.same([c.alterRequests.length, partition.leaderState?.proposal?.kind], [1, 'shrink'])
+  c.change({ leader: 2 })
+  t.same([partition.isLeader, partition.leaderState?.proposal], [false, undefined])
+})
+
+t.test('after INELIGIBLE_REPLICA the leader returns to the committed ISR and tries again', async (t) => {
+  const c = await clusterWithTopic()
+  c.change({ isr: [1, 2] })
+  c.nextErrors.push({ partition: ErrorCode.INELIGIBLE_REPLICA })
+  await c.run(500)
+  t.equal(c.node(1).replicas.isr!.failures, 1)
+  await c.run(1_000)
+  t.same(c.registration().isr, [1, 2, 3])
+})
+
+t.test('AlterPartition is repeated after other errors', async (t) => {
+  const c = await clusterWithTopic()
+  c.change({ isr: [1, 2] })
+  c.nextErrors.push({ topLevel: ErrorCode.NOT_CONTROLLER }, { partition: ErrorCode.UNKNOWN_SERVER_ERROR })
+  await c.run(500)
+  t.equal(c.alterRequests.length, 1)
+  await c.run(2_000)
+  t.equal(c.alterRequests.length, 3)
+  t.same(c.registration().isr, [1, 2, 3])
+})
+
+t.test(
+  'after STALE_BROKER_EPOCH AlterPartition is repeated with increasing pauses of at most two seconds',
+  async (t) => {
+    const c = await clusterWithTopic()
+    c.change({ isr: [1, 2] })
+    const stale = Array.from({ length: 1000 }, () => ({ topLevel: ErrorCode.STALE_BROKER_EPOCH }))
+    c.nextErrors.push(...stale)
+    await c.run(20_000)
+    t.ok(c.alterRequests.length > 10 && c.alterRequests.length < 20, `${c.alterRequests.length} requests in 20 s`)
+    c.nextErrors.length = 0
+    await c.run(2_100)
+    t.same(c.registration().isr, [1, 2, 3])
+    c.alterRequests.length = 0
+    c.change({ isr: [1, 2] })
+    c.nextErrors.push(...stale.slice(0, 3))
+    await c.run(1_000)
+    t.same(c.registration().isr, [1, 2, 3], 'the pauses start again at the minimum')
+  },
+)
+
+t.test('one AlterPartition request is in flight at a time, and the next one has all later changes', async (t) => {
+  const c = await clusterWithTopic()
+  c.createTopic('u')
+  c.createTopic('v')
+  await c.run(ROUNDS_MS)
+  const shrink = (topic: string) => c.change({ isr: [1, 2] }, topic)
+  c.controllerResponds = false
+  shrink('t')
+  await c.run(ROUNDS_MS)
+  for (const topic of ['u', 'v']) shrink(topic)
+  await c.run(ROUNDS_MS)
+  t.equal(c.alterRequests.length, 1, 'the second request waits for the first')
+  c.controllerResponds = true
+  c.release()
+  await c.run(ROUNDS_MS)
+  t.same(
+    c.alterRequests.map(({ topics }) => topics.length),
+    [1, 2],
+  )
+  for (const topic of ['t', 'u', 'v']) t.same(c.registration(topic).isr, [1, 2, 3])
+})
+
+t.test('a new leader has no latest offset before the high watermark reaches its epoch (scenario F10)', async (t) => {
+  const c = await clusterWithTopic()
+  for (let i = 0; i < 3; i++) await c.settled(c.append(['x'], { acks: 1 }))
+  await c.time.settle()
+  // Brokers 2 and 3 have the records, but not yet the high watermark.
+  t.equal(c.node(2).partition().log.logEndOffset, 3)
+  c.pause(3)
+  c.kill(1)
+  c.fence(1)
+  c.change({ leader: 2, isr: [2, 3] })
+  const list = async () => {
+    const entry = { topic: 't', partition: 0, currentLeaderEpoch: -1, timestamp: -1 }
+    const request = { replicaId: -1, isolationLevel: 0, apiVersion: 11 }
+    const [result] = await c.node(2).replicas.listOffsets(request, [entry])
+    return result!
+  }
+  t.ok(c.node(2).partition().highWatermark < 3, 'the high watermark is not known yet')
+  t.match(await list(), { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE })
+  c.resume(3)
+  await c.run(ROUNDS_MS)
+  t.match(await list(), { errorCode: ErrorCode.NONE, offset: 3 })
+})
+
+t.test('under-replicated, under-min-ISR and reassigning partitions are counted', async (t) => {
+  const c = await clusterWithTopic()
+  t.match(c.node(1).replicas.counts(), {
+    leaderCount: 1,
+    partitionCount: 1,
+    offlineReplicaCount: 0,
+    underReplicatedPartitions: 0,
+    underMinIsrPartitionCount: 0,
+    atMinIsrPartitionCount: 0,
+  })
+  t.match(c.node(2).replicas.counts(), { leaderCount: 0, partitionCount: 1, underReplicatedPartitions: 0 })
+  c.pause(2, 3)
+  c.change({ isr: [1, 2] })
+  t.match(c.node(1).replicas.counts(), { underReplicatedPartitions: 1, atMinIsrPartitionCount: 1 })
+  c.change({ isr: [1] })
+  t.match(c.node(1).replicas.counts(), { underMinIsrPartitionCount: 1, atMinIsrPartitionCount: 0 })
+  c.change({ isr: [1], replicas: [1, 2, 3], addingReplicas: [2, 3] })
+  t.match(c.node(1).replicas.counts(), { underReplicatedPartitions: 0, reassigningPartitions: 1 })
+})

@@ -1,0 +1,82 @@
+import t from 'tap'
+import {
+  FetchMemory,
+  MAX_FETCHED_BYTES,
+  MIN_CONSUMER_BYTES,
+  MIN_FOLLOWER_BYTES,
+} from '../../../src/replica/serve/fetch-memory.ts'
+import { BROKER_ID, batchOf, size, World } from '../world.ts'
+
+const MIB = 1024 * 1024
+
+t.test('free memory excludes disk reads and responses that clients have not read', async (t) => {
+  let unsent = 10
+  const memory = new FetchMemory(() => unsent, 100)
+  t.equal(memory.free, 90)
+  memory.take(50)
+  t.equal(memory.free, 40)
+  unsent = 200
+  t.equal(memory.free, 0, 'never negative')
+  memory.release(50)
+  unsent = 0
+  t.equal(memory.free, 100)
+})
+
+t.test('consumers that do not read their responses leave memory for other consumers and for followers', async (t) => {
+  let unsent = 0
+  const memory = new FetchMemory(() => unsent)
+  const answer = () => {
+    const bytes = memory.room(false)
+    unsent += bytes
+    return bytes
+  }
+  for (let stalled = 0; stalled < 3; stalled++) answer()
+  t.ok(memory.room(false) > 10 * MIB, `${memory.room(false)} bytes for the next consumer after three`)
+  t.ok(memory.room(true) > 80 * MIB, `${memory.room(true)} bytes for a follower after three`)
+  for (let stalled = 3; stalled < 300; stalled++) t.ok(answer() >= MIN_CONSUMER_BYTES)
+  t.equal(memory.room(true), MIN_FOLLOWER_BYTES)
+  t.ok(unsent <= MAX_FETCHED_BYTES + 300 * MIN_CONSUMER_BYTES, `${unsent} bytes are held for all consumers`)
+})
+
+t.test('a response gets only what is left of its share', async (t) => {
+  const memory = new FetchMemory(() => 0)
+  t.equal(memory.room(false, 10 * MIB), memory.room(false) - 10 * MIB)
+  t.equal(memory.room(false, 100 * MIB), 0)
+})
+
+t.test('without free memory consumers get a small response and followers a complete one', async (t) => {
+  const w = new World()
+  w.createTopic('replicated', { partitions: 2, replicas: [BROKER_ID, 2] })
+  w.createTopic('alone', { partitions: 2 })
+  for (const topic of ['replicated', 'alone']) {
+    for (const partition of [0, 1]) {
+      for (let i = 0; i < 3; i++) await w.produce(batchOf(100_000), { topic, partition })
+    }
+  }
+  const sizes = async (replicaId: number) => {
+    const topic = replicaId < 0 ? 'alone' : 'replicated'
+    const partitions = [0, 1].map((partition) => ({ topic, partition }))
+    return (await w.fetch(partitions, { replicaId })).map(({ records }) => size(records))
+  }
+  const { fetchMemory } = w.replicas
+  for (const from of ['memory', 'disk']) {
+    if (from === 'disk') w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    fetchMemory.take(MAX_FETCHED_BYTES)
+    t.same(await sizes(2), [300_000, 300_000], `a follower, from ${from}`)
+    const consumed = await sizes(-1)
+    t.equal(consumed[0]! + consumed[1]!, MIN_CONSUMER_BYTES, `a consumer, from ${from}`)
+    fetchMemory.release(MAX_FETCHED_BYTES)
+    t.same(await sizes(-1), [300_000, 300_000], `a consumer with free memory, from ${from}`)
+    t.equal(fetchMemory.free, MAX_FETCHED_BYTES, 'all memory is released')
+  }
+})
+
+t.test('without free memory the limits of Fetch v2 stay the same', async (t) => {
+  const w = new World()
+  w.createTopic('t')
+  for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
+  w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
+  // A shorter response could end within the first message, which these clients take for one that is too large.
+  const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
+  t.ok(size(records) > 2000)
+})

@@ -1,0 +1,542 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { Codec } from '../../../protocol/compression/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
+import { readMessageSet } from '../../../protocol/records/convert.ts'
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import type { FetchPartitionResult } from '../../../src/replica/types.ts'
+import { batch, batchOf, offsets, size, World } from '../world.ts'
+
+function world(...args: Parameters<World['createTopic']>[1][]): World {
+  const made = new World()
+  made.createTopic('t', args[0])
+  return made
+}
+
+/** Exposes the result of a promise without waiting for it. */
+function watch<T>(promise: Promise<T>) {
+  const watched: { value: T | undefined } = { value: undefined }
+  promise.then((value) => {
+    watched.value = value
+  })
+  return watched
+}
+
+t.test('fetch.max.bytes limits the response', async (t) => {
+  const w = new World({ config: { 'fetch.max.bytes': 1024 } })
+  w.createTopic('t')
+  for (let i = 0; i < 4; i++) await w.produce(batchOf(1000))
+  t.equal(size((await w.fetchOne()).records), 1024)
+  const [result] = await w.fetch([{}], { minBytes: 100_000, maxWaitMs: 1000 })
+  t.equal(size(result!.records), 1024, 'min bytes are capped at the same value')
+})
+
+t.test('from Fetch v3 on the first partition with data returns a whole batch, whatever the limits', async (t) => {
+  const w = world({ partitions: 2, config: { 'max.message.bytes': '6000000' } })
+  await w.produce(batchOf(5_000_000), { partition: 1 })
+  const asked = [{ partition: 0 }, { partition: 1, partitionMaxBytes: 10 }]
+  const [empty, full] = await w.fetch(asked, { maxBytes: 1000 })
+  t.equal(size(empty!.records), 0)
+  t.equal(size(full!.records), 5_000_000)
+})
+
+t.test('later partitions get the remaining bytes, possibly with an incomplete last batch', async (t) => {
+  const w = world({ partitions: 3 })
+  for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
+  const asked = [0, 1, 2].map((partition) => ({ partition }))
+  const sizes = async (maxBytes: number, more = {}) =>
+    (await w.fetch(asked, { maxBytes, ...more })).map(({ records }) => size(records))
+  t.same(await sizes(4500), [3000, 1500, 0])
+  t.same(await sizes(3700), [3000, 0, 0], 'from v3 on a partition gets nothing if its first batch does not fit')
+  t.same(await sizes(10), [1000, 0, 0])
+  asked[0] = { partition: 0, partitionMaxBytes: 1500 } as never
+  t.same(await sizes(100_000), [1500, 3000, 3000])
+})
+
+t.test('Fetch v0 to v2 returns a fragment of a batch that exceeds the limit', async (t) => {
+  const w = world()
+  await w.produce(batchOf(1000))
+  const { records } = await w.fetchOne({ partitionMaxBytes: 300 }, { apiVersion: 2, maxBytes: 2147483647 })
+  t.equal(size(records), 300)
+  t.same([...batches(Buffer.concat(records))], [], 'it contains no complete message')
+  t.ok(records[0]!.readInt32BE(8) + 12 > 300)
+})
+
+t.test('records start with the batch that contains the fetch offset', async (t) => {
+  const w = world()
+  await w.produce(batch(['a', 'b', 'c']))
+  await w.produce(batch(['d', 'e']))
+  t.same(offsets((await w.fetchOne({ fetchOffset: 2 })).records), [0, 3])
+  t.same(offsets((await w.fetchOne({ fetchOffset: 4 })).records), [3])
+})
+
+t.test('fetched bytes equal the produced ones, except for base offset and leader epoch', async (t) => {
+  const w = world({ leaderEpoch: 3 })
+  const sent = batch(['a', 'b'], { codec: Codec.GZIP })
+  const copy = Buffer.from(sent)
+  await w.produce(batch(['x']))
+  await w.produce(sent)
+  const stored = Buffer.concat((await w.fetchOne({ fetchOffset: 1 })).records)
+  copy.writeBigInt64BE(1n, 0)
+  copy.writeInt32BE(3, 12)
+  t.same(stored, copy)
+})
+
+t.test('a fetch is answered at once without a wait time, without partitions, or with enough bytes', async (t) => {
+  const w = world()
+  t.match(await w.fetchOne({}, { maxWaitMs: 0 }), { errorCode: 0, records: [] })
+  t.same(await w.fetch([], { maxWaitMs: 1000 }), [])
+  t.match(await w.fetchOne({}, { maxWaitMs: 1000, minBytes: 0 }), { records: [] })
+  await w.produce(batchOf(100))
+  t.equal(size((await w.fetchOne({}, { maxWaitMs: 1000, minBytes: 100 })).records), 100)
+  t.equal(w.replicas.fetches.size, 0)
+})
+
+t.test('a fetch with an error is answered at once', async (t) => {
+  const w = world()
+  const results = await w.fetch([{}, { topic: 'nowhere' }], { maxWaitMs: 1000 })
+  t.match(results, [{ errorCode: 0 }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, highWatermark: -1 }])
+})
+
+t.test('a fetch at the high watermark is answered empty after the maximum wait', async (t) => {
+  const w = world()
+  await w.produce(batch(['a']))
+  const fetched = watch(w.fetch([{ fetchOffset: 1 }], { maxWaitMs: 500 }))
+  await w.time.run(499)
+  t.equal(fetched.value, undefined)
+  await w.time.run(1)
+  t.match(fetched.value, [{ errorCode: 0, highWatermark: 1, lastStableOffset: 1, logStartOffset: 0, records: [] }])
+  t.same([w.replicas.fetches.size, w.replicas.fetches.watchedKeys, w.time.pending], [0, 0, w.time.pending])
+})
+
+t.test('an append completes a parked fetch when it is written', async (t) => {
+  const w = world({ partitions: 2 })
+  const fetched = watch(w.fetch([{ partition: 0 }, { partition: 1 }], { maxWaitMs: 500 }))
+  w.append([{ partition: 1, records: batch(['a']) }])
+  await Promise.resolve()
+  t.equal(fetched.value, undefined)
+  await w.time.settle()
+  t.same(
+    fetched.value?.map(({ records }) => offsets(records)),
+    [[], [0]],
+  )
+})
+
+t.test('the minimum size of a response counts the bytes of all partitions', async (t) => {
+  const w = world({ partitions: 2 })
+  await w.produce(batchOf(100), { partition: 0 })
+  const fetched = watch(w.fetch([{ partition: 0 }, { partition: 1 }], { maxWaitMs: 500, minBytes: 350 }))
+  await w.produce(batchOf(100), { partition: 1 })
+  await w.produce(batchOf(100), { partition: 1 })
+  t.equal(fetched.value, undefined)
+  await w.produce(batchOf(100), { partition: 0 })
+  t.same(
+    fetched.value?.map(({ records }) => size(records)),
+    [200, 200],
+  )
+})
+
+t.test('bytes above the limit of a partition do not count for the minimum size', async (t) => {
+  const w = world()
+  const fetched = watch(w.fetch([{ partitionMaxBytes: 150 }], { maxWaitMs: 500, minBytes: 200 }))
+  for (let i = 0; i < 5; i++) await w.produce(batchOf(100))
+  t.equal(fetched.value, undefined)
+  await w.time.run(500)
+  t.equal(size(fetched.value![0]!.records), 150)
+})
+
+t.test('a fetch from an older segment is answered at once', async (t) => {
+  const w = world({ config: { 'segment.bytes': '1048576' } })
+  await w.produce(batchOf(600_000))
+  await w.produce(batchOf(600_000))
+  t.equal(w.partition('t').log.segments.length, 2)
+  const result = await w.fetchOne({}, { maxWaitMs: 1000, minBytes: 2_000_000 })
+  t.equal(size(result.records), 600_000, 'one response never spans two segments')
+})
+
+t.test('a fetch outside the log fails with OFFSET_OUT_OF_RANGE at once', async (t) => {
+  const w = world()
+  await w.produce(batch(['a']))
+  const none = { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1, records: [], abortedTransactions: null }
+  for (const fetchOffset of [2, 100]) {
+    const result = await w.fetchOne({ fetchOffset }, { maxWaitMs: 1000, isolationLevel: 1 })
+    t.match(result, { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, ...none })
+  }
+})
+
+t.test('consumers get no records above the high watermark', async (t) => {
+  const w = world({ replicas: [1, 2] })
+  w.append([{ records: batch(['a', 'b']) }])
+  await w.time.settle()
+  for (const fetchOffset of [0, 1, 2]) {
+    t.match(await w.fetchOne({ fetchOffset }), { errorCode: 0, highWatermark: 0, records: [] })
+  }
+  t.same(offsets((await w.fetchOne({ currentLeaderEpoch: 0 }, { replicaId: 2 })).records), [0], 'a follower gets them')
+})
+
+t.test('read_committed returns no records after the start of an open transaction', async (t) => {
+  const w = world()
+  await w.produce(batch(['a']))
+  const transactional = batch(['b'], { producerId: 9, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+  const appended = w.append([{ records: transactional }], { apiVersion: 13 })
+  await w.time.settle()
+  t.equal((await appended)[0]!.errorCode, 0)
+  await w.produce(batch(['c']))
+  const committed = await w.fetchOne({}, { isolationLevel: 1 })
+  t.match(committed, { highWatermark: 3, lastStableOffset: 1, abortedTransactions: [] })
+  t.same(offsets(committed.records), [0])
+  const all = await w.fetchOne({}, { isolationLevel: 0 })
+  t.equal(all.abortedTransactions, null)
+  t.same(offsets(all.records), [0, 1, 2])
+  t.match(await w.fetchOne({ fetchOffset: 1 }, { isolationLevel: 1 }), {
+    errorCode: 0,
+    records: [],
+    abortedTransactions: [],
+  })
+})
+
+t.test('a fetch with another leader epoch fails, and the response names the leader from v16 on', async (t) => {
+  const w = world({ leaderEpoch: 5 })
+  t.match(await w.fetchOne({ currentLeaderEpoch: 4 }), {
+    errorCode: ErrorCode.FENCED_LEADER_EPOCH,
+    currentLeader: { leaderId: 1, leaderEpoch: 5 },
+  })
+  t.equal((await w.fetchOne({ currentLeaderEpoch: 4 }, { apiVersion: 15 })).currentLeader, undefined)
+  t.match(await w.fetchOne({ currentLeaderEpoch: 6 }), { errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH })
+  t.match(await w.fetchOne({ currentLeaderEpoch: 5 }), { errorCode: 0 })
+})
+
+t.test('a client whose log has diverged gets the end of the common epoch', async (t) => {
+  const w = world()
+  await w.produce(batch(['a', 'b']))
+  w.change('t', 0, { leader: 1 })
+  w.change('t', 0, { leader: 1 })
+  await w.produce(batch(['c']))
+  const asked = (lastFetchedEpoch: number, fetchOffset: number) =>
+    w.fetchOne({ lastFetchedEpoch, fetchOffset }, { maxWaitMs: 1000 })
+  t.match(await asked(0, 3), {
+    errorCode: 0,
+    divergingEpoch: { epoch: 0, endOffset: 2 },
+    records: [],
+    highWatermark: 3,
+  })
+  t.match(await asked(1, 2), { errorCode: 0, divergingEpoch: { epoch: 0, endOffset: 2 } })
+  t.equal((await asked(0, 2)).divergingEpoch, undefined)
+  t.match(await asked(9, 2), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
+  t.equal((await asked(0, 3)).abortedTransactions, null)
+})
+
+t.test('a fetch can name the topic by id', async (t) => {
+  const w = world()
+  const topicId = w.idOf('t')
+  t.match(await w.fetchOne({ topic: '', topicId }), { errorCode: 0 })
+  t.match(await w.fetchOne({ topic: '', topicId, partition: 3 }), { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
+  t.match(await w.fetchOne({ topic: '', topicId: 'BBBBBBBBBBBBBBBBBBBBBA' }), { errorCode: ErrorCode.UNKNOWN_TOPIC_ID })
+})
+
+t.test('Fetch v0 to v5 returns NOT_LEADER_OR_FOLLOWER instead of KAFKA_STORAGE_ERROR', async (t) => {
+  const w = world()
+  w.breakDisk()
+  await w.produce(batch(['a']))
+  t.equal((await w.fetchOne({}, { apiVersion: 5 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  t.equal((await w.fetchOne({}, { apiVersion: 6 })).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
+})
+
+t.test('a topic with zstd cannot be fetched by clients that need an older message format', async (t) => {
+  const w = world({ config: { 'compression.type': 'zstd' } })
+  await w.produce(batch(['a']))
+  const old = await w.fetchOne({}, { apiVersion: 3 })
+  t.match(old, { errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, highWatermark: -1, records: [] })
+  // Apache Kafka 4.3 no longer refuses versions 4 to 9.
+  for (const apiVersion of [4, 9, 10]) t.match(await w.fetchOne({}, { apiVersion }), { errorCode: 0, highWatermark: 1 })
+})
+
+t.test('from v11 on a consumer can fetch from a follower, up to its high watermark', async (t) => {
+  const w = world({ replicas: [2, 1], leader: 2, leaderEpoch: 1 })
+  t.equal((await w.fetchOne({}, { apiVersion: 10 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  t.match(await w.fetchOne({}, { apiVersion: 11 }), { errorCode: 0, preferredReadReplica: -1 })
+  t.equal((await w.fetchOne({}, { replicaId: 3 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER, 'other replicas cannot')
+})
+
+t.test('a fetch of a broker without a replica is refused', async (t) => {
+  const w = world({ replicas: [1, 2] })
+  t.equal((await w.fetchOne({ currentLeaderEpoch: 0 }, { replicaId: 9 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
+  t.equal((await w.fetchOne({}, { replicaId: 9 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+})
+
+t.test('a fetch of an earlier incarnation of a follower does not advance the high watermark', async (t) => {
+  const w = world({ replicas: [1, 2] })
+  w.apply({
+    type: 'RegisterBrokerRecord',
+    version: 4,
+    value: {
+      brokerId: 2,
+      incarnationId: 'BBBBBBBBBBBBBBBBBBBBBA',
+      brokerEpoch: 10n,
+      endPoints: [],
+      features: [],
+      rack: null,
+      fenced: false,
+      logDirs: [],
+    },
+  })
+  await w.produce(batch(['a']))
+  t.match(await w.fetchOne({ fetchOffset: 1 }, { replicaId: 2, replicaEpoch: 9 }), {
+    errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  })
+  t.equal(w.partition('t').highWatermark, 0)
+  t.match(await w.fetchOne({ fetchOffset: 1 }, { replicaId: 2, replicaEpoch: 10 }), { errorCode: 0 })
+  t.equal(w.partition('t').highWatermark, 1)
+})
+
+t.test('a follower learns the high watermark that it has advanced with its next fetch', async (t) => {
+  const w = world({ replicas: [1, 2] })
+  await w.produce(batch(['a']))
+  const consumer = watch(w.fetch([{}], { maxWaitMs: 1000 }))
+  const asked = { fetchOffset: 1, currentLeaderEpoch: 0 }
+  const parked = watch(w.fetch([asked], { replicaId: 2, maxWaitMs: 100 }))
+  await w.time.settle()
+  t.same(
+    consumer.value?.map(({ records }) => offsets(records)),
+    [[0]],
+    'a parked consumer fetch gets the committed records',
+  )
+  await w.time.run(100)
+  t.match(parked.value, [{ highWatermark: 1 }])
+})
+
+t.test('Fetch v0 to v3 converts records to older message formats', async (t) => {
+  const w = world()
+  await w.produce(batch(['a', 'b', 'c'], { codec: Codec.GZIP }))
+  await w.produce(batch(['d', 'e']))
+  for (const [apiVersion, magic] of [
+    [0, 0],
+    [1, 0],
+    [2, 1],
+    [3, 1],
+  ] as const) {
+    const { records } = await w.fetchOne({ fetchOffset: 4 }, { apiVersion })
+    const bytes = Buffer.concat(records)
+    t.ok([...batches(bytes)].every((entry) => entry.magic === magic))
+    t.same(
+      readMessageSet(bytes).records.map(({ offset, value }) => [offset, value?.toString()]),
+      [[4, 'e']],
+    )
+  }
+  t.equal((await w.fetchOne({}, { apiVersion: 4 })).records[0]![16], 2)
+})
+
+t.test('a fetch of recent records returns the memory of the append instead of a copy', async (t) => {
+  const w = world()
+  const sent = batchOf(65536)
+  await w.produce(sent)
+  const { records } = await w.fetchOne()
+  t.equal(records.length, 1)
+  t.equal(records[0]!.buffer, sent.buffer)
+})
+
+t.test('a parked fetch is answered when the broker loses leadership', async (t) => {
+  const w = world({ replicas: [1, 2] })
+  const fetched = watch(w.fetch([{ currentLeaderEpoch: 0 }], { maxWaitMs: 1000 }))
+  w.change('t', 0, { leader: 2 })
+  await w.time.settle()
+  t.match(fetched.value, [{ errorCode: ErrorCode.FENCED_LEADER_EPOCH }])
+})
+
+t.test('a parked fetch is answered when the topic is deleted or created again', async (t) => {
+  for (const again of [false, true]) {
+    const w = world()
+    const fetched = watch(w.fetch([{}], { maxWaitMs: 1000 }))
+    w.apply(w.deleteRecord('t'), ...(again ? w.topicRecords('t') : []))
+    await w.time.settle()
+    t.match(fetched.value, [{ errorCode: again ? 0 : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, records: [] }])
+    t.same([w.replicas.fetches.size, w.replicas.fetches.watchedKeys], [0, 0])
+  }
+})
+
+/** Drops the newest batches from memory, so that reads are asynchronous and go to the disk. */
+const forgetTails = (w: World) => w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+
+t.test('reads from the disk keep the same limits', async (t) => {
+  const w = world({ partitions: 3 })
+  for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
+  forgetTails(w)
+  const results = await w.fetch([{ partition: 0 }, { partition: 1 }, { partition: 2 }], { maxBytes: 4500 })
+  t.same(
+    results.map(({ records }) => size(records)),
+    [3000, 1500, 0],
+  )
+})
+
+t.test('a fetch waits for the minimum size although its records are on disk', async (t) => {
+  const w = world()
+  for (let i = 0; i < 10; i++) await w.produce(batchOf(100_000))
+  forgetTails(w)
+  const asked = { fetchOffset: 6, partitionMaxBytes: 1_000_000 }
+  const fetched = watch(w.fetchOne(asked, { minBytes: 500_001, maxBytes: 1_000_000, maxWaitMs: 1000 }))
+  await w.time.run(100)
+  await w.produce(batchOf(100_000))
+  await w.time.run(100)
+  t.equal(fetched.value, undefined)
+  await w.produce(batchOf(100_000))
+  await w.time.run(100)
+  t.equal(size(fetched.value!.records), 600_000)
+})
+
+t.test('a fetch gets no records that replaced those it was reading from disk', async (t) => {
+  const w = world()
+  await w.produce(batchOf(1000))
+  forgetTails(w)
+  const fetched = w.fetchOne({}, { maxWaitMs: 0 })
+  const partition = w.partition('t', 0)
+  partition.truncateTo(0)
+  void w.append([{ records: batchOf(777) }])
+  partition.log.write()
+  const { errorCode, records } = await fetched
+  t.same([errorCode, records], [ErrorCode.NOT_LEADER_OR_FOLLOWER, []])
+})
+
+t.test('a fetch is answered if the topic is deleted or leadership is lost during the disk read', async (t) => {
+  for (const kind of ['deleted', 'follower'] as const) {
+    const w = world({ partitions: 2, replicas: [1, 2], isr: [1] })
+    await w.produce(batchOf(1000))
+    forgetTails(w)
+    const fetched = w.fetch([{ currentLeaderEpoch: 0 }, { partition: 1 }], { maxWaitMs: 1000 })
+    if (kind === 'deleted') w.apply(w.deleteRecord('t'))
+    else w.change('t', 0, { leader: 2 })
+    const [first, second] = await fetched
+    if (kind === 'deleted') {
+      const gone = [ErrorCode.NONE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
+      t.ok(gone.includes(first!.errorCode as 0), 'records read before the deletion, or the error')
+      t.equal(second!.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    } else t.equal(second!.errorCode, 0)
+    t.equal(w.replicas.fetches.size, 0)
+  }
+})
+
+t.test('with read_committed a partition whose first batch does not fit has no aborted transactions', async (t) => {
+  const w = world({ partitions: 2 })
+  for (const partition of [0, 1]) await w.produce(batchOf(1000), { partition })
+  const results = await w.fetch([{ partition: 0 }, { partition: 1 }], { isolationLevel: 1, maxBytes: 1500 })
+  t.match(results, [{ abortedTransactions: [] }, { records: [], abortedTransactions: null }])
+})
+
+t.test('a shutdown answers parked fetches and appends', async (t) => {
+  const w = world({ replicas: [1, 2] })
+  const fetched = watch(w.fetch([{}], { maxWaitMs: 1000 }))
+  const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
+  w.replicas.shutdown()
+  await w.time.settle()
+  t.match(fetched.value, [{ errorCode: 0, records: [] }])
+  t.match(await appended, [{ errorCode: ErrorCode.REQUEST_TIMED_OUT }])
+})
+
+t.test('with any limits and offsets a fetch returns an exact slice of the stored bytes', async () => {
+  const asked = fc.record({
+    maxBytes: fc.nat(12_000),
+    limits: fc.array(fc.nat(6000), { minLength: 3, maxLength: 3 }),
+    from: fc.array(fc.nat(12), { minLength: 3, maxLength: 3 }),
+  })
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.tuple(fc.nat(2), fc.integer({ min: 200, max: 2000 })), { minLength: 1, maxLength: 25 }),
+      asked,
+      fc.boolean(),
+      async (appends, { maxBytes, limits, from }, cold) => {
+        const w = world({ partitions: 3 })
+        const stored: Buffer[][] = [[], [], []]
+        for (const [partition, bytes] of appends) {
+          const records = batchOf(bytes)
+          const { baseOffset } = await w.produce(records, { partition })
+          const copy = Buffer.from(records)
+          copy.writeBigInt64BE(BigInt(baseOffset), 0)
+          copy.writeInt32BE(0, 12)
+          stored[partition]!.push(copy)
+        }
+        const partitions = limits.map((partitionMaxBytes, partition) => ({
+          partition,
+          partitionMaxBytes,
+          fetchOffset: Math.min(from[partition]!, stored[partition]!.length),
+        }))
+        if (cold) forgetTails(w)
+        const results: FetchPartitionResult[] = await w.fetch(partitions, { maxBytes })
+        let left = maxBytes
+        let first = true
+        return results.every(({ errorCode, records }, partition) => {
+          const batchesLeft = stored[partition]!.slice(partitions[partition]!.fetchOffset)
+          const all = Buffer.concat(batchesLeft)
+          const head = batchesLeft[0]?.length ?? 0
+          const limit = Math.min(left, limits[partition]!)
+          let expected = Math.min(all.length, first ? Math.max(limit, head) : limit)
+          if (expected < head) expected = 0
+          const got = Buffer.concat(records)
+          left = Math.max(0, left - got.length)
+          if (got.length > 0) first = false
+          // A disk read may omit a last part that is too short for a batch header.
+          const short = expected - got.length
+          const isExact = short === 0 || (cold && short > 0 && short < BATCH_OVERHEAD && got.length >= head)
+          return errorCode === 0 && isExact && got.equals(all.subarray(0, got.length))
+        })
+      },
+    ),
+    { numRuns: 40 },
+  )
+})
+
+t.test('a parked fetch never misses an append', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.oneof(fc.constant('append' as const), fc.constant('turn' as const), fc.constant('fetch' as const)), {
+        maxLength: 30,
+      }),
+      async (steps) => {
+        const w = world()
+        let seen = 0
+        let isWaiting = false
+        const consume = async () => {
+          if (isWaiting) return
+          isWaiting = true
+          const result = await w.fetchOne({ topic: 't', topicId: ZERO_UUID, fetchOffset: seen }, { maxWaitMs: 1000 })
+          seen += offsets(result.records).length
+          isWaiting = false
+        }
+        let appended = 0
+        for (const step of steps) {
+          if (step === 'append') {
+            appended += 1
+            w.append([{ records: batch(['x']) }])
+          } else if (step === 'fetch') consume()
+          else await w.time.settle()
+        }
+        await w.time.settle()
+        consume()
+        await w.time.settle()
+        if (seen < appended) return false
+        await w.time.run(1000)
+        return seen === appended && w.replicas.fetches.size === 0
+      },
+    ),
+    { numRuns: 40 },
+  )
+})
+
+t.test('a partition of a session has a result only if something is new', async (t) => {
+  const w = world({ partitions: 4 })
+  for (const partition of [1, 2]) await w.produce(batchOf(1000), { partition })
+  const sent = { sentHighWatermark: 0, sentLogStartOffset: 0 }
+  const results = await w.fetch([
+    { ...sent, partition: 0 },
+    { ...sent, partition: 1, sentHighWatermark: 1 },
+    { ...sent, partition: 2, fetchOffset: 1 },
+    { ...sent, partition: 3, fetchOffset: 7 },
+  ])
+  t.same(
+    results.map(({ partition, errorCode, records }) => [partition, errorCode, size(records)]),
+    [
+      [1, ErrorCode.NONE, 1000],
+      [2, ErrorCode.NONE, 0],
+      [3, ErrorCode.OFFSET_OUT_OF_RANGE, 0],
+    ],
+  )
+})

@@ -1,0 +1,99 @@
+import t from 'tap'
+import { Codec } from '../../../protocol/compression/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { BatchField, writeBatchCrc } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
+import { loopTurn } from '../../../src/base/system/time.ts'
+import { batchOf, offsets, World } from '../world.ts'
+
+const MIB = 1024 * 1024
+const LIMIT = 'max.decompressed.message.bytes'
+
+/** Returns a batch that is small when compressed. */
+const large = (codec: Codec = Codec.GZIP, bytes = 40 * MIB, key: Buffer | null = Buffer.from('k')) =>
+  buildBatch({
+    codec,
+    records: [Buffer.alloc(bytes / 2), Buffer.alloc(bytes / 2)].map((value) => ({
+      timestamp: 1767225600000,
+      key,
+      value,
+      headers: [{ key: 'h', value: Buffer.from('v') }],
+    })),
+  })
+
+/** Waits for a promise that needs Node's thread pool, which the manual clock does not control. */
+async function settled<T>(w: World, promise: Promise<T>): Promise<T> {
+  let isDone = false
+  const done = () => {
+    isDone = true
+  }
+  promise.then(done, done)
+  while (!isDone) {
+    await loopTurn()
+    await w.time.settle()
+  }
+  return promise
+}
+
+function world(config: Record<string, string> = {}): World {
+  const w = new World()
+  w.createTopic('t', { config: { 'max.message.bytes': String(8 * MIB), ...config } })
+  return w
+}
+
+t.test('a batch that decompresses to a large size is validated in pieces and stored unchanged', async (t) => {
+  for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
+    const w = world()
+    const [result] = await settled(w, w.append([{ records: large(codec) }]))
+    t.match(result, { errorCode: ErrorCode.NONE, baseOffset: 0 }, `codec ${codec}`)
+    t.equal(w.partition('t').log.logEndOffset, 2)
+  }
+})
+
+t.test('appends to the same partition wait for a large batch, and those to others do not', async (t) => {
+  const w = new World()
+  w.createTopic('t', { partitions: 2, config: { 'max.message.bytes': String(8 * MIB) } })
+  const first = w.append([{ records: large() }])
+  const second = w.append([{ records: batchOf(100) }, { records: batchOf(100), partition: 1 }])
+  t.equal(w.partition('t', 1).log.logEndOffset, 1, 'the other partition does not wait')
+  t.equal(w.partition('t').log.logEndOffset, 0)
+  t.match(await settled(w, second), [{ baseOffset: 2 }, { baseOffset: 0 }])
+  t.match(await first, [{ baseOffset: 0 }])
+  t.same(offsets((await w.fetchOne({ partitionMaxBytes: 8 * MIB })).records), [0, 2])
+  t.ok(w.replicas.largeAppends.isEmpty)
+})
+
+t.test('a batch above max.decompressed.message.bytes is refused', async (t) => {
+  for (const [limit, codec] of [
+    [MIB, Codec.GZIP],
+    [20 * MIB, Codec.GZIP],
+    [20 * MIB, Codec.LZ4],
+  ] as const) {
+    const w = world({ [LIMIT]: String(limit) })
+    const [result] = await settled(w, w.append([{ records: large(codec) }]))
+    t.match(result, { errorCode: ErrorCode.INVALID_RECORD, baseOffset: -1 }, `${limit} bytes`)
+    t.equal(w.partition('t').log.logEndOffset, 0)
+  }
+})
+
+t.test('a large batch with a wrong record count is refused, and later appends continue', async (t) => {
+  const w = world()
+  const records = large()
+  records.writeInt32BE(3, BatchField.RECORD_COUNT)
+  records.writeInt32BE(2, BatchField.LAST_OFFSET_DELTA)
+  writeBatchCrc(records, 0, records.length)
+  const refused = w.append([{ records }])
+  const next = w.append([{ records: batchOf(100) }])
+  t.match(await settled(w, refused), [{ errorCode: ErrorCode.INVALID_RECORD }])
+  t.match(await settled(w, next), [{ errorCode: ErrorCode.NONE, baseOffset: 0 }])
+})
+
+t.test('a large batch is validated with the configs of its topic', async (t) => {
+  const late = world({ 'message.timestamp.before.max.ms': '1' })
+  late.time.run(10)
+  t.match(await settled(late, late.append([{ records: large() }])), [{ errorCode: ErrorCode.INVALID_TIMESTAMP }])
+  const compacted = world({ 'cleanup.policy': 'compact' })
+  t.match(await settled(compacted, compacted.append([{ records: large(Codec.GZIP, 40 * MIB, null) }])), [
+    { errorCode: ErrorCode.INVALID_RECORD, recordErrors: [{ batchIndex: 0 }] },
+  ])
+})
