@@ -1,8 +1,9 @@
 import { ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
-import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
+import { apiByKey } from '../../protocol/api/index.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { KafkaRelease } from '../../protocol/kafka-releases.ts'
 import { AssertionFailure } from '../base/assert.ts'
+import type { Logger } from '../base/logger.ts'
 import {
   type ClientConnection,
   type IncomingRequest,
@@ -11,10 +12,10 @@ import {
   type RequestHeader,
 } from '../base/request.ts'
 import type { ServedApi } from './18-api-versions.ts'
-import { errorIn } from './activity/request-log.ts'
+import { recorded } from './activity/recorded.ts'
 import { demand } from './authorize.ts'
-import type { FaultPorts } from './faults/faults.ts'
-import { encodeRequest, encodeResponse, ForwardingToController, handleForwarded } from './forwarding.ts'
+import { withFaults } from './faults/with-faults.ts'
+import { encodeResponse, ForwardingToController, handleForwarded } from './forwarding.ts'
 import {
   type Answer,
   CloseConnection,
@@ -25,6 +26,7 @@ import {
 } from './handler.ts'
 import { createHandlers } from './handlers.ts'
 import { ReleaseLimits } from './release-limits.ts'
+import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
 /** Finds the handler of a request, runs it, and encodes its response or error. */
@@ -36,12 +38,15 @@ export class Dispatcher {
   /** Undefined on controller listeners. */
   readonly #forwarding: ForwardingToController | undefined
   readonly #limits: ReleaseLimits | undefined
+  /** Returns the response, null, or a CloseConnection; errors are in the response format of the API. */
+  readonly #respond: Respond
 
   /** @param release limits clients to this release of Apache Kafka, but not other nodes */
   constructor(services: Services, kind: ListenerKind, release: KafkaRelease | null = null) {
     this.#services = services
     this.#limits = release === null ? undefined : new ReleaseLimits(release)
     this.#forwarding = kind === 'broker' ? new ForwardingToController(services, this.#run) : undefined
+    this.#respond = this.#stages()
     const handlers = createHandlers(services, kind, this)
     this.#handlers = new Map(handlers.map((handler) => [handler.key, handler]))
     this.served = handlers
@@ -54,17 +59,16 @@ export class Dispatcher {
   /** Returns whether the request buffer is reused after the response. */
   readonly reusesRequestBuffer = (apiKey: number): boolean => this.#handlers.get(apiKey)?.reusesRequestBuffer ?? false
 
-  readonly #faultPorts: FaultPorts = {
-    timers: {
-      after: (...args) => this.#services.timers.after(...args),
-      soon: (task) => this.#services.timers.soon(task),
-    },
-    nameOf: ({ name, topic, topicId }) =>
-      String(name || topic || this.#services.image().topics.byId.get(String(topicId))?.name),
-    expel: ({ groupId, memberId }) => {
-      const member = { memberId, groupInstanceId: null, reason: 'a fault denied the member' }
-      return this.call(API_KEY.LEAVE_GROUP, { groupId, members: [member] })
-    },
+  /** Wraps the handlers in the stages that this node has, from the inside out. */
+  #stages(): Respond {
+    const { faults, requests, clock, logger } = this.#services
+    let respond: Respond = ({ handler, request, incoming, context }) =>
+      handler.forwarded && this.#forwarding !== undefined
+        ? this.#forwarding.handle(handler, request, incoming, context)
+        : this.#run(handler, request, context)
+    if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
+    respond = withErrorResponses(respond, logger)
+    return requests === undefined ? respond : recorded(respond, requests, clock)
   }
 
   /** Whether a test wants to see or change requests, which must be decoded then. */
@@ -93,13 +97,7 @@ export class Dispatcher {
         return { kind: 'close', reason: `${handler.request.name} v${apiVersion}: ${error.message}` }
       throw error
     }
-    const { requests, clock } = this.#services
-    const startedMs = requests === undefined ? 0 : clock.monotonicMs()
-    const response = await this.#responseTo(handler, request, incoming, context)
-    if (requests !== undefined) {
-      const failure = response instanceof CloseConnection ? response.message : errorIn(response)
-      requests.add(clock.wallMs(), header, incoming.frame.length, clock.monotonicMs() - startedMs, failure)
-    }
+    const response = await this.#respond({ handler, request, incoming, context })
     if (response instanceof CloseConnection) return { kind: 'close', reason: response.message }
     if (response === null) return { kind: 'none' }
     if (apiKey === ApiVersionsResponse.key && isUnsupported(response))
@@ -139,28 +137,6 @@ export class Dispatcher {
     return handler.handle(request, context)
   }
 
-  /** Returns the handler's response; errors are in the response format of the API. */
-  async #responseTo(handler: Handler, request: unknown, incoming: IncomingRequest, context: RequestContext) {
-    const run = (one: Handler, wanted: unknown) => {
-      if (!one.forwarded || this.#forwarding === undefined) return this.#run(one, wanted, context)
-      // A fault may have left a part of the request.
-      const sent = wanted === request ? incoming : { ...incoming, frame: encodeRequest(one, incoming.header, wanted) }
-      return this.#forwarding.handle(one, wanted, sent, context)
-    }
-    const { faults } = this.#services
-    try {
-      if (faults === undefined || faults.isEmpty) return await run(handler, request)
-      return await faults.apply(run, handler, request, context, this.#faultPorts)
-    } catch (error) {
-      if (error instanceof CloseConnection) return error
-      if (error instanceof ProtocolError) return handler.refuse(request, error.code, context)
-      // A failed assertion stops the node and must not end up in a response.
-      if (error instanceof AssertionFailure) throw error
-      this.#services.logger.error(`${handler.request.name} v${context.apiVersion} failed`, { error })
-      return handler.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR, context)
-    }
-  }
-
   /** Responds in the v0 format, which clients of every version can decode. */
   #unsupportedApiVersions(correlationId: number, [minVersion, maxVersion]: Handler['versions']): Reply {
     const handler = this.#handlers.get(ApiVersionsResponse.key)!
@@ -169,6 +145,23 @@ export class Dispatcher {
     return { kind: 'reply', chunks: encodeResponse(handler, 0, correlationId, response) }
   }
 }
+
+/** Turns the errors of a handler into responses of its API. */
+const withErrorResponses =
+  (respond: Respond, logger: Logger): Respond =>
+  async (decoded) => {
+    try {
+      return await respond(decoded)
+    } catch (error) {
+      const { handler, request, context } = decoded
+      if (error instanceof CloseConnection) return error
+      if (error instanceof ProtocolError) return handler.refuse(request, error.code, context)
+      // A failed assertion stops the node and must not end up in a response.
+      if (error instanceof AssertionFailure) throw error
+      logger.error(`${handler.request.name} v${context.apiVersion} failed`, { error })
+      return handler.refuse(request, ErrorCode.UNKNOWN_SERVER_ERROR, context)
+    }
+  }
 
 const isUnsupported = (response: unknown): boolean =>
   (response as typeof ApiVersionsResponse.Input).errorCode === ErrorCode.UNSUPPORTED_VERSION

@@ -1,0 +1,16 @@
+import type { Clock } from '../../base/time.ts'
+import { CloseConnection } from '../handler.ts'
+import type { Respond } from '../respond.ts'
+import { errorIn, type RequestLog } from './request-log.ts'
+
+/** Adds each request to the request log when it has its response. */
+export const recorded =
+  (respond: Respond, requests: RequestLog, clock: Clock): Respond =>
+  async (decoded) => {
+    const { header, frame } = decoded.incoming
+    const startedMs = clock.monotonicMs()
+    const response = await respond(decoded)
+    const failure = response instanceof CloseConnection ? response.message : errorIn(response)
+    requests.add(clock.wallMs(), header, frame.length, clock.monotonicMs() - startedMs, failure)
+    return response
+  }

@@ -1,0 +1,37 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { encodeRequest } from '../forwarding.ts'
+import type { Respond } from '../respond.ts'
+import type { Services } from '../services.ts'
+import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
+
+/**
+ * Passes each request through the faults that a test has asked for.
+ * @param call handles a request of this process itself
+ */
+export function withFaults(
+  respond: Respond,
+  faults: InjectedFaults,
+  services: Services,
+  call: (apiKey: number, request: unknown) => Promise<unknown>,
+): Respond {
+  const ports: FaultPorts = {
+    timers: services.timers,
+    nameOf: ({ name, topic, topicId }) =>
+      String(name || topic || services.image().topics.byId.get(String(topicId))?.name),
+    expel: ({ groupId, memberId }) => {
+      const member = { memberId, groupInstanceId: null, reason: 'a fault denied the member' }
+      return call(API_KEY.LEAVE_GROUP, { groupId, members: [member] })
+    },
+  }
+  return (decoded) => {
+    if (faults.isEmpty) return respond(decoded)
+    const { incoming, context } = decoded
+    const run: Run = (handler, request) => {
+      // A fault may have left a part of the request, and the controller must get only that part.
+      const isIntact = request === decoded.request || !handler.forwarded
+      const frame = isIntact ? incoming.frame : encodeRequest(handler, incoming.header, request)
+      return respond({ handler, request, incoming: { ...incoming, frame }, context })
+    }
+    return faults.apply(run, decoded.handler, decoded.request, context, ports)
+  }
+}
