@@ -9,7 +9,7 @@ export interface Network {
   connect(address: HostPort, options: { timeoutMs: number }): Promise<Socket>
 }
 
-interface ListenOptions {
+export interface ListenOptions {
   /** Limit of connections that the operating system holds before they are accepted. */
   backlog?: number
   /** Called if a connection could not be accepted (EMFILE and others); the listener continues. */

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { type Listening, type Network, NetworkError, type Socket } from '../../src/base/network.ts'
-import { systemNetwork } from '../../src/base/system/network.ts'
+import { SystemNetwork, systemNetwork } from '../../src/base/system/network.ts'
 import { loopTurn } from '../../src/base/system/time.ts'
 import { MemoryNetwork } from '../../src/testing/memory-network.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
@@ -40,12 +40,15 @@ interface World {
   until(done: () => boolean): Promise<void>
 }
 
+async function turnsUntil(done: () => boolean): Promise<void> {
+  while (!done()) await loopTurn()
+}
+
 const worlds: Record<string, () => World> = {
-  system: () => ({
-    network: systemNetwork,
-    until: async (done) => {
-      while (!done()) await loopTurn()
-    },
+  system: () => ({ network: systemNetwork, until: turnsUntil }),
+  'system, without the handles of sockets': () => ({
+    network: new SystemNetwork(async () => false),
+    until: turnsUntil,
   }),
   memory: () => {
     const { network, time } = createMemorySystem(1)

@@ -20,5 +20,5 @@ t.test('a broker starts without the modules of Node that only some features need
   const { code, stderr } = await run(['-e', show, 'odradek', '--port', '0'], { command: [process.execPath] })
   t.equal(code, 0)
   t.match(stderr, /^NativeModule os$/m)
-  t.notMatch(stderr, /^NativeModule (child_process|cluster|crypto|dns|http|zlib)$/m)
+  t.notMatch(stderr, /^NativeModule (crypto|http|tls|zlib)$/m)
 })

@@ -2,6 +2,7 @@ import net from 'node:net'
 import {
   type HostPort,
   type Listening,
+  type ListenOptions,
   type Network,
   NetworkError,
   type Socket,
@@ -9,6 +10,7 @@ import {
 } from '../network.ts'
 import { descriptorLimitText, isFullOfConnections } from './descriptors.ts'
 import { portHolder } from './port-holder.ts'
+import { descriptorOf, provesHandleAccess, withOnread } from './socket-handle.ts'
 import { SocketWriter } from './socket-writer.ts'
 import { noteReceived, stepBytes } from './steps.ts'
 
@@ -22,24 +24,32 @@ let refusedMs = Number.NEGATIVE_INFINITY
 const SAME_SHORTAGE_MS = 60_000
 
 /** The operating system's TCP. */
-export const systemNetwork: Network = {
-  listen(address, onSocket, { backlog = 511, onError } = {}) {
+export class SystemNetwork implements Network {
+  readonly #prove: () => Promise<boolean>
+  #proof: Promise<boolean> | undefined
+  /** Whether sockets are read in place and written through their descriptors; else only their streams are used. */
+  #usesHandles = false
+
+  /** @param prove runs before the first listener, and returns whether the handles of sockets can be used */
+  constructor(prove: () => Promise<boolean>) {
+    this.#prove = prove
+  }
+
+  async listen(
+    { host, port }: HostPort,
+    onSocket: (socket: Socket) => void,
+    { backlog = 511, onError }: ListenOptions = {},
+  ): Promise<Listening> {
+    this.#proof ??= this.#prove()
+    this.#usesHandles = await this.#proof
     return new Promise((resolve, reject) => {
       const server = net.createServer({ noDelay: true, keepAlive: true, pauseOnConnect: true })
       server.on('connection', (socket) => {
-        if (isFullOfConnections(connections)) {
-          socket.destroy()
-          const isFirst = performance.now() - refusedMs > SAME_SHORTAGE_MS
-          refusedMs = performance.now()
-          const reason = `${connections} connections are open, and ${descriptorLimitText()}`
-          if (isFirst) onError?.(new NetworkError('EMFILE', reason))
-          return
-        }
-        connections++
-        onSocket(adopt(socket, () => connections--))
+        if (isFullOfConnections(connections)) refuse(socket, onError)
+        else onSocket(this.#adopt(socket))
       })
       server.once('error', (error: NodeJS.ErrnoException) => {
-        const holder = error.code === 'EADDRINUSE' ? portHolder(address.port) : undefined
+        const holder = error.code === 'EADDRINUSE' ? portHolder(port) : undefined
         reject(networkError(error, holder))
       })
       server.once('listening', () => {
@@ -49,20 +59,19 @@ export const systemNetwork: Network = {
         server.on('error', (error) => onError?.(networkError(error)))
         resolve(new SystemListening(server))
       })
-      listen(server, address, backlog)
+      server.listen({ port, backlog, exclusive: true, ...(host === '' ? {} : { host }) })
     })
-  },
+  }
 
-  connect(address, { timeoutMs }) {
+  connect({ host, port }: HostPort, { timeoutMs }: { timeoutMs: number }): Promise<Socket> {
     return new Promise((resolve, reject) => {
-      const readTarget = new ReadTarget()
-      const { host, port } = address
+      const readTarget = READS_IN_PLACE ? new ReadTarget() : undefined
       const socket = net.connect({
         host,
         port,
         noDelay: true,
         keepAlive: true,
-        ...(READS_IN_PLACE ? { onread: readTarget } : {}),
+        ...(readTarget && { onread: readTarget }),
       })
       const timer = setTimeout(() => {
         socket.destroy(new NetworkError('ETIMEDOUT', `no connection to ${host}:${port} within ${timeoutMs} ms`))
@@ -76,27 +85,29 @@ export const systemNetwork: Network = {
         clearTimeout(timer)
         socket.removeListener('error', failed)
         socket.pause()
-        resolve(new SystemSocket(socket, READS_IN_PLACE ? readTarget : undefined))
+        resolve(new SystemSocket(socket, readTarget, this.#usesHandles ? descriptorOf(socket) : undefined))
       })
     })
-  },
+  }
+
+  #adopt(accepted: net.Socket): SystemSocket {
+    const readTarget = this.#usesHandles ? new ReadTarget() : undefined
+    const socket = readTarget === undefined ? accepted : withOnread(accepted, readTarget)
+    connections++
+    socket.once('close', () => connections--)
+    return new SystemSocket(socket, readTarget, this.#usesHandles ? descriptorOf(socket) : undefined)
+  }
 }
 
-const LOOPBACK_FAMILIES = new Map([
-  ['127.0.0.1', 4],
-  ['::1', 6],
-])
+export const systemNetwork: Network = new SystemNetwork(async () => READS_IN_PLACE && provesHandleAccess())
 
-/**
- * `server.listen` loads the modules for DNS and for clusters of processes, and compiles a large regular expression for
- * IPv6, which is a tenth of a start. The default addresses need none of that, and use the method that it ends in.
- */
-function listen(server: net.Server, { host, port }: HostPort, backlog: number): void {
-  const family = LOOPBACK_FAMILIES.get(host)
-  const { _listen2: bind } = server as { _listen2?: (...args: [string, number, number, number]) => void }
-  if (family !== undefined && port === (port & 0xffff) && typeof bind === 'function')
-    bind.call(server, host, port, family, backlog)
-  else server.listen({ port, backlog, exclusive: true, ...(host === '' ? {} : { host }) })
+/** Closes a connection whose descriptor the logs may need. */
+function refuse(socket: net.Socket, onError: ListenOptions['onError']): void {
+  socket.destroy()
+  const isFirst = performance.now() - refusedMs > SAME_SHORTAGE_MS
+  refusedMs = performance.now()
+  const reason = `${connections} connections are open, and ${descriptorLimitText()}`
+  if (isFirst) onError?.(new NetworkError('EMFILE', reason))
 }
 
 /** On Windows a read starts before data is available, so each socket would need its own buffer. */
@@ -125,26 +136,6 @@ class ReadTarget {
   }
 }
 
-/**
- * Creates a socket with `onread` for an accepted connection. net.Server does not support that option, so the handle is
- * moved to a new socket, as child_process does with sockets it passes on. Without access to the handle the socket is
- * used as it is.
- */
-function adopt(accepted: net.Socket, onClose: () => void): SystemSocket {
-  const holder = accepted as { _handle?: { useUserBuffer?: unknown } | null }
-  const handle = holder._handle
-  if (!READS_IN_PLACE || typeof handle?.useUserBuffer !== 'function') {
-    return new SystemSocket(accepted.once('close', onClose))
-  }
-  const readTarget = new ReadTarget()
-  const options = { handle, pauseOnCreate: true, readable: true, writable: true, onread: readTarget }
-  const socket = new net.Socket(options as unknown as net.SocketConstructorOpts)
-  // The old socket has no handle to close; destroying it updates the server's connection count.
-  holder._handle = null
-  accepted.destroy()
-  return new SystemSocket(socket.once('close', onClose), readTarget)
-}
-
 class SystemListening implements Listening {
   readonly bound: HostPort
   readonly #server: net.Server
@@ -170,10 +161,13 @@ class SystemSocket implements Socket {
   readonly #readTarget: ReadTarget | undefined
   #error: Error | undefined
 
-  /** @param readTarget the `onread` option of the socket */
-  constructor(socket: net.Socket, readTarget?: ReadTarget) {
+  /**
+   * @param readTarget the `onread` option of the socket
+   * @param fd see `SocketWriter`
+   */
+  constructor(socket: net.Socket, readTarget?: ReadTarget, fd?: number) {
     this.#socket = socket
-    this.#writer = new SocketWriter(socket, stepBytes)
+    this.#writer = new SocketWriter(socket, stepBytes, fd)
     this.#readTarget = readTarget
     this.remote = { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 }
     this.local = { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 }

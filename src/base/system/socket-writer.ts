@@ -8,6 +8,7 @@ const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 /** Writes to a socket, large amounts in steps between which the event loop serves other connections. */
 export class SocketWriter {
   readonly #socket: net.Socket
+  readonly #fd: number | undefined
   readonly #stepBytes: (waitedMs: number) => number
   /** Bytes for later steps, and after the last bytes of a write its `onTaken`. */
   readonly #backlog: (Uint8Array | (() => void))[] = []
@@ -17,8 +18,12 @@ export class SocketWriter {
   /** Called when the operating system has taken the last step. */
   onDrain: () => void = () => {}
 
-  /** @param stepBytes returns the limit for a step that has waited for so long */
-  constructor(socket: net.Socket, stepBytes: (waitedMs: number) => number) {
+  /**
+   * @param stepBytes returns the limit for a step that has waited for so long
+   * @param fd descriptor of a plain TCP socket. It is written to while nothing is queued, which spares the stream's work
+   */
+  constructor(socket: net.Socket, stepBytes: (waitedMs: number) => number, fd?: number) {
+    this.#fd = fd
     this.#stepBytes = stepBytes
     this.#socket = socket
   }
@@ -86,7 +91,8 @@ export class SocketWriter {
 
   #send(chunks: readonly Uint8Array[], onTaken: (() => void) | undefined): void {
     const socket = this.#socket
-    const rest = withoutFirst(chunks, writeDirectly(socket, chunks))
+    const isDirect = this.#fd !== undefined && socket.writableLength === 0
+    const rest = isDirect ? withoutFirst(chunks, writeDirectly(this.#fd, chunks)) : chunks
     if (rest.length === 0) {
       onTaken?.()
       return
@@ -98,13 +104,8 @@ export class SocketWriter {
   }
 }
 
-/**
- * Writes to the socket's descriptor if nothing is queued, which spares the stream's work for each chunk. Returns the
- * number of bytes that the operating system has taken. On Windows sockets have no descriptor.
- */
-function writeDirectly(socket: net.Socket, chunks: readonly Uint8Array[]): number {
-  const fd = (socket as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
-  if (fd < 0 || socket.writableLength > 0) return 0
+/** Returns the number of bytes that the operating system has taken. */
+function writeDirectly(fd: number, chunks: readonly Uint8Array[]): number {
   try {
     return chunks.length === 1 ? writeSync(fd, chunks[0]!) : writevSync(fd, chunks)
   } catch {

@@ -4,6 +4,7 @@ import net from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import fc from 'fast-check'
 import t from 'tap'
+import { descriptorOf } from '../../../src/base/system/socket-handle.ts'
 import { SocketWriter } from '../../../src/base/system/socket-writer.ts'
 import { MIN_STEP_BYTES } from '../../../src/base/system/steps.ts'
 
@@ -16,7 +17,7 @@ async function connected(stepBytes = MIN_STEP_BYTES) {
   const received = buffer(net.connect((server.address() as net.AddressInfo).port, '127.0.0.1'))
   const [socket] = (await once(server, 'connection')) as [net.Socket]
   server.close()
-  return { socket, writer: new SocketWriter(socket, () => stepBytes), received }
+  return { socket, writer: new SocketWriter(socket, () => stepBytes, descriptorOf(socket)), received }
 }
 
 t.test('a large write goes in steps, counts as queued, and ends with a drain', async (t) => {

@@ -1,0 +1,75 @@
+// All uses of `net.Socket._handle`, which is private to Node (ADR 6). Call `provesHandleAccess` before the others.
+import { once } from 'node:events'
+import { fstatSync, writeSync } from 'node:fs'
+import net from 'node:net'
+
+interface HandleHolder {
+  _handle?: { fd?: number; useUserBuffer?: unknown } | null
+}
+
+const PROOF_TIMEOUT_MS = 1000
+
+/**
+ * Returns a paused socket with `onread` in place of an accepted one, since net.Server does not have that option. The
+ * handle moves to the new socket, as child_process does with sockets that it passes on.
+ */
+export function withOnread(accepted: net.Socket, onread: net.OnReadOpts): net.Socket {
+  const holder = accepted as HandleHolder
+  const options = { handle: holder._handle, pauseOnCreate: true, readable: true, writable: true, onread }
+  const socket = new net.Socket(options as unknown as net.SocketConstructorOpts)
+  if ((socket as HandleHolder)._handle !== holder._handle) throw new Error('net.Socket ignores the option handle')
+  // The old socket has no handle to close; destroying it updates the server's connection count.
+  holder._handle = null
+  accepted.destroy()
+  return socket
+}
+
+/** Returns the descriptor of a plain TCP socket. Bytes written to that of a TLS socket would leave unencrypted. */
+export function descriptorOf(socket: net.Socket): number | undefined {
+  const fd = (socket as HandleHolder)._handle?.fd ?? -1
+  return fd < 0 ? undefined : fd
+}
+
+/** Returns whether `withOnread` and `descriptorOf` work in this runtime: tries both on a loopback connection. */
+export async function provesHandleAccess(): Promise<boolean> {
+  const server = net.createServer({ pauseOnConnect: true })
+  const sockets: net.Socket[] = []
+  let timer: NodeJS.Timeout | undefined
+  try {
+    await once(server.listen({ host: '127.0.0.1', port: 0, exclusive: true }), 'listening')
+    return await new Promise<boolean>((resolve, reject) => {
+      const watched = (socket: net.Socket) => {
+        sockets.push(socket.on('error', reject))
+        return socket
+      }
+      timer = setTimeout(resolve, PROOF_TIMEOUT_MS, false)
+      server.on('error', reject)
+      server.on('connection', (accepted) => echoes(watched(accepted), watched).then(resolve, reject))
+      const echo = watched(net.connect((server.address() as net.AddressInfo).port, '127.0.0.1'))
+      echo.on('data', (chunk) => echo.write(chunk))
+    })
+  } catch {
+    return false
+  } finally {
+    clearTimeout(timer)
+    server.close()
+    for (const socket of sockets) socket.destroy()
+  }
+}
+
+/** Writes a byte to the descriptor, and returns whether its echo arrives in the buffer of `onread`. */
+function echoes(accepted: net.Socket, watched: (socket: net.Socket) => net.Socket): Promise<boolean> {
+  return new Promise((resolve) => {
+    if (typeof (accepted as HandleHolder)._handle?.useUserBuffer !== 'function') return resolve(false)
+    const [sent, received] = [Buffer.of(1), Buffer.of(0)]
+    const callback = () => {
+      resolve(received.equals(sent))
+      return false
+    }
+    const socket = watched(withOnread(accepted, { buffer: () => received, callback }))
+    const fd = descriptorOf(socket)
+    if (fd === undefined || !fstatSync(fd).isSocket()) return resolve(false)
+    writeSync(fd, sent)
+    socket.on('data', () => resolve(false)).resume()
+  })
+}

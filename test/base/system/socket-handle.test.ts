@@ -1,0 +1,30 @@
+import net from 'node:net'
+import t from 'tap'
+import { provesHandleAccess } from '../../../src/base/system/socket-handle.ts'
+
+const skip = process.platform === 'win32' && 'sockets have no descriptors on Windows'
+
+t.test('the handles of sockets can be used in this version of Node', { skip }, async (t) => {
+  t.equal(await provesHandleAccess(), true)
+})
+
+const changes: Record<string, (options: object) => object> = {
+  'refuses the option handle': () => {
+    throw new TypeError('handle is not an option')
+  },
+  'ignores the option handle': () => ({}),
+  'ignores the option onread beside a handle': (options) => ({ ...options, onread: undefined }),
+}
+
+for (const [name, changed] of Object.entries(changes)) {
+  t.test(`the proof fails in a Node that ${name}`, { skip }, async (t) => {
+    const { Socket } = net
+    t.teardown(() => void Object.assign(net, { Socket }))
+    net.Socket = class extends Socket {
+      constructor(options: object) {
+        super(changed(options))
+      }
+    } as typeof Socket
+    t.equal(await provesHandleAccess(), false)
+  })
+}
