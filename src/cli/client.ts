@@ -3,8 +3,9 @@ import { ErrorCode, errorMessage, errorName } from '../../protocol/errors.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { createSystem } from '../base/system/create-system.ts'
+import { Connector } from '../net/connector.ts'
 import { formatHostPort } from '../net/listener.ts'
-import { Peer, PeerError, type SendOptions } from '../net/peer.ts'
+import { type Peer, PeerError, type SendOptions } from '../net/peer.ts'
 import { VERSION } from '../node/version.ts'
 import { CommandError } from './command-error.ts'
 import type { Bootstrap } from './options.ts'
@@ -150,7 +151,7 @@ export class Client {
     try {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
-      throw this.#options.login === undefined ? withHint(error) : error
+      throw this.#options.security.login === undefined ? withHint(error) : error
     }
   }
 
@@ -269,11 +270,15 @@ function withHint(error: unknown): unknown {
 }
 
 async function connect(system: System, address: HostPort, options: Omit<Bootstrap, 'servers'>): Promise<Connection> {
-  const { login, timeoutMs } = options
+  const { security, timeoutMs } = options
   const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS
   const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs }
   try {
-    const peer = await Peer.connect({ system, address, clientId: CLIENT_ID, software: SOFTWARE, login, ...limits })
+    const peer = await new Connector(system, security).connect(address, {
+      clientId: CLIENT_ID,
+      software: SOFTWARE,
+      ...limits,
+    })
     return new Connection(peer, timeoutMs ?? REQUEST_TIMEOUT_MS)
   } catch (error) {
     if (!(error instanceof PeerError) || error.code !== 'ETIMEDOUT') throw error

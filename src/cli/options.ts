@@ -1,11 +1,9 @@
 import { createSystem } from '../base/system/create-system.ts'
-import type { PeerOptions } from '../net/peer.ts'
+import type { ClientSecurity } from '../net/connector.ts'
 import { readPropertiesFile } from '../node/config/config.ts'
 import { clientLogin } from '../node/sasl.ts'
 import { CommandError } from './command-error.ts'
 import { parseDuration } from './times.ts'
-
-type SaslClientAuthenticator = PeerOptions['login']
 
 /** Timers and the protocol's int32 fields hold at most 24.8 days. */
 const MAX_TIMEOUT_MS = 24 * 86_400_000
@@ -31,7 +29,7 @@ export const bootstrapServer = {
 /** Servers, credentials and time limit of a connection. */
 export interface Bootstrap {
   readonly servers: string
-  readonly login: SaslClientAuthenticator
+  readonly security: ClientSecurity
   /** Undefined for the default limits of Client. */
   readonly timeoutMs: number | undefined
 }
@@ -48,8 +46,8 @@ export function readBootstrap(args: Record<string, unknown>): void {
   const { bootstrapServer: servers, commandConfig, timeout } = args
   if (typeof servers !== 'string') return
   const file = typeof commandConfig === 'string' ? readPropertiesFile(commandConfig) : {}
-  const login = clientLogin(file, createSystem().random)
-  args.bootstrapServer = { servers, login, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
+  const security = { login: clientLogin(file, createSystem().random) }
+  args.bootstrapServer = { servers, security, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
 }
 
 function timeoutOf(text: unknown): number | undefined {

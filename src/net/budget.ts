@@ -45,3 +45,8 @@ export class RequestBudget {
     this.#waiting.delete(waiter)
   }
 }
+
+/** Unsent response bytes of all connections of a server. */
+export class UnsentBytes {
+  total = 0
+}

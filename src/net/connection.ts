@@ -6,10 +6,9 @@ import type { HostPort, Socket } from '../base/network.ts'
 import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
 import { release, type SlabPool } from '../base/slabs.ts'
 import type { Clock, Timer, Timers } from '../base/time.ts'
-import type { RequestBudget } from './budget.ts'
+import type { RequestBudget, UnsentBytes } from './budget.ts'
 import { FrameError, FrameReader } from './frames.ts'
 import { Outbox } from './outbox.ts'
-import type { UnsentBytes } from './unsent.ts'
 
 /** Maximum number of pipelined requests that a connection runs at the same time. */
 export const MAX_REQUESTS_IN_FLIGHT = 64

@@ -5,11 +5,10 @@ import type { System } from '../base/ports.ts'
 import type { Authenticator, Dispatch } from '../base/request.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import type { Timer } from '../base/time.ts'
-import { RequestBudget } from './budget.ts'
+import { RequestBudget, UnsentBytes } from './budget.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
 import { Connection } from './connection.ts'
 import { formatHostPort, isWildcard, type ListenerSpec, type SecurityProtocol } from './listener.ts'
-import { UnsentBytes } from './unsent.ts'
 
 /** Attempts to find a port that is free on both loopback addresses. */
 const MAX_PORT_TRIES = 20

@@ -2,18 +2,20 @@ import type { ApiKey, ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
-import { Peer, PeerError } from '../net/peer.ts'
-import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
+import type { Connector } from '../net/connector.ts'
+import { PeerError } from '../net/peer.ts'
+import { PeerPool } from '../net/peer-pool.ts'
 
 /** Pause before a request is sent again, and while no controller is known; as in Apache Kafka. */
 const RETRY_MS = 50
+/** Limits for opening a connection. Requests share it, so the time that one of them has left does not count. */
+const OPENING = { connectTimeoutMs: 2000, requestTimeoutMs: 30_000 }
 
 export interface ChannelOptions {
-  readonly system: Pick<System, 'network' | 'timers' | 'clock'>
+  readonly system: Pick<System, 'timers' | 'clock'>
   readonly nodeId: number
   readonly clientId: string
-  /** Undefined if the controller listener does not use SASL. */
-  readonly login?: SaslClientAuthenticator | undefined
+  readonly connector: Connector
   /**
    * Returns the leader of the metadata quorum as this node knows it, which is the active controller; id -1 if unknown.
    */
@@ -29,11 +31,12 @@ export interface ChannelOptions {
  */
 export class ControllerChannel {
   readonly #options: ChannelOptions
-  #peer: { readonly of: string; readonly connected: Promise<Peer> } | undefined
+  readonly #pool: PeerPool
   #closed = false
 
   constructor(options: ChannelOptions) {
     this.#options = options
+    this.#pool = new PeerPool(options.connector, { clientId: options.clientId, ...OPENING })
   }
 
   /** Rejects with ProtocolError REQUEST_TIMED_OUT if no controller answered in time or the channel was closed. */
@@ -61,13 +64,12 @@ export class ControllerChannel {
   /** Closes the connection to the former leader, which may be dead without having closed it. */
   leaderChanged(): void {
     const { id, endpoint } = this.#options.leader()
-    if (id < 0 || this.#peer === undefined) return
-    if (endpoint === undefined || id === this.#options.nodeId || this.#peer.of !== nameOf(endpoint)) this.#disconnect()
+    if (id >= 0) this.#pool.retainOnly(endpoint === undefined || id === this.#options.nodeId ? [] : [endpoint])
   }
 
   close(): void {
     this.#closed = true
-    this.#disconnect()
+    this.#pool.close()
   }
 
   /** Resolves with undefined if there was no answer, or the node is not the active controller. */
@@ -77,40 +79,13 @@ export class ControllerChannel {
     try {
       if (id === nodeId) return (await callLocal(key, body)) as object
       if (endpoint === undefined) return undefined
-      const peer = await this.#connect(endpoint)
-      return await peer.send(key, body as never, { timeoutMs })
+      this.#pool.retainOnly([endpoint])
+      return await this.#pool.send(endpoint, key, body as never, timeoutMs)
     } catch (error) {
       if (error instanceof ProtocolError && error.code === ErrorCode.NOT_CONTROLLER) return undefined
-      if (!(error instanceof PeerError)) throw error
-      // No version of the API can carry the request to this controller, so trying again is useless.
-      if (error.code === 'EVERSION') throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message)
-      this.#disconnect()
-      return undefined
+      if (error instanceof PeerError) return undefined
+      throw error
     }
-  }
-
-  #connect(address: HostPort): Promise<Peer> {
-    const of = nameOf(address)
-    if (this.#peer?.of !== of) {
-      this.#disconnect()
-      const { system, clientId, login } = this.#options
-      const connected = Peer.connect({ system, address, clientId, login, connectTimeoutMs: 2000 })
-      this.#peer = { of, connected }
-      const forget = () => {
-        if (this.#peer?.connected === connected) this.#peer = undefined
-      }
-      connected.then((peer) => peer.onClose(forget), forget)
-    }
-    return this.#peer!.connected
-  }
-
-  #disconnect(): void {
-    const peer = this.#peer
-    this.#peer = undefined
-    peer?.connected.then(
-      (connected) => connected.close(),
-      () => {},
-    )
   }
 
   #pause(delayMs: number): Promise<void> {
@@ -119,8 +94,6 @@ export class ControllerChannel {
     })
   }
 }
-
-const nameOf = ({ host, port }: HostPort): string => `${host}:${port}`
 
 /** Returns whether the response has the error NOT_CONTROLLER, at its top or in its first array, as the API defines. */
 function saysNotController(response: object): boolean {

@@ -48,13 +48,13 @@ export class ControllerClient {
   channel(purpose: string): ControllerChannel {
     const open = this.#channels.get(purpose)
     if (open !== undefined) return open
-    const { system, setup, logins, quorum } = this.#resources
+    const { system, setup, connectors, quorum } = this.#resources
     const nodeId = setup.config.values['node.id']
     const channel = new ControllerChannel({
       system,
       nodeId,
       clientId: `broker-${nodeId}-${purpose}`,
-      login: logins.toControllers,
+      connector: connectors.toControllers,
       leader: () => quorum.leader,
       callLocal: this.#callLocal,
     })

@@ -7,7 +7,7 @@ import type { SaslServer } from '../security/sasl-server.ts'
 import type { NodeListeners } from './config/listeners.ts'
 import type { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
-import type { NodeLogins } from './sasl.ts'
+import type { NodeConnectors } from './sasl.ts'
 
 /** Log directories, metadata quorum and bound controller listeners: opened before the broker and controller parts. */
 export interface NodeResources {
@@ -18,8 +18,7 @@ export interface NodeResources {
   readonly listeners: NodeListeners
   /** Undefined if no listener uses SASL. */
   readonly saslServer: SaslServer | undefined
-  /** How this node authenticates to brokers and to controllers. */
-  readonly logins: NodeLogins
+  readonly connectors: NodeConnectors
   readonly logs: LogManager
   readonly quorum: MetadataQuorum
   /** Bound listeners; empty for a broker, and for a sole controller that only its own process uses. */

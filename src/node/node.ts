@@ -19,7 +19,7 @@ import { warnUnlessSuper } from './config/super-nodes.ts'
 import { type AdminServer, openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { quorumPeers } from './quorum-peers.ts'
-import { type NodeLogins, type NodeSasl, nodeLogins, nodeSasl, saslServer } from './sasl.ts'
+import { type NodeConnectors, type NodeSasl, nodeConnectors, nodeSasl, saslServer } from './sasl.ts'
 import { metadataDirOf, SeparateMetadataDir } from './storage/data-dirs.ts'
 
 /** How long a node whose disks have failed still answers requests with the error, before it halts. */
@@ -47,7 +47,7 @@ export class Node {
   readonly #live: LiveConfig
   #listeners: NodeListeners | undefined
   #sasl: NodeSasl | undefined
-  #logins: NodeLogins | undefined
+  #connectors: NodeConnectors | undefined
   #saslServer: SaslServer | undefined
   #logs: LogManager | undefined
   /** Undefined if the metadata log is in one of log.dirs. */
@@ -126,7 +126,7 @@ export class Node {
     this.#listeners = nodeListeners(this.#setup.config.values)
     const sasl = nodeSasl(this.#setup.config, this.#listeners, !this.hasOtherNodes)
     this.#sasl = sasl
-    this.#logins = nodeLogins(this.#system, sasl, this.#logger)
+    this.#connectors = nodeConnectors(this.#system, sasl, this.#logger)
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
@@ -181,7 +181,7 @@ export class Node {
       logger: this.#logger,
       listeners: this.#listeners!,
       saslServer: this.#saslServer,
-      logins: this.#logins!,
+      connectors: this.#connectors!,
       logs,
       quorum: this.#quorum,
       controllerListeners: this.#controllerServer?.listeners ?? [],
@@ -306,7 +306,7 @@ export class Node {
       config: voters ? { ...config, 'controller.quorum.voters': voters } : config,
       endpoints: (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised })),
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
-      peers: quorumPeers(this.#system, this.nodeId, this.#logins?.toControllers),
+      peers: quorumPeers(this.#connectors!.toControllers, this.nodeId),
       onFailure: (cause) => this.#fatal(cause),
     })
   }

@@ -5,6 +5,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { RecordValue } from '../metadata/record.ts'
 import { SCRAM_NUMBER } from '../metadata/scram.ts'
 import { scramKey } from '../metadata/security-delta.ts'
+import { Connector } from '../net/connector.ts'
 import { SECURITY_PROTOCOLS, securityProtocolOf } from '../net/listener.ts'
 import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
 import { saslClient } from '../security/sasl-client.ts'
@@ -35,10 +36,10 @@ export interface NodeSasl {
   readonly toControllers: OwnCredentials | undefined
 }
 
-/** How this node authenticates to other nodes; undefined for a listener without SASL. */
-export interface NodeLogins {
-  readonly toBrokers: SaslClientAuthenticator | undefined
-  readonly toControllers: SaslClientAuthenticator | undefined
+/** Open this node's connections to the inter-broker listener and to the controller listener of other nodes. */
+export interface NodeConnectors {
+  readonly toBrokers: Connector
+  readonly toControllers: Connector
 }
 
 /**
@@ -118,8 +119,7 @@ export function saslServer(
   })
 }
 
-/** Returns how this node authenticates to other nodes. */
-export function nodeLogins(system: System, { toBrokers, toControllers }: NodeSasl, logger: Logger): NodeLogins {
+export function nodeConnectors(system: System, { toBrokers, toControllers }: NodeSasl, logger: Logger): NodeConnectors {
   const login = (credentials: OwnCredentials | undefined): SaslClientAuthenticator | undefined => {
     if (credentials === undefined) return undefined
     const authenticator = saslClient(credentials, system.random)
@@ -130,7 +130,10 @@ export function nodeLogins(system: System, { toBrokers, toControllers }: NodeSas
       onRefused: warnOccasionally(system, logger),
     }
   }
-  return { toBrokers: login(toBrokers), toControllers: login(toControllers) }
+  return {
+    toBrokers: new Connector(system, { login: login(toBrokers) }),
+    toControllers: new Connector(system, { login: login(toControllers) }),
+  }
 }
 
 /** Limits how often a warning is logged: connections to other nodes are retried many times a second. */

@@ -6,7 +6,7 @@ const refusal = async (line: string): Promise<string[]> => {
   try {
     await createProgram(line.split(' ').filter((word) => word !== ''))
       .middleware((args) => {
-        args.bootstrapServer = { servers: 'none', login: undefined, timeoutMs: undefined }
+        args.bootstrapServer = { servers: 'none', security: {}, timeoutMs: undefined }
       })
       .parseAsync()
   } catch (error) {

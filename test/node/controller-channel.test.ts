@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { Connector } from '../../src/net/connector.ts'
 import { ControllerChannel } from '../../src/node/controller-channel.ts'
 import { apiVersionsReply, memoryServer } from '../net/harness.ts'
 
@@ -26,7 +27,8 @@ t.test('a request to a controller that does not answer goes to the next one once
   })
   let leader = { id: 1, endpoint: { host: 'localhost', port: 9092 } as { host: string; port: number } | undefined }
   const channel = new ControllerChannel({
-    system: { ...server.system, clock: server.time, timers: server.time },
+    system: { clock: server.time, timers: server.time },
+    connector: new Connector({ ...server.system, timers: server.time }),
     nodeId: SELF,
     clientId: 'test',
     leader: () => leader,

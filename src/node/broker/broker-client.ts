@@ -1,18 +1,15 @@
 import type { ApiKey, ApiOf } from '../../../protocol/api/index.ts'
 import type { HostPort } from '../../base/network.ts'
-import type { System } from '../../base/ports.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { SaslClientAuthenticator } from '../../net/sasl-client-authenticator.ts'
-import { PeerPool } from '../peer-pool.ts'
+import type { Connector } from '../../net/connector.ts'
+import { PeerPool } from '../../net/peer-pool.ts'
 
 export interface BrokerClientOptions {
-  readonly system: Pick<System, 'network' | 'timers'>
   readonly nodeId: number
   readonly clientId: string
   /** Name of the inter-broker listener. */
   readonly listener: string
-  /** Undefined if the inter-broker listener does not use SASL. */
-  readonly login: SaslClientAuthenticator | undefined
+  readonly connector: Connector
   image(): MetadataImage
   /** Handles a request to this broker itself, without the network. */
   callLocal(key: ApiKey, body: unknown): Promise<unknown>
@@ -25,7 +22,7 @@ export class BrokerClient {
 
   constructor(options: BrokerClientOptions) {
     this.#options = options
-    this.#pool = new PeerPool(options)
+    this.#pool = new PeerPool(options.connector, { clientId: options.clientId })
   }
 
   /** Rejects as PeerPool does, and if the broker is not registered. */

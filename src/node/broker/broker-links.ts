@@ -1,43 +1,28 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
-import type { System } from '../../base/ports.ts'
 import type { SlabPool } from '../../base/slabs.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { Peer } from '../../net/peer.ts'
-import type { SaslClientAuthenticator } from '../../net/sasl-client-authenticator.ts'
+import type { Connector } from '../../net/connector.ts'
 import type { LeaderLink, LeaderLinks } from '../../replica/ports.ts'
 import { brokerAddress } from './broker-client.ts'
 
 export interface BrokerLinksOptions {
-  readonly system: Pick<System, 'network' | 'timers'>
   readonly nodeId: number
   /** Name of the inter-broker listener. */
   readonly listener: string
   readonly config: { readonly 'replica.socket.timeout.ms': number }
-  /** Undefined if the inter-broker listener does not use SASL. */
-  readonly login?: SaslClientAuthenticator | undefined
+  readonly connector: Connector
   readonly slabs: SlabPool
   image(): MetadataImage
 }
 
 /** Returns the connections of followers to leaders. */
-export function brokerLinks({
-  system,
-  nodeId,
-  listener,
-  config,
-  login,
-  slabs,
-  image,
-}: BrokerLinksOptions): LeaderLinks {
+export function brokerLinks({ nodeId, listener, config, connector, slabs, image }: BrokerLinksOptions): LeaderLinks {
   return {
     async connect(brokerId) {
       const address = brokerAddress(image(), brokerId, listener)
       const timeoutMs = config['replica.socket.timeout.ms']
-      const peer = await Peer.connect({
-        system,
-        address: { host: address.host, port: address.port },
+      const peer = await connector.connect(address, {
         clientId: `broker-${nodeId}-fetcher`,
-        login,
         slabs,
         connectTimeoutMs: timeoutMs,
         requestTimeoutMs: timeoutMs,

@@ -230,7 +230,7 @@ export class BrokerPart {
   }
 
   #replicaManager(): ReplicaManager {
-    const { system, live, logger, listeners, logs, quorum, logins } = this.#resources
+    const { system, live, logger, listeners, logs, quorum, connectors } = this.#resources
     const { values, effective } = live
     const nodeId = values['node.id']
     const { clock } = system
@@ -247,11 +247,10 @@ export class BrokerPart {
       directoryReports: () => this.assignments,
       replication: {
         links: brokerLinks({
-          system,
           nodeId,
           listener: listeners.interBroker,
           config: values,
-          login: logins.toBrokers,
+          connector: connectors.toBrokers,
           slabs: logs.environment.slabs,
           image: () => quorum.loader.image,
         }),
@@ -266,14 +265,13 @@ export class BrokerPart {
   }
 
   #brokerClient(): BrokerClient {
-    const { system, live, listeners, logins, quorum, onFatal } = this.#resources
+    const { live, listeners, connectors, quorum, onFatal } = this.#resources
     const nodeId = live.values['node.id']
     return new BrokerClient({
-      system,
       nodeId,
       clientId: `broker-${nodeId}-transactions`,
       listener: listeners.interBroker,
-      login: logins.toBrokers,
+      connector: connectors.toBrokers,
       image: () => quorum.loader.image,
       callLocal: reportFailedAssertions((key, body) => this.#api.call(key, body), onFatal),
     })

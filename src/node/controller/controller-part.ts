@@ -62,7 +62,7 @@ export class ControllerPart {
 }
 
 function controllerRole({ resources, measurements }: ControllerPartOptions): ControllerRole {
-  const { system, setup, live, listeners, logs, quorum, logins, onFatal } = resources
+  const { system, setup, live, listeners, logs, quorum, connectors, onFatal } = resources
   const logger = resources.logger.child({}, 'odradek.controller')
   const { loader } = quorum
   const nodeId = setup.config.values['node.id']
@@ -98,7 +98,7 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         system,
         nodeId,
         listener: listeners.interBroker,
-        login: logins.toBrokers,
+        connector: connectors.toBrokers,
         config: setup.config.values,
         logger,
         image,

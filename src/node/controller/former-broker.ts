@@ -1,7 +1,7 @@
 import { type HostPort, NetworkError } from '../../base/network.ts'
 import type { System } from '../../base/ports.ts'
 import type { BrokerImage } from '../../metadata/image.ts'
-import { Peer } from '../../net/peer.ts'
+import { Connector } from '../../net/connector.ts'
 
 const CONNECT_MS = 500
 /** A broker that serves clients answers ApiVersions well within this time. */
@@ -30,8 +30,9 @@ async function isUnserved(system: Pick<System, 'network' | 'timers'>, address: H
     throw error
   }
   try {
-    const options = { system, address, connectTimeoutMs: CONNECT_MS, requestTimeoutMs: ANSWER_MS }
-    const peer = await Peer.connect({ ...options, clientId: 'controller-registration' })
+    // Without credentials: a refusal shows as well as an answer that a broker serves the address.
+    const options = { clientId: 'controller-registration', connectTimeoutMs: CONNECT_MS, requestTimeoutMs: ANSWER_MS }
+    const peer = await new Connector(system).connect(address, options)
     peer.close()
     return false
   } catch (error) {

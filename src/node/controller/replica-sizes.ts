@@ -1,19 +1,16 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
-import type { System } from '../../base/ports.ts'
+import type { HostPort } from '../../base/network.ts'
 import type { ReplicaBytes } from '../../controller/balance/rebalancer.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import { Peer } from '../../net/peer.ts'
-import type { SaslClientAuthenticator } from '../../net/sasl-client-authenticator.ts'
+import type { Connector } from '../../net/connector.ts'
 
 const TIMEOUT_MS = 5000
 
 export interface ReplicaSizesOptions {
-  readonly system: Pick<System, 'network' | 'timers'>
   readonly nodeId: number
   /** Name of the inter-broker listener. */
   readonly listener: string
-  /** Undefined if the inter-broker listener does not use SASL. */
-  readonly login?: SaslClientAuthenticator | undefined
+  readonly connector: Connector
   image(): MetadataImage
 }
 
@@ -26,7 +23,7 @@ export async function replicaSizes(options: ReplicaSizesOptions): Promise<Replic
   const answers = await Promise.allSettled(
     live.map(({ endpoints }) => {
       const address = endpoints.find(({ name }) => name === options.listener)
-      return address === undefined ? [] : sizesAt({ host: address.host, port: address.port }, options)
+      return address === undefined ? [] : sizesAt(address, options)
     }),
   )
   const bytes = new Map<string, number>()
@@ -37,12 +34,9 @@ export async function replicaSizes(options: ReplicaSizesOptions): Promise<Replic
   return (topic, index) => bytes.get(`${topic}-${index}`) ?? 0
 }
 
-async function sizesAt(
-  address: { host: string; port: number },
-  { system, nodeId, login }: ReplicaSizesOptions,
-): Promise<[string, number][]> {
+async function sizesAt(address: HostPort, { nodeId, connector }: ReplicaSizesOptions): Promise<[string, number][]> {
   const clientId = `controller-${nodeId}-rebalancer`
-  const peer = await Peer.connect({ system, address, clientId, login, connectTimeoutMs: TIMEOUT_MS })
+  const peer = await connector.connect(address, { clientId, connectTimeoutMs: TIMEOUT_MS })
   try {
     const { results } = await peer.send(API_KEY.DESCRIBE_LOG_DIRS, { topics: null }, { timeoutMs: TIMEOUT_MS })
     return results.flatMap(({ topics }) =>

@@ -3,6 +3,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { type LogFields, silentLogger } from '../../../src/base/logger.ts'
 import { SUPPORTED_FEATURES } from '../../../src/metadata/features.ts'
+import { Connector } from '../../../src/net/connector.ts'
 import { BrokerLifecycle } from '../../../src/node/broker/broker-lifecycle.ts'
 import { ControllerChannel } from '../../../src/node/controller-channel.ts'
 import { createMemorySystem } from '../../../src/testing/memory-system.ts'
@@ -27,6 +28,7 @@ function createLifecycle({ answerMs = 0 } = {}) {
     system: { ...system, clock: system.time, timers: system.time },
     nodeId: SELF,
     clientId: 'test',
+    connector: new Connector(system),
     leader: () => ({ id: SELF, endpoint: undefined }),
     callLocal: async (key, body) =>
       key === API_KEY.BROKER_REGISTRATION ? { errorCode: ErrorCode.NONE, brokerEpoch: 7n } : answerTo(body as never),

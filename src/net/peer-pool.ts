@@ -1,24 +1,20 @@
 import type { ApiKey, ApiOf } from '../../protocol/api/index.ts'
 import { EncodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { HostPort } from '../base/network.ts'
-import type { System } from '../base/ports.ts'
-import { Peer, PeerError } from '../net/peer.ts'
-import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
-
-export interface PeerPoolOptions {
-  readonly system: Pick<System, 'network' | 'timers'>
-  readonly clientId: string
-  /** Undefined if the listeners of the other nodes do not use SASL. */
-  readonly login: SaslClientAuthenticator | undefined
-}
+import type { ConnectOptions, Connector } from './connector.ts'
+import { formatHostPort } from './listener.ts'
+import { type Peer, PeerError } from './peer.ts'
 
 /** Connections to other nodes, one for each address, opened at the first request. */
 export class PeerPool {
-  readonly #options: PeerPoolOptions
+  readonly #connector: Connector
+  readonly #options: ConnectOptions
   readonly #connections = new Map<string, Promise<Peer>>()
   #isClosed = false
 
-  constructor(options: PeerPoolOptions) {
+  /** @param options time limits that are missing here are those of the request that opens the connection */
+  constructor(connector: Connector, options: ConnectOptions) {
+    this.#connector = connector
     this.#options = options
   }
 
@@ -48,26 +44,29 @@ export class PeerPool {
 
   /** Closes the connections to all other addresses. */
   retainOnly(addresses: readonly HostPort[]): void {
-    const retained = new Set(addresses.map(nameOf))
-    for (const [name, connection] of this.#connections) if (!retained.has(name)) closeOnceOpen(connection)
+    const retained = new Set(addresses.map(formatHostPort))
+    for (const [name, connection] of this.#connections) {
+      if (retained.has(name)) continue
+      this.#connections.delete(name)
+      closeOnceOpen(connection)
+    }
   }
 
   close(): void {
     this.#isClosed = true
-    for (const connection of this.#connections.values()) closeOnceOpen(connection)
+    this.retainOnly([])
   }
 
-  #connect({ host, port }: HostPort, timeoutMs: number): Promise<Peer> {
-    const name = nameOf({ host, port })
+  #connect(address: HostPort, timeoutMs: number): Promise<Peer> {
+    const name = formatHostPort(address)
     if (this.#isClosed)
       return Promise.reject(new PeerError('ECLOSED', `not connecting to ${name}: this node is stopping`))
     const known = this.#connections.get(name)
     if (known) return known
-    const connecting = Peer.connect({
-      ...this.#options,
-      address: { host, port },
+    const connecting = this.#connector.connect(address, {
       connectTimeoutMs: timeoutMs,
       requestTimeoutMs: timeoutMs,
+      ...this.#options,
     })
     this.#connections.set(name, connecting)
     const forget = () => {
@@ -77,8 +76,6 @@ export class PeerPool {
     return connecting
   }
 }
-
-const nameOf = ({ host, port }: HostPort): string => `${host}:${port}`
 
 function closeOnceOpen(connection: Promise<Peer>): void {
   connection.then(

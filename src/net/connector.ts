@@ -1,0 +1,23 @@
+import type { HostPort } from '../base/network.ts'
+import { Peer, type PeerOptions } from './peer.ts'
+
+/** What a listener asks of its clients. Empty for PLAINTEXT. */
+export type ClientSecurity = Pick<PeerOptions, 'login'>
+
+export type ConnectOptions = Omit<PeerOptions, 'system' | 'address' | keyof ClientSecurity>
+
+/** Opens the connections to one listener, on any node of the cluster, with the security that the listener asks for. */
+export class Connector {
+  readonly #system: PeerOptions['system']
+  readonly #security: ClientSecurity
+
+  constructor(system: PeerOptions['system'], security: ClientSecurity = {}) {
+    this.#system = system
+    this.#security = security
+  }
+
+  /** @throws PeerError with a message for the user */
+  connect({ host, port }: HostPort, options: ConnectOptions): Promise<Peer> {
+    return Peer.connect({ ...options, ...this.#security, system: this.#system, address: { host, port } })
+  }
+}
