@@ -1,20 +1,18 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
-import t from 'tap'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
 import { API_KEY } from '../protocol/api/index.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { batches } from '../protocol/records/batch.ts'
-import { readRecords } from '../protocol/records/record.ts'
+import { type BatchView, batches } from '../protocol/records/batch.ts'
+import { type DecodedRecord, readRecords } from '../protocol/records/record.ts'
 import { startBroker } from '../src/library/start-broker.ts'
 import { startCluster } from '../src/library/start-cluster.ts'
 import { Wire } from './api/harness.ts'
+import { RELEASES, readReleaseFile } from './releases.ts'
 
 // Data directories written by earlier releases, a folder of archives for each: the current broker must serve them all.
-
-const RELEASES = resolve('../shared/released')
-const skip = existsSync(RELEASES) ? false : 'there are no data directories of releases'
 
 /** The contents of every data directory of a release. */
 interface Expected {
@@ -22,6 +20,8 @@ interface Expected {
   readonly topics: Readonly<
     Record<string, (readonly [key: string, value: string | null, n: string, timestamp: string])[]>
   >
+  /** What a read_committed consumer gets from topics of one partition: transactional, compacted, truncated. */
+  readonly committed?: Readonly<Record<string, (readonly [offset: number, key: string, value: string])[]>>
   /** Committed offsets of the partitions of `orders`. */
   readonly groups: Readonly<Record<string, readonly number[]>>
   /** Some of the configs of each topic. */
@@ -30,6 +30,22 @@ interface Expected {
 
 const TOPIC = 2
 const SET_FOR_TOPIC = 1
+const EARLIEST = -2
+const READ_COMMITTED = 1
+
+/** Returns a function that is called for each batch of a Fetch response in order, and tells if it was aborted. */
+function abortFilter(
+  aborted: readonly { producerId: number | bigint; firstOffset: number | bigint }[],
+): (batch: BatchView) => boolean {
+  const open = new Set(aborted)
+  return (batch) => {
+    const transaction = [...open].find(
+      ({ producerId, firstOffset }) => Number(producerId) === batch.producerId && firstOffset <= batch.lastOffset,
+    )
+    if (transaction !== undefined && batch.isControl) open.delete(transaction)
+    return transaction !== undefined
+  }
+}
 
 /** A client that finds leaders and coordinators through one node. */
 class Reader {
@@ -66,25 +82,26 @@ class Reader {
     })
   }
 
-  /** Returns all records of a partition, in the form of `Expected`. */
-  async records(topic: string, partition: number): Promise<(string | null)[][]> {
+  /** Returns all records of a partition as a read_committed consumer gets them. */
+  async records(topic: string, partition: number): Promise<DecodedRecord[]> {
     const port = await this.#leaderPort(topic, partition)
     return this.#ask(port, async (wire) => {
-      const found: (string | null)[][] = []
-      for (let fetchOffset = 0; ; ) {
+      const earliest = { topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: EARLIEST }] }] }
+      const { topics } = await wire.send(API_KEY.LIST_OFFSETS, 5, { replicaId: -1, ...earliest })
+      const found: DecodedRecord[] = []
+      for (let fetchOffset = Number(topics[0]!.partitions[0]!.offset); ; ) {
         const partitions = [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }]
         const request = { maxWaitMs: 0, minBytes: 0, topics: [{ topic, partitions }], forgottenTopicsData: [] }
-        const { responses } = await wire.send(API_KEY.FETCH, 11, request)
-        const { errorCode, records, highWatermark } = responses[0]!.partitions[0]!
+        const { responses } = await wire.send(API_KEY.FETCH, 11, { ...request, isolationLevel: READ_COMMITTED })
+        const { errorCode, records, lastStableOffset, abortedTransactions } = responses[0]!.partitions[0]!
         if (errorCode !== ErrorCode.NONE) throw new Error(`${topic}-${partition}: error ${errorCode}`)
+        const isAborted = abortFilter(abortedTransactions ?? [])
         for (const batch of batches(records ?? Buffer.alloc(0))) {
-          for (const { offset, key, value, headers, timestamp } of readRecords(batch)) {
-            if (offset < fetchOffset) continue
-            found.push([String(key), value && String(value), String(headers[0]?.value), String(timestamp)])
-            fetchOffset = offset + 1
-          }
+          if (!isAborted(batch) && !batch.isControl)
+            found.push(...[...readRecords(batch)].filter(({ offset }) => offset >= fetchOffset))
+          fetchOffset = batch.nextOffset
         }
-        if (BigInt(fetchOffset) >= BigInt(highWatermark)) return found
+        if (fetchOffset >= Number(lastStableOffset)) return found
       }
     })
   }
@@ -120,14 +137,34 @@ async function start(dataDir: string): Promise<{ port: number; stop: () => Promi
   return { port: cluster.node(1).port, stop: () => cluster.stop() }
 }
 
-const releases = skip ? [] : readdirSync(RELEASES)
-t.test('there are data directories of a release', { skip }, async (t) => t.ok(releases.length > 0))
+async function checkContents(t: Test, reader: Reader, expected: Expected, run: string): Promise<void> {
+  for (const [name, records] of Object.entries(expected.topics)) {
+    const dash = name.lastIndexOf('-')
+    const found = await reader.records(name.slice(0, dash), Number(name.slice(dash + 1)))
+    const rows = found.map(({ key, value, headers, timestamp }) => [
+      String(key),
+      value && String(value),
+      String(headers[0]?.value),
+      String(timestamp),
+    ])
+    t.strictSame(rows, records, `${name}, ${run}`)
+  }
+  for (const [topic, records] of Object.entries(expected.committed ?? {})) {
+    const rows = (await reader.records(topic, 0)).map(({ offset, key, value }) => [offset, String(key), String(value)])
+    t.strictSame(rows, records, `committed records of ${topic}, ${run}`)
+  }
+  for (const [group, offsets] of Object.entries(expected.groups))
+    t.strictSame(await reader.offsets(group, [...offsets.keys()]), offsets, `${group}, ${run}`)
+  for (const [topic, configs] of Object.entries(expected.configs))
+    t.match(await reader.configs(topic), configs, `configuration of ${topic}, ${run}`)
+}
 
-for (const release of releases) {
-  const folder = join(RELEASES, release)
+t.ok(RELEASES.size > 0, 'there are data directories of a release')
+
+for (const [release, folder] of RELEASES) {
   for (const archive of readdirSync(folder).filter((name) => name.endsWith('.tar.gz'))) {
     t.test(`all data of ${archive} of release ${release} is served`, async (t) => {
-      const expected = JSON.parse(readFileSync(join(folder, 'expected.json'), 'utf8')) as Expected
+      const expected = JSON.parse(readReleaseFile(folder, 'expected.json')) as Expected
       const home = mkdtempSync(join(tmpdir(), 'odradek-released-'))
       t.teardown(() => rmSync(home, { recursive: true, force: true }))
       execFileSync('tar', ['-xzf', join(folder, archive), '-C', home])
@@ -135,16 +172,7 @@ for (const release of releases) {
       for (const run of ['first start', 'second start']) {
         const { port, stop } = await start(dataDir)
         t.teardown(stop)
-        const reader = new Reader(port)
-        for (const [name, records] of Object.entries(expected.topics)) {
-          const dash = name.lastIndexOf('-')
-          const found = await reader.records(name.slice(0, dash), Number(name.slice(dash + 1)))
-          t.strictSame(found, records, `${name}, ${run}`)
-        }
-        for (const [group, offsets] of Object.entries(expected.groups))
-          t.strictSame(await reader.offsets(group, [...offsets.keys()]), offsets, `${group}, ${run}`)
-        for (const [topic, configs] of Object.entries(expected.configs))
-          t.match(await reader.configs(topic), configs, `configuration of ${topic}, ${run}`)
+        await checkContents(t, new Reader(port), expected, run)
         await stop()
       }
     })
