@@ -1,0 +1,170 @@
+import { isUtf8 } from 'node:buffer'
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import type { DecodedRecord, RecordHeader } from '../../protocol/records/record.ts'
+import { nearestName } from './nearest-name.ts'
+
+// The JSON form of a record, for `consume --json`, `produce --json`, seed files and HTTP. It keeps every byte.
+
+/** A record as it is written. Bytes that are not UTF-8 are base64, marked by the `...Encoding` field next to them. */
+export interface RecordJson {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** Milliseconds since 1970; -1 for none. */
+  readonly timestamp: number
+  readonly key: string | null
+  readonly keyEncoding?: 'base64'
+  readonly value: string | null
+  readonly valueEncoding?: 'base64'
+  readonly headers: readonly {
+    readonly key: string
+    readonly value: string | null
+    readonly valueEncoding?: 'base64'
+  }[]
+}
+
+/** A record to produce. The producer chooses what is undefined. */
+export interface NewRecord {
+  readonly topic: string | undefined
+  readonly partition: number | undefined
+  readonly timestamp: number | undefined
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: readonly RecordHeader[]
+}
+
+/** JSON that is not a record. */
+export class RecordJsonError extends ExpectedError {
+  override name = 'RecordJsonError'
+}
+
+export function toRecordJson(topic: string, partition: number, record: DecodedRecord): RecordJson {
+  const { offset, timestamp, key, value, headers } = record
+  return {
+    topic,
+    partition,
+    offset,
+    timestamp,
+    ...bytesJson('key', key),
+    ...bytesJson('value', value),
+    headers: headers.map((header) => ({ key: header.key, ...bytesJson('value', header.value) })),
+  }
+}
+
+function bytesJson<Name extends string>(name: Name, bytes: Buffer | null): Record<Name, string | null> {
+  const fields =
+    bytes === null || isUtf8(bytes)
+      ? { [name]: bytes?.toString() ?? null }
+      : { [name]: bytes.toString('base64'), [`${name}Encoding`]: 'base64' }
+  return fields as Record<Name, string | null>
+}
+
+type Fields = Readonly<Record<string, unknown>>
+
+const RECORD_FIELDS = [
+  ...['key', 'value', 'headers', 'partition', 'timestamp', 'topic', 'offset'],
+  ...['keyEncoding', 'valueEncoding'],
+]
+const HEADER_FIELDS = ['key', 'value', 'valueEncoding']
+const MAX_PARTITION = 2 ** 31 - 1
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/
+const LONE_SURROGATE = /\p{Surrogate}/u
+
+/**
+ * Reads what `toRecordJson` writes, and the shorter forms that people write: only `value` is required, a key or value
+ * that is not a string stands for its JSON text, `headers` may be an object, and `timestamp` an ISO 8601 time. `offset`
+ * is ignored. Throws RecordJsonError, whose message names the field but not the place of the record.
+ */
+export function fromRecordJson(json: unknown): NewRecord {
+  if (!isObject(json)) throw new RecordJsonError('a record is an object such as {"key":"a","value":"b"}')
+  checkFields(json, RECORD_FIELDS, '')
+  if (json.value === undefined) throw new RecordJsonError('"value" is missing; write "value":null for a tombstone')
+  const { topic = null, partition = null } = json
+  if (topic !== null && typeof topic !== 'string') throw new RecordJsonError('"topic" must be a string')
+  if (partition !== null && !isWhole(partition, 0, MAX_PARTITION))
+    throw new RecordJsonError(`"partition" must be a whole number from 0, got ${shown(partition)}`)
+  return {
+    topic: topic ?? undefined,
+    partition: partition ?? undefined,
+    timestamp: timestampOf(json.timestamp ?? undefined),
+    key: bytesOf(json.key, json.keyEncoding, 'key'),
+    value: bytesOf(json.value, json.valueEncoding, 'value'),
+    headers: headersOf(json.headers ?? []),
+  }
+}
+
+const isObject = (json: unknown): json is Fields => typeof json === 'object' && json !== null && !Array.isArray(json)
+
+const isWhole = (json: unknown, least: number, most: number): json is number =>
+  typeof json === 'number' && Number.isInteger(json) && json >= least && json <= most
+
+const shown = (json: unknown): string => String(JSON.stringify(json)).replace(/^(.{40}).+/s, '$1...')
+
+/** An ignored field would turn a misspelt `key` into a record without a key. */
+function checkFields(json: Fields, known: readonly string[], prefix: string): void {
+  const unknown = Object.keys(json).find((name) => !known.includes(name))
+  if (unknown === undefined) return
+  const meant = nearestName(known, unknown.trim())
+  const hint = meant === undefined ? `the fields are ${known.join(', ')}` : `did you mean "${meant}"?`
+  throw new RecordJsonError(`unknown field ${shown(prefix + unknown)}; ${hint}`)
+}
+
+function timestampOf(json: unknown): number | undefined {
+  if (json === undefined || isWhole(json, -1, Number.MAX_SAFE_INTEGER)) return json
+  const [text = '', date = ''] = (typeof json === 'string' && ISO_TIME.exec(json)) || []
+  const ms = Date.parse(text)
+  // Date.parse reads 31 February as a day in March.
+  if (ms >= 0 && new Date(`${date}T00:00Z`).toISOString().startsWith(date)) return ms
+  throw new RecordJsonError(
+    `"timestamp" must be milliseconds since 1970 or a time such as "2026-01-31T18:30:00Z", got ${shown(json)}`,
+  )
+}
+
+function bytesOf(json: unknown, encoding: unknown, field: string): Buffer | null {
+  if (encoding !== undefined && encoding !== null && encoding !== 'base64')
+    throw new RecordJsonError(`"${field}Encoding" must be "base64" or left out, got ${shown(encoding)}`)
+  if (json === undefined || json === null) return null
+  if (encoding !== 'base64') return Buffer.from(typeof json === 'string' ? unicode(json, field) : jsonText(json, field))
+  // Buffer.from skips what is not base64.
+  const bytes = Buffer.from(String(json), 'base64')
+  const unpadded = (text: string) => text.replace(/={1,2}$/, '')
+  if (typeof json === 'string' && unpadded(bytes.toString('base64')) === unpadded(json)) return bytes
+  throw new RecordJsonError(`"${field}" is not base64, as "${field}Encoding" says`)
+}
+
+function unicode(text: string, field: string): string {
+  if (!LONE_SURROGATE.test(text)) return text
+  throw new RecordJsonError(`"${field}" has half of a surrogate pair, which UTF-8 cannot hold`)
+}
+
+function jsonText(json: unknown, field: string): string {
+  const exact = (_: string, value: unknown) => {
+    if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
+    throw new RecordJsonError(
+      `"${field}" has a number above 2^53, which would lose digits; write "${field}" as a string`,
+    )
+  }
+  try {
+    return JSON.stringify(json, exact)
+  } catch (error) {
+    throw error instanceof RangeError ? new RecordJsonError(`"${field}" is nested too deeply`) : error
+  }
+}
+
+function headersOf(json: unknown): RecordHeader[] {
+  if (isObject(json))
+    return Object.entries(json).flatMap(([key, values]) =>
+      [values].flat().map((value) => ({ key: unicode(key, 'headers'), value: bytesOf(value, null, `headers.${key}`) })),
+    )
+  if (!Array.isArray(json)) throw new RecordJsonError('"headers" must be {"a":"b"} or [{"key":"a","value":"b"}]')
+  return json.map((header: unknown, index) => {
+    const field = `headers[${index}]`
+    if (!isObject(header) || typeof header.key !== 'string')
+      throw new RecordJsonError(`"${field}" must be an object such as {"key":"a","value":"b"}`)
+    checkFields(header, HEADER_FIELDS, `${field}.`)
+    return {
+      key: unicode(header.key, `${field}.key`),
+      value: bytesOf(header.value, header.valueEncoding, `${field}.value`),
+    }
+  })
+}

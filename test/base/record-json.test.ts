@@ -1,0 +1,92 @@
+import { deepStrictEqual } from 'node:assert'
+import fc from 'fast-check'
+import t from 'tap'
+import { parseRecordFile } from '../../src/base/record-file.ts'
+import { fromRecordJson, toRecordJson } from '../../src/base/record-json.ts'
+
+const read = (content: string | Buffer) => parseRecordFile(Buffer.from(content), 'seed.jsonl')
+
+t.test('every record returns from JSON with the same bytes', async (t) => {
+  const text = fc.string({ unit: 'binary' })
+  const bytes = fc.option(
+    fc.oneof(
+      fc.uint8Array().map((array) => Buffer.from(array)),
+      text.map((one) => Buffer.from(one)),
+      fc.constant(Buffer.from('\ufeff\r\n\u2028')),
+    ),
+  )
+  const header = fc.tuple(fc.oneof(text, fc.constant('__proto__')), bytes).map(([key, value]) => ({ key, value }))
+  const records = fc.record({ timestamp: fc.integer({ min: -1 }), key: bytes, value: bytes, headers: fc.array(header) })
+  const property = fc.property(records, fc.nat(), (record, partition) => {
+    const line = JSON.stringify(toRecordJson('orders', partition, { ...record, offset: 7 }))
+    deepStrictEqual(read(line), [{ ...record, topic: 'orders', partition, place: 'seed.jsonl, line 1' }])
+  })
+  t.doesNotThrow(() => fc.assert(property))
+})
+
+t.test('people may write JSON values, headers as an object, and a time', async (t) => {
+  const json = {
+    key: 7,
+    value: { id: [1] },
+    headers: { a: ['1', '2'], b: null },
+    timestamp: '1970-01-01T01:00:02+01:00',
+  }
+  t.strictSame(fromRecordJson(json), {
+    topic: undefined,
+    partition: undefined,
+    timestamp: 2000,
+    key: Buffer.from('7'),
+    value: Buffer.from('{"id":[1]}'),
+    headers: [
+      { key: 'a', value: Buffer.from('1') },
+      { key: 'a', value: Buffer.from('2') },
+      { key: 'b', value: null },
+    ],
+  })
+})
+
+t.test('a file as people save it gives the records of a clean file', async (t) => {
+  const [first, second] = ['{"key":"ä","value":"1"}', '{"value":null}']
+  const clean = `${first}\n${second}\n`
+  const records = (content: string | Buffer) => read(content).map(({ key, value }) => [key, value])
+  t.strictSame(records(clean), [
+    [Buffer.from('ä'), Buffer.from('1')],
+    [null, null],
+  ])
+  const saved = {
+    'byte-order mark': `\ufeff${clean}`,
+    'two files with a mark, joined': `\ufeff${first}\n\ufeff${second}`,
+    'UTF-16LE': Buffer.from(`\ufeff${clean}`, 'utf16le'),
+    'UTF-16BE': Buffer.from(`\ufeff${clean}`, 'utf16le').swap16(),
+    CRLF: clean.replaceAll('\n', '\r\n'),
+    CR: clean.replaceAll('\n', '\r'),
+    'empty lines': `\n${first}\n \t\n${second}\n\n`,
+    'an array': `[\n  ${first},\n  ${second}\n]`,
+  }
+  for (const [name, content] of Object.entries(saved)) t.strictSame(records(content), records(clean), name)
+})
+
+t.test('a broken line is reported with file, line and cause', async (t) => {
+  const broken = {
+    '{"value":"a"': ' is not JSON: ',
+    '{': 'write each record on one line',
+    '"a"': 'a record is an object',
+    '{"key":"a"}': '"value" is missing',
+    '{"Key":"a","value":""}': 'unknown field "Key"; did you mean "key"?',
+    '{"id":1}': 'unknown field "id"; the fields are key, value',
+    '{"value":"a b","valueEncoding":"base64"}': '"value" is not base64',
+    '{"value":"00","valueEncoding":"hex"}': '"valueEncoding" must be "base64"',
+    '{"value":"\\ud800"}': 'half of a surrogate pair',
+    '{"value":{"id":12345678901234567890}}': 'would lose digits',
+    '{"value":"","partition":-1}': '"partition" must be a whole number',
+    '{"value":"","timestamp":"2026-02-31T00:00Z"}': '"timestamp" must be',
+    '{"value":"","timestamp":"2026-01-31T00:00"}': '"timestamp" must be',
+    '{"value":"","headers":["a","b"]}': '"headers[0]" must be an object',
+  }
+  for (const [line, message] of Object.entries(broken)) {
+    const error = t.throws(() => read(`{"value":"fine"}\r\n\r\n${line}`), { message: /^seed\.jsonl, line 3\b/ }, line)
+    t.match(error, { message })
+  }
+  t.throws(() => read('[{"value":1},{}]'), { message: 'seed.jsonl, record 2: "value" is missing' })
+  t.throws(() => read(Buffer.from('{"value":"ä"}', 'latin1')), { message: 'seed.jsonl cannot be read: it is neither' })
+})
