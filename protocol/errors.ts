@@ -1,3 +1,5 @@
+import { ExpectedError } from './expected-error.ts'
+
 /**
  * Kafka's error codes (protocol guide, "Error Codes") as of release 4.3, and the three kinds of errors that the code in
  * this folder throws. After a retriable error a client may send the same request again.
@@ -204,7 +206,7 @@ export const errorMessage = (code: number): string | null =>
 export const isRetriable = (code: number): boolean => BY_CODE.get(code)?.retriable ?? false
 
 /** A failure that the client receives as an error code in the response. */
-export class ProtocolError extends Error {
+export class ProtocolError extends ExpectedError {
   override readonly name = 'ProtocolError'
   readonly code: ErrorCode
 

@@ -1,3 +1,5 @@
+import { ExpectedError } from '../../protocol/expected-error.ts'
+
 /**
  * File system access. Paths are absolute, in the platform's notation. Every failure is a `DiskError`; the log that uses
  * the file decides on the consequences (KIP-112: its log directory goes offline).
@@ -70,7 +72,7 @@ export interface DirEntry {
  * A failed disk operation. `code` is the operating system's (ENOSPC, EIO, ENOENT, ...), ELOCKED, or EDAMAGED for
  * invalid content.
  */
-export class DiskError extends Error {
+export class DiskError extends ExpectedError {
   readonly code: string
   constructor(code: string, message: string, cause?: unknown) {
     super(message, { cause })

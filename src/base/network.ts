@@ -1,3 +1,5 @@
+import { ExpectedError } from '../../protocol/expected-error.ts'
+
 /** TCP connections. The same code uses the real network and that of the simulator. */
 export interface Network {
   /**
@@ -62,7 +64,7 @@ export interface SocketHandlers {
 }
 
 /** A failed network operation; `code` is the operating system's (ECONNREFUSED, EADDRINUSE, ...). */
-export class NetworkError extends Error {
+export class NetworkError extends ExpectedError {
   readonly code: string
   /** With EADDRINUSE: the program that uses the port, if known. */
   readonly holder: string | undefined

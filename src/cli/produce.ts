@@ -2,11 +2,11 @@ import type { CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { Codec } from '../../protocol/compression/index.ts'
 import { buildBatch, type RecordInput } from '../../protocol/records/build.ts'
+import { partitionOfKey } from '../../protocol/records/partitioner.ts'
 import { type Client, check, type TopicMetadata, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { linesOf, progress } from './lines.ts'
 import { type BootstrapArguments, bootstrapServer, keyValue, requireTopic } from './options.ts'
-import { partitionOfKey } from './partitioner.ts'
 import { parseTopicPartitions } from './topic-partitions.ts'
 
 /** Approximate size of a batch. */

@@ -10,7 +10,7 @@ import { keyValue } from './options.ts'
 const MAX_BROKERS = 16
 const MAX_PROCESSES = 64
 
-export interface StartArguments {
+interface StartArguments {
   port: number | undefined
   host: string | undefined
   dataDir: string | undefined
@@ -28,7 +28,7 @@ export interface StartArguments {
   logFormat: 'text' | 'json' | undefined
 }
 
-export const START_OPTIONS = {
+const START_OPTIONS = {
   port: { alias: 'p', type: 'number', describe: 'port to listen on; 0 for any free port [default: 9092]' },
   host: { type: 'string', describe: 'address to listen on [default: 127.0.0.1 and ::1]' },
   'data-dir': {
@@ -90,7 +90,7 @@ export const startCommand: CommandModule = {
 }
 
 /** Resolves when the broker is ready. */
-export async function start(args: StartArguments): Promise<void> {
+async function start(args: StartArguments): Promise<void> {
   check(args)
   if (args.child) return (await machineProcesses()).startChildProcess()
   const file = args.config === undefined ? {} : readPropertiesFile(args.config)

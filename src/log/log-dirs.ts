@@ -1,4 +1,5 @@
 import path from 'node:path'
+import { ExpectedError } from '../../protocol/expected-error.ts'
 import { DiskError } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import { randomUuid } from '../base/random.ts'
@@ -56,7 +57,7 @@ const PROBLEMS: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Thrown if the log directories cannot be used. The operator sees the message. */
-export class LogDirError extends Error {
+export class LogDirError extends ExpectedError {
   override name = 'LogDirError'
 }
 

@@ -1,5 +1,7 @@
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+
 /** An invalid configuration. The message is for the person who started the broker. */
-export class ConfigError extends Error {
+export class ConfigError extends ExpectedError {
   override name = 'ConfigError'
 }
 

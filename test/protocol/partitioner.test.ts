@@ -1,5 +1,5 @@
 import t from 'tap'
-import { murmur2, partitionOfKey } from '../../src/cli/partitioner.ts'
+import { murmur2, partitionOfKey } from '../../protocol/records/partitioner.ts'
 
 /** Hashes that Kafka's Java producer computes for these keys. */
 const HASHES: Readonly<Record<string, number>> = {
