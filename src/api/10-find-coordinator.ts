@@ -19,15 +19,15 @@ import { ErrorCode, errorMessage, errorName } from '../../protocol/errors.ts'
 import { demand, rightTo } from './authorize.ts'
 import { createMissingTopic } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
+import { INTERNAL_TOPICS, KEY_TYPE } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { brokerEndpoint, GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from './topics.ts'
+import { brokerEndpoint } from './topics.ts'
 
 type Found = ReturnType<typeof notFound>
 
 const SHARE_GROUPS_SINCE = 6
 /** Key of a share partition: `group:topicId:partition`. */
 const SHARE_KEY = /^.+:[\w-]{22}:\d+$/s
-const KEY_TYPE = { GROUP: 0, TRANSACTION: 1, SHARE: 2 } as const
 
 export const findCoordinator = (services: Services) =>
   handlerFor(FindCoordinatorRequest, FindCoordinatorResponse, {
@@ -65,18 +65,11 @@ function refusalOf(services: Services, keyType: number, key: string, context: Re
 }
 
 async function find(services: Services, key: string, keyType: number, context: RequestContext): Promise<Found> {
-  switch (keyType) {
-    case KEY_TYPE.GROUP:
-      return leaderOf(services, GROUP_METADATA_TOPIC, services.groups, key, context)
-    case KEY_TYPE.TRANSACTION:
-      return leaderOf(services, TRANSACTION_STATE_TOPIC, services.transactions, key, context)
-    case KEY_TYPE.SHARE: {
-      const isValid = context.apiVersion >= SHARE_GROUPS_SINCE && SHARE_KEY.test(key)
-      return notFound(isValid ? ErrorCode.COORDINATOR_NOT_AVAILABLE : ErrorCode.INVALID_REQUEST)
-    }
-    default:
-      return notFound(ErrorCode.INVALID_REQUEST)
-  }
+  const topic = INTERNAL_TOPICS.find((each) => each.keyType === keyType)
+  const isValid = keyType !== KEY_TYPE.SHARE || (context.apiVersion >= SHARE_GROUPS_SINCE && SHARE_KEY.test(key))
+  if (!topic || !isValid) return notFound(ErrorCode.INVALID_REQUEST)
+  if (!topic.served) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+  return leaderOf(services, topic.name, services[topic.served.coordinator], key, context)
 }
 
 interface Coordinator {

@@ -1,6 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { internalTopic, isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { GROUP_METADATA_TOPIC, SHARE_GROUP_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from './topics.ts'
 
 interface NewTopic {
   name: string
@@ -48,35 +48,12 @@ async function create(services: Services, name: string): Promise<ErrorCode> {
 }
 
 function newTopic({ config }: Services, name: string): NewTopic {
-  switch (name) {
-    case GROUP_METADATA_TOPIC:
-      return {
-        name,
-        numPartitions: config['offsets.topic.num.partitions'],
-        replicationFactor: config['offsets.topic.replication.factor'],
-        configs: [
-          { name: 'cleanup.policy', value: 'compact' },
-          { name: 'compression.type', value: 'producer' },
-          { name: 'segment.bytes', value: String(config['offsets.topic.segment.bytes']) },
-        ],
-      }
-    case TRANSACTION_STATE_TOPIC:
-      return {
-        name,
-        numPartitions: config['transaction.state.log.num.partitions'],
-        replicationFactor: config['transaction.state.log.replication.factor'],
-        configs: [
-          { name: 'unclean.leader.election.enable', value: 'false' },
-          { name: 'compression.type', value: 'uncompressed' },
-          { name: 'cleanup.policy', value: 'compact' },
-          { name: 'min.insync.replicas', value: String(config['transaction.state.log.min.isr']) },
-          { name: 'segment.bytes', value: String(config['transaction.state.log.segment.bytes']) },
-        ],
-      }
-    default:
-      return { name, numPartitions: -1, replicationFactor: -1, configs: [] }
-  }
+  const settings = internalTopic(name)?.served?.settings(config)
+  if (!settings) return { name, numPartitions: -1, replicationFactor: -1, configs: [] }
+  const configs = Object.entries(settings.configs).map(([key, value]) => ({ name: key, value: String(value) }))
+  return { name, ...settings, configs }
 }
 
-/** Returns false for the internal topic of a coordinator that is not implemented yet. */
-export const isCreatable = (name: string): boolean => name !== SHARE_GROUP_STATE_TOPIC
+/** Returns false for the internal topic of a coordinator that this broker does not have. */
+export const isCreatable = (name: string): boolean =>
+  !isInternalTopic(name) || internalTopic(name)?.served !== undefined

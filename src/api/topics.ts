@@ -4,17 +4,7 @@ import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { problemOfTopicName } from '../metadata/topic-names.ts'
 import type { Services } from './services.ts'
 
-/** Topics in which coordinators store their state (Kafka's Topic.isInternal). */
-export const GROUP_METADATA_TOPIC = '__consumer_offsets'
-export const TRANSACTION_STATE_TOPIC = '__transaction_state'
-export const SHARE_GROUP_STATE_TOPIC = '__share_group_state'
-const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
-  GROUP_METADATA_TOPIC,
-  TRANSACTION_STATE_TOPIC,
-  SHARE_GROUP_STATE_TOPIC,
-])
-
-export const isInternalTopic = (name: string): boolean => INTERNAL_TOPICS.has(name)
+export { GROUP_METADATA_TOPIC, isInternalTopic, TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
 
 export const isLegalTopicName = (name: string): boolean => problemOfTopicName(name) === undefined
 

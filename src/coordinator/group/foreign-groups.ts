@@ -1,4 +1,6 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
 import { type Timeline, TimelineMap } from '../runtime/timeline.ts'
+import { type Group, isAnonymous } from './group.ts'
 import type { ForeignKind, ForeignPart, ForeignRecord } from './records.ts'
 
 /**
@@ -49,27 +51,44 @@ export class ForeignGroups {
     this.#areMembersGone = true
   }
 
-  kindOf(groupId: string): ForeignKind | undefined {
-    return this.#kinds.get(groupId)
+  get(groupId: string): Group | undefined {
+    return this.#view(groupId, this.#kinds.get(groupId))
   }
 
-  isEmpty(groupId: string): boolean {
-    return this.#areMembersGone || !this.#memberCounts.has(groupId)
+  getCommitted(groupId: string): Group | undefined {
+    return this.#view(groupId, this.#kinds.getCommitted(groupId))
   }
 
-  /**
-   * Returns whether a group can be deleted or replaced by a classic one. Share groups cannot: another coordinator keeps
-   * their state.
-   */
-  isRemovable(groupId: string): boolean {
-    const kind = this.#kinds.get(groupId)
-    return kind !== undefined && kind !== 'share' && this.isEmpty(groupId)
+  groupIds(): Iterable<string> {
+    return this.#kinds.keys()
   }
 
-  /** Returns the tombstones for all records of a group, in the order of Apache Kafka. */
-  tombstones(groupId: string): ForeignRecord[] {
-    const kind = this.#kinds.get(groupId)
-    if (kind === undefined) return []
+  #view(groupId: string, kind: ForeignKind | undefined): Group | undefined {
+    if (kind === undefined) return undefined
+    const isEmpty = this.#areMembersGone || !this.#memberCounts.has(groupId)
+    // Another coordinator keeps the state of a share group, which has no offsets here.
+    const isShare = kind === 'share'
+    const isUnused = isEmpty && !isShare
+    return {
+      type: kind,
+      isUnused,
+      // Other states are not in records.
+      listed: () => ({ protocolType: kind, groupState: isEmpty ? 'Empty' : 'Stable' }),
+      // Members cannot be checked here, but admin clients may commit while the group has none.
+      checkCommit(command) {
+        if (isShare) return ErrorCode.GROUP_ID_NOT_FOUND
+        const isAllowed = command.generationId < 0 && (isEmpty || (isAnonymous(command) && command.producer))
+        return isAllowed ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
+      },
+      checkOffsetDelete: () => (isShare ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE),
+      checkDelete: () => (isUnused ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP),
+      isSubscribedTo: () => !isUnused,
+      expiryBase: ({ commitTimestamp }) => commitTimestamp,
+      tombstones: () => this.#tombstones(groupId, kind),
+    }
+  }
+
+  #tombstones(groupId: string, kind: ForeignKind): ForeignRecord[] {
     const memberIds = this.#memberCounts.has(groupId)
       ? [...this.#members.values()].flatMap((member) => (member.groupId === groupId ? member.memberId : []))
       : []
@@ -85,13 +104,5 @@ export class ForeignGroups {
       ...ofMembers('member'),
       ...rest.map((part) => tombstone(part)),
     ]
-  }
-
-  groupIds(): Iterable<string> {
-    return this.#kinds.keys()
-  }
-
-  committedKindOf(groupId: string): ForeignKind | undefined {
-    return this.#kinds.getCommitted(groupId)
   }
 }

@@ -3,15 +3,18 @@ import type { CoordinatorState, RecordOrigin, TransactionalProducer } from '../r
 import type { ShardContext } from '../runtime/shard.ts'
 import { storageErrorToResponse } from '../runtime/storage-error.ts'
 import { TimelineMap } from '../runtime/timeline.ts'
-import { type ClassicEnvironment, joinTimer, NOTHING, sessionTimer, syncTimer } from './classic/environment.ts'
+import { joinTimer, sessionTimer, syncTimer } from './classic/generation.ts'
 import { ClassicGroup } from './classic/group.ts'
 import { joinFailed, syncFailed } from './classic/member.ts'
 import { prepareRebalance, prolongSession } from './classic/rebalance.ts'
 import { groupFromStored } from './classic/stored.ts'
+import { type GroupEnvironment, NOTHING } from './environment.ts'
 import { ForeignGroups } from './foreign-groups.ts'
+import type { Group } from './group.ts'
 import { OffsetStore } from './offsets/offset-store.ts'
 import { expireOffsets } from './offsets/removal.ts'
 import type { GroupMetadataRecord, GroupRecord, StoredGroup } from './records.ts'
+import { simpleGroup } from './simple-group.ts'
 
 export interface GroupCounts {
   readonly groups: number
@@ -27,13 +30,13 @@ export interface GroupCounts {
  * committed without joining.
  */
 export class GroupShard implements CoordinatorState<GroupRecord> {
-  readonly env: ClassicEnvironment
+  readonly env: GroupEnvironment
   readonly offsets: OffsetStore
   readonly foreign: ForeignGroups
   readonly #stored: TimelineMap<string, StoredGroup>
   readonly #live = new Map<string, ClassicGroup>()
 
-  constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<ClassicEnvironment, 'timers'>) {
+  constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
     this.env = { ...env, timers }
     this.offsets = new OffsetStore(timeline)
     this.#stored = new TimelineMap(timeline)
@@ -86,6 +89,18 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     for (const group of [...this.#live.values()]) this.#fail(group, storageErrorToResponse(code))
   }
 
+  /** Returns the group with this id, of any type. */
+  group(groupId: string): Group | undefined {
+    const group = this.#live.get(groupId) ?? this.foreign.get(groupId)
+    return group ?? (this.offsets.hasAny(groupId) ? simpleGroup(groupId) : undefined)
+  }
+
+  /** Returns the group with this id as of the high watermark. */
+  committedGroup(groupId: string): Group | undefined {
+    const group = this.committedClassic(groupId) ?? this.foreign.getCommitted(groupId)
+    return group ?? (this.offsets.hasAnyCommitted(groupId) ? simpleGroup(groupId) : undefined)
+  }
+
   /** Returns the classic group with this id, if any. */
   classic(groupId: string): ClassicGroup | undefined {
     return this.#live.get(groupId)
@@ -95,14 +110,6 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   committedClassic(groupId: string): ClassicGroup | undefined {
     const isOnItsWay = this.#stored.has(groupId) && this.#stored.getCommitted(groupId) === undefined
     return isOnItsWay ? undefined : this.#live.get(groupId)
-  }
-
-  isSimple(groupId: string): boolean {
-    return !this.#live.has(groupId) && this.#hasOnlyOffsets(groupId)
-  }
-
-  isCommittedSimple(groupId: string): boolean {
-    return this.isSimple(groupId) && this.offsets.hasAnyCommitted(groupId)
   }
 
   createClassic(groupId: string): ClassicGroup {
@@ -126,7 +133,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   }
 
   #hasOnlyOffsets(groupId: string): boolean {
-    return this.foreign.kindOf(groupId) === undefined && this.offsets.hasAny(groupId)
+    return this.foreign.get(groupId) === undefined && this.offsets.hasAny(groupId)
   }
 
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {

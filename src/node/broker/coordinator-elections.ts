@@ -1,4 +1,4 @@
-import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/topics.ts'
+import { INTERNAL_TOPICS } from '../../api/internal-topics.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
@@ -20,10 +20,12 @@ export class CoordinatorElections {
 
   constructor(groups: GroupCoordinator, transactions: Electable) {
     this.#groups = groups
-    this.#coordinators = new Map([
-      [GROUP_METADATA_TOPIC, groups],
-      [TRANSACTION_STATE_TOPIC, transactions],
-    ])
+    const coordinators = { groups, transactions }
+    this.#coordinators = new Map(
+      INTERNAL_TOPICS.flatMap(({ name, served }) =>
+        served ? [[name, coordinators[served.coordinator]] as const] : [],
+      ),
+    )
   }
 
   /** @param changes changes that the replica manager has applied */

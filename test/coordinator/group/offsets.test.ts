@@ -5,6 +5,7 @@ import { batches } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { OffsetStore } from '../../../src/coordinator/group/offsets/offset-store.ts'
 import { commitOf, Harness, ORDERS_ID, PAYMENTS_ID, summaryOf } from './harness.ts'
 
 const DAY_MS = 86_400_000
@@ -430,4 +431,27 @@ t.test('offsets of an open transaction are unstable and do not expire', async (t
     'offset g orders-1 deleted',
     'offset h orders-0 deleted',
   ])
+})
+
+t.test('deleting a topic visits only the groups that have offsets of it', async (t) => {
+  const g = await Harness.start()
+  const commit = (groupId: string, name: string) =>
+    g.commit(8, { groupId, topics: [{ name, partitions: [commitOf(0, 1)] }] })
+  for (let i = 0; i < 200; i++) commit(`other-${i}`, 'orders')
+  commit('reader', 'payments')
+  g.commitInTransaction(3, { groupId: 'pending', topics: [{ name: 'payments', partitions: [commitOf(0, 1)] }] })
+  await g.time.settle()
+  g.newRecords()
+  const visits = t.capture(OffsetStore.prototype, 'of', OffsetStore.prototype.of)
+  const deletePayments = async () => {
+    void g.coordinator.onTopicsDeleted([{ name: 'payments' }])
+    await g.time.settle()
+    return visits.args().flat()
+  }
+
+  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+  t.same(await deletePayments(), ['reader', 'pending'])
+  t.same(await deletePayments(), ['reader', 'pending'], 'the index is reverted with the offsets')
+  t.same(g.newRecords().map(summaryOf), ['offset reader payments-0 deleted', 'offset pending payments-0 deleted'])
+  t.same(await deletePayments(), [])
 })

@@ -1,5 +1,9 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { assert } from '../../../base/assert.ts'
+import { type Group, isAnonymous } from '../group.ts'
+import type { CommitCommand } from '../offsets/commit.ts'
+import type { CommittedOffset } from '../offsets/committed-offset.ts'
+import type { GroupRecord } from '../records.ts'
 import {
   type ClassicMember,
   type JoinAnswer,
@@ -23,7 +27,8 @@ const CONSUMER_PROTOCOL_TYPE = 'consumer'
  * Invariants: `leaderId` names a member if there are any; all members support the chosen protocol; `awaitingJoin` is
  * the number of members with a parked JoinGroup; an instance id belongs to one member; pending ids are not members.
  */
-export class ClassicGroup {
+export class ClassicGroup implements Group {
+  readonly type = 'classic'
   readonly groupId: string
   /** Null until the first member joins. */
   protocolType: string | null = null
@@ -249,6 +254,44 @@ export class ClassicGroup {
    */
   isSubscribedTo(topic: string): boolean {
     return this.subscriptions ? this.subscriptions.has(topic) : this.usesConsumerProtocol
+  }
+
+  /** False while there are pending member ids, which would become invalid. */
+  get isUnused(): boolean {
+    return this.#state === 'Empty' && this.pendingJoin.size === 0
+  }
+
+  listed() {
+    return { protocolType: this.protocolType ?? '', groupState: this.#state }
+  }
+
+  checkCommit(command: CommitCommand): ErrorCode {
+    const { memberId, groupInstanceId, generationId, producer } = command
+    if (generationId < 0 && this.#state === 'Empty') return ErrorCode.NONE
+    if (isAnonymous(command)) return producer ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
+    const code = this.checkMember(memberId, groupInstanceId)
+    if (code !== ErrorCode.NONE) return code
+    if (generationId !== this.generationId) return ErrorCode.ILLEGAL_GENERATION
+    // The member has no assignment in this generation yet, so its offsets belong to the previous one.
+    return this.#state === 'CompletingRebalance' && !producer ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE
+  }
+
+  checkOffsetDelete(): ErrorCode {
+    return this.usesConsumerProtocol ? ErrorCode.NONE : this.checkDelete()
+  }
+
+  checkDelete(): ErrorCode {
+    return this.#state === 'Empty' ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP
+  }
+
+  expiryBase({ commitTimestamp }: CommittedOffset): number | undefined {
+    if (this.protocolType === null) return commitTimestamp
+    if (this.#state === 'Empty') return this.stateSinceMs === -1 ? commitTimestamp : this.stateSinceMs
+    return this.#state === 'Stable' && this.subscriptions ? commitTimestamp : undefined
+  }
+
+  tombstones(): GroupRecord[] {
+    return [{ type: 'group', groupId: this.groupId, value: null }]
   }
 
   /** Returns the members for the JoinGroup response of the leader. */

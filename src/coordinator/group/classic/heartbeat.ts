@@ -1,11 +1,11 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import type { ClassicEnvironment } from './environment.ts'
+import type { GroupEnvironment } from '../environment.ts'
 import type { ClassicGroup } from './group.ts'
 import { prolongSession } from './rebalance.ts'
 
 /** Renews the session of a member. During a rebalance the error code makes the member rejoin. */
 export function heartbeatClassicGroup(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   memberId: string,
   groupInstanceId: string | null,

@@ -1,7 +1,8 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { assert } from '../../../base/assert.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
-import { type ClassicEnvironment, currentGeneration, type Decision, sessionTimer, withReason } from './environment.ts'
+import { type Decision, type GroupEnvironment, withReason } from '../environment.ts'
+import { currentGeneration, sessionTimer } from './generation.ts'
 import type { ClassicGroup } from './group.ts'
 import type { JoinCommand } from './join.ts'
 import { type ClassicMember, type JoinAnswer, joinFailed, type Reply } from './member.ts'
@@ -13,7 +14,7 @@ import { groupRecord } from './stored.ts'
  * instance id, under a new member id (KIP-345). In a Stable group whose protocol stays the same there is no rebalance.
  */
 export function joinStatic(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   command: JoinCommand,
   newMemberId: string,
@@ -66,7 +67,7 @@ export function joinStatic(
   }
 }
 
-function replace(env: ClassicEnvironment, group: ClassicGroup, old: ClassicMember, newMemberId: string): ClassicMember {
+function replace(env: GroupEnvironment, group: ClassicGroup, old: ClassicMember, newMemberId: string): ClassicMember {
   env.timers.cancel(sessionTimer(group, old.memberId))
   const member = group.replaceStatic(old, newMemberId)
   prolongSession(env, group, member)

@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import { type ClassicEnvironment, currentGeneration, type Decision, NOTHING, withReason } from './environment.ts'
+import { type Decision, type GroupEnvironment, NOTHING, withReason } from '../environment.ts'
+import { currentGeneration } from './generation.ts'
 import type { ClassicGroup } from './group.ts'
 import { joinStatic } from './join-static.ts'
 import {
@@ -36,7 +37,7 @@ export interface JoinCommand {
  * completes.
  */
 export function joinClassicGroup(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   command: JoinCommand,
   reply: Reply<JoinAnswer>,
@@ -83,7 +84,7 @@ function hasRoom(group: ClassicGroup, memberId: string, maxSize: number): boolea
 
 /** Handles a join with a member id, either of a pending member or of an existing one. */
 function joinKnown(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   command: JoinCommand,
   reply: Reply<JoinAnswer>,
@@ -115,7 +116,7 @@ function joinKnown(
 }
 
 function addMember(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   command: JoinCommand,
   memberId: string,
@@ -140,7 +141,7 @@ function addMember(
   return joined(env, group, withReason(`member ${memberId} joined`, command.reason))
 }
 
-function joined(env: ClassicEnvironment, group: ClassicGroup, reason: string): Decision {
+function joined(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
   env.note({ groupId: group.groupId, event: 'join', reason })
   return rebalanceOrComplete(env, group, reason)
 }

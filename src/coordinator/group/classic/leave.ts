@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { Outcome } from '../../runtime/ports.ts'
+import { type GroupEnvironment, withReason } from '../environment.ts'
 import type { GroupRecord } from '../records.ts'
-import { type ClassicEnvironment, withReason } from './environment.ts'
 import type { ClassicGroup } from './group.ts'
 import { afterRemoval, forget } from './rebalance.ts'
 
@@ -14,7 +14,7 @@ export interface LeavingMember {
 
 /** Removes members, then starts one rebalance. Returns a code for each member, in their order. */
 export function leaveClassicGroup(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   leaving: readonly LeavingMember[],
 ): Outcome<GroupRecord, readonly ErrorCode[]> {
@@ -28,7 +28,7 @@ export function leaveClassicGroup(
   return { records, response: codes, ...(settled && { settled }) }
 }
 
-function leaveOne(env: ClassicEnvironment, group: ClassicGroup, leaving: LeavingMember): ErrorCode {
+function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMember): ErrorCode {
   const { memberId, groupInstanceId } = leaving
   // Admin clients remove static members by instance id only.
   const known = memberId === '' && groupInstanceId !== null ? group.memberIdOf(groupInstanceId) : memberId

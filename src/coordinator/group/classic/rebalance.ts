@@ -1,26 +1,18 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
-import {
-  type ClassicEnvironment,
-  currentGeneration,
-  type Decision,
-  joinTimer,
-  NEW_MEMBER_JOIN_TIMEOUT_MS,
-  NOTHING,
-  sessionTimer,
-  syncTimer,
-} from './environment.ts'
+import { type Decision, type GroupEnvironment, NOTHING } from '../environment.ts'
+import { currentGeneration, joinTimer, NEW_MEMBER_JOIN_TIMEOUT_MS, sessionTimer, syncTimer } from './generation.ts'
 import type { ClassicGroup } from './group.ts'
 import { type ClassicMember, NO_BYTES, type SyncAnswer, syncFailed } from './member.ts'
 import { groupRecord } from './stored.ts'
 
 /** Starts a rebalance, or checks whether the current one is complete. */
-export function rebalanceOrComplete(env: ClassicEnvironment, group: ClassicGroup, reason: string): Decision {
+export function rebalanceOrComplete(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
   return group.isIn('Empty', 'CompletingRebalance', 'Stable')
     ? prepareRebalance(env, group, reason)
     : completeIfAllJoined(env, group)
 }
 
-export function prepareRebalance(env: ClassicEnvironment, group: ClassicGroup, reason: string): Decision {
+export function prepareRebalance(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
   env.note({ groupId: group.groupId, event: 'rebalance', reason })
   if (group.state === 'CompletingRebalance') dropAssignment(env, group, ErrorCode.REBALANCE_IN_PROGRESS)
   env.timers.cancel(syncTimer(group))
@@ -40,13 +32,13 @@ export function prepareRebalance(env: ClassicEnvironment, group: ClassicGroup, r
  * Completes the current rebalance if all members have joined. The first rebalance of an empty group ends only by its
  * timer.
  */
-export function completeIfAllJoined(env: ClassicEnvironment, group: ClassicGroup): Decision {
+export function completeIfAllJoined(env: GroupEnvironment, group: ClassicGroup): Decision {
   const complete = group.state === 'PreparingRebalance' && group.previousState !== 'Empty' && group.allJoined
   return complete ? completeJoin(env, group) : NOTHING
 }
 
 /** Extends the initial delay as long as members join, up to the rebalance timeout of the first one. */
-function waitForFirstMembers(env: ClassicEnvironment, group: ClassicGroup, delayMs: number, remainingMs: number): void {
+function waitForFirstMembers(env: GroupEnvironment, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   env.timers.schedule(joinTimer(group), delayMs, () => {
     if (!group.joinedInWindow || remainingMs === 0) return completeJoin(env, group)
     group.joinedInWindow = false
@@ -57,7 +49,7 @@ function waitForFirstMembers(env: ClassicEnvironment, group: ClassicGroup, delay
 }
 
 /** Starts the next generation without the dynamic members that have not rejoined. Static members stay. */
-function completeJoin(env: ClassicEnvironment, group: ClassicGroup): Decision {
+function completeJoin(env: GroupEnvironment, group: ClassicGroup): Decision {
   if (group.state !== 'PreparingRebalance') return NOTHING
   env.timers.cancel(joinTimer(group))
   for (const member of [...group.members.values()]) {
@@ -82,7 +74,7 @@ function completeJoin(env: ClassicEnvironment, group: ClassicGroup): Decision {
 }
 
 /** Removes members that do not send SyncGroup within the rebalance timeout. */
-function awaitSyncs(env: ClassicEnvironment, group: ClassicGroup): void {
+function awaitSyncs(env: GroupEnvironment, group: ClassicGroup): void {
   const { generationId } = group
   env.timers.schedule(syncTimer(group), group.rebalanceTimeoutMs, () => {
     const waits = group.isIn('CompletingRebalance', 'Stable') && group.generationId === generationId
@@ -93,13 +85,13 @@ function awaitSyncs(env: ClassicEnvironment, group: ClassicGroup): void {
   })
 }
 
-export function noteSynced(env: ClassicEnvironment, group: ClassicGroup, memberId: string): void {
+export function noteSynced(env: GroupEnvironment, group: ClassicGroup, memberId: string): void {
   group.pendingSync.delete(memberId)
   if (group.pendingSync.size === 0) env.timers.cancel(syncTimer(group))
 }
 
 /** Clears all assignments and fails parked SyncGroups. */
-export function dropAssignment(env: ClassicEnvironment, group: ClassicGroup, code: ErrorCode): void {
+export function dropAssignment(env: GroupEnvironment, group: ClassicGroup, code: ErrorCode): void {
   for (const member of group.members.values()) {
     member.assignment = NO_BYTES
     answerSync(env, group, member, syncFailed(code))
@@ -111,7 +103,7 @@ export function dropAssignment(env: ClassicEnvironment, group: ClassicGroup, cod
  * waited.
  */
 export function answerSync(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   member: ClassicMember,
   answer: SyncAnswer,
@@ -120,7 +112,7 @@ export function answerSync(
 }
 
 export function prolongSession(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   member: ClassicMember,
   timeoutMs = member.sessionTimeoutMs,
@@ -130,13 +122,13 @@ export function prolongSession(
 }
 
 /** Starts the session of a new member. It cannot send heartbeats before it knows its id, and may have disconnected. */
-export function awaitNewMember(env: ClassicEnvironment, group: ClassicGroup, member: ClassicMember): void {
+export function awaitNewMember(env: GroupEnvironment, group: ClassicGroup, member: ClassicMember): void {
   prolongSession(env, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
 }
 
 /** Registers an assigned member id, which the client must join with (KIP-394). */
 export function awaitPendingMember(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   memberId: string,
   sessionTimeoutMs: number,
@@ -145,7 +137,7 @@ export function awaitPendingMember(
   env.timers.schedule(sessionTimer(group, memberId), sessionTimeoutMs, () => sessionExpired(env, group, memberId))
 }
 
-function sessionExpired(env: ClassicEnvironment, group: ClassicGroup, memberId: string): Decision {
+function sessionExpired(env: GroupEnvironment, group: ClassicGroup, memberId: string): Decision {
   if (group.state === 'Dead') return NOTHING
   if (group.pendingJoin.has(memberId)) {
     forget(env, group, memberId)
@@ -160,12 +152,12 @@ function sessionExpired(env: ClassicEnvironment, group: ClassicGroup, memberId: 
 }
 
 /** Removes a member or a pending id with its session timer. */
-export function forget(env: ClassicEnvironment, group: ClassicGroup, memberId: string): void {
+export function forget(env: GroupEnvironment, group: ClassicGroup, memberId: string): void {
   env.timers.cancel(sessionTimer(group, memberId))
   group.remove(memberId)
 }
 
 /** Rebalances the group after members were removed. */
-export function afterRemoval(env: ClassicEnvironment, group: ClassicGroup, reason: string): Decision {
+export function afterRemoval(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
   return group.isIn('Empty', 'Dead') ? NOTHING : rebalanceOrComplete(env, group, reason)
 }

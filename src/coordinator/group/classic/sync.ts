@@ -1,6 +1,6 @@
 import { ErrorCode, errorName } from '../../../../protocol/errors.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
-import { type ClassicEnvironment, type Decision, NOTHING } from './environment.ts'
+import { type Decision, type GroupEnvironment, NOTHING } from '../environment.ts'
 import type { ClassicGroup } from './group.ts'
 import { NO_BYTES, type Reply, type SyncAnswer, syncFailed } from './member.ts'
 import { answerSync, dropAssignment, noteSynced, rebalanceOrComplete } from './rebalance.ts'
@@ -23,7 +23,7 @@ export interface SyncCommand {
  * assignment is committed.
  */
 export function syncClassicGroup(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   command: SyncCommand,
   reply: Reply<SyncAnswer>,
@@ -59,7 +59,7 @@ function checkSync(group: ClassicGroup, command: SyncCommand): ErrorCode {
 }
 
 function storeAssignment(
-  env: ClassicEnvironment,
+  env: GroupEnvironment,
   group: ClassicGroup,
   assignments: ReadonlyMap<string, Buffer>,
 ): Decision {

@@ -1,6 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { Outcome } from '../../runtime/ports.ts'
-import type { ClassicGroup } from '../classic/group.ts'
 import { prolongSession } from '../classic/rebalance.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { GroupRecord } from '../records.ts'
@@ -63,36 +62,10 @@ export function commitGroupOffsets(
 }
 
 function checkCommit(shard: GroupShard, command: CommitCommand): ErrorCode {
-  const { groupId, generationId, producer } = command
-  const kind = shard.foreign.kindOf(groupId)
-  if (kind === 'share') return ErrorCode.GROUP_ID_NOT_FOUND
-  // Members of consumer and streams groups cannot be checked here, but admin clients may commit while a group has none.
-  if (kind !== undefined) {
-    const isAllowed = generationId < 0 && (shard.foreign.isEmpty(groupId) || (isAnonymous(command) && producer))
-    return isAllowed ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
-  }
-  const group = shard.classic(groupId)
-  if (!group && !shard.isSimple(groupId)) {
-    if (generationId < 0) return ErrorCode.NONE
-    return command.knowsGroupIdNotFound ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
-  }
-  const isEmpty = !group || group.state === 'Empty'
-  if (generationId < 0 && isEmpty) return ErrorCode.NONE
-  // TxnOffsetCommit before v3 names no member: only the transactional id fences former ones (KIP-447).
-  if (isAnonymous(command)) return producer ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
-  return group ? checkMember(group, command) : ErrorCode.UNKNOWN_MEMBER_ID
-}
-
-const isAnonymous = ({ generationId, memberId, groupInstanceId }: CommitCommand): boolean =>
-  generationId < 0 && memberId === '' && groupInstanceId === null
-
-function checkMember(group: ClassicGroup, command: CommitCommand): ErrorCode {
-  const { memberId, groupInstanceId, generationId, producer } = command
-  const code = group.checkMember(memberId, groupInstanceId)
-  if (code !== ErrorCode.NONE) return code
-  if (generationId !== group.generationId) return ErrorCode.ILLEGAL_GENERATION
-  // The member has no assignment in this generation yet, so its offsets belong to the previous one.
-  return group.state === 'CompletingRebalance' && !producer ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE
+  const group = shard.group(command.groupId)
+  if (group) return group.checkCommit(command)
+  if (command.generationId < 0) return ErrorCode.NONE
+  return command.knowsGroupIdNotFound ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
 }
 
 /** Adds a duration, which may be any int64, and limits the result to safe timestamps. */

@@ -2,6 +2,7 @@ import type { RecordOrigin, TransactionalProducer } from '../../runtime/ports.ts
 import { type Timeline, TimelineMaps } from '../../runtime/timeline.ts'
 import type { OffsetRecord } from '../records.ts'
 import { type CommittedOffset, keyOf } from './committed-offset.ts'
+import { GroupsByTopic } from './groups-by-topic.ts'
 import { PendingOffsets } from './pending-offsets.ts'
 
 /** Offsets of all groups of one coordinator partition. They change only when records are replayed. */
@@ -10,21 +11,25 @@ export class OffsetStore {
   readonly pending: PendingOffsets
   /** By group, then by partition. */
   readonly #offsets: TimelineMaps<string, string, CommittedOffset>
+  readonly #byTopic: GroupsByTopic
 
   constructor(timeline: Timeline) {
-    this.pending = new PendingOffsets(timeline)
+    this.#byTopic = new GroupsByTopic(timeline)
+    this.pending = new PendingOffsets(timeline, this.#byTopic)
     this.#offsets = new TimelineMaps(timeline)
   }
 
   replay({ groupId, topic, partition, value }: OffsetRecord, { position, producer }: RecordOrigin): void {
     if (value === null) {
+      if (this.get(groupId, topic, partition)) this.#byTopic.count(topic, groupId, -1)
       this.#offsets.get(groupId)?.delete(keyOf(topic, partition))
       this.pending.remove(groupId, topic, partition)
       return
     }
-    const offsets = this.#offsets.create(groupId)
+    // `groupIds` includes a group whose only offsets are pending.
+    this.#offsets.create(groupId)
     const offset: CommittedOffset = { ...value, topic, partition, position }
-    if (producer === undefined) offsets.set(keyOf(topic, partition), offset)
+    if (producer === undefined) this.#set(groupId, offset)
     else this.pending.add(producer.producerId, groupId, offset)
   }
 
@@ -34,9 +39,15 @@ export class OffsetStore {
   endTransaction({ producerId }: TransactionalProducer, committed: boolean): void {
     for (const { groupId, offset } of this.pending.take(producerId)) {
       const present = this.get(groupId, offset.topic, offset.partition)
-      if (committed && (!present || present.position < offset.position))
-        this.#offsets.create(groupId).set(keyOf(offset.topic, offset.partition), offset)
+      if (committed && (!present || present.position < offset.position)) this.#set(groupId, offset)
     }
+  }
+
+  #set(groupId: string, offset: CommittedOffset): void {
+    const offsets = this.#offsets.create(groupId)
+    const { size } = offsets
+    offsets.set(keyOf(offset.topic, offset.partition), offset)
+    if (offsets.size > size) this.#byTopic.count(offset.topic, groupId, 1)
   }
 
   get(groupId: string, topic: string, partition: number): CommittedOffset | undefined {
@@ -79,9 +90,15 @@ export class OffsetStore {
     return this.#offsets.keys()
   }
 
+  /** Returns the ids of the groups that have offsets of a topic, pending ones included. */
+  groupIdsOf(topic: string): Iterable<string> {
+    return this.#byTopic.groupIds(topic)
+  }
+
   /** Removes groups without offsets. */
   prune(): void {
     this.pending.prune()
+    this.#byTopic.prune()
     this.#offsets.prune((groupId) => this.pending.hasAny(groupId))
   }
 }

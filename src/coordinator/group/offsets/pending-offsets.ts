@@ -1,5 +1,6 @@
 import { type Timeline, TimelineMaps } from '../../runtime/timeline.ts'
 import { type CommittedOffset, keyOf } from './committed-offset.ts'
+import type { GroupsByTopic } from './groups-by-topic.ts'
 
 interface PendingOffset {
   readonly groupId: string
@@ -12,8 +13,10 @@ export class PendingOffsets {
   readonly #offsets: TimelineMaps<number, string, PendingOffset>
   /** Producer ids of the transactions that have committed an offset, by group, then by partition. */
   readonly #producerIds: TimelineMaps<string, string, readonly number[]>
+  readonly #byTopic: GroupsByTopic
 
-  constructor(timeline: Timeline) {
+  constructor(timeline: Timeline, byTopic: GroupsByTopic) {
+    this.#byTopic = byTopic
     this.#offsets = new TimelineMaps(timeline)
     this.#producerIds = new TimelineMaps(timeline)
   }
@@ -23,23 +26,27 @@ export class PendingOffsets {
     this.#offsets.create(producerId).set(inGroup(key, groupId), { groupId, offset })
     const partitions = this.#producerIds.create(groupId)
     const producerIds = partitions.get(key) ?? []
-    if (!producerIds.includes(producerId)) partitions.set(key, [...producerIds, producerId])
+    if (producerIds.includes(producerId)) return
+    partitions.set(key, [...producerIds, producerId])
+    this.#byTopic.count(offset.topic, groupId, 1)
   }
 
   /** Removes and returns the offsets of a producer's transaction. */
   take(producerId: number): PendingOffset[] {
     const offsets = [...(this.#offsets.get(producerId)?.values() ?? [])]
-    for (const { groupId, offset } of offsets) this.#remove(groupId, keyOf(offset.topic, offset.partition), producerId)
+    for (const { groupId, offset } of offsets) this.#remove(groupId, offset.topic, offset.partition, producerId)
     return offsets
   }
 
   /** Removes the offsets of all transactions for a partition. */
   remove(groupId: string, topic: string, partition: number): void {
-    const key = keyOf(topic, partition)
-    for (const producerId of this.#producerIds.get(groupId)?.get(key) ?? []) this.#remove(groupId, key, producerId)
+    const producerIds = this.#producerIds.get(groupId)?.get(keyOf(topic, partition)) ?? []
+    for (const producerId of producerIds) this.#remove(groupId, topic, partition, producerId)
   }
 
-  #remove(groupId: string, key: string, producerId: number): void {
+  #remove(groupId: string, topic: string, partition: number, producerId: number): void {
+    const key = keyOf(topic, partition)
+    this.#byTopic.count(topic, groupId, -1)
     this.#offsets.get(producerId)?.delete(inGroup(key, groupId))
     const partitions = this.#producerIds.create(groupId)
     const others = partitions.get(key)?.filter((id) => id !== producerId) ?? []

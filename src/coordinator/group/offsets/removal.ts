@@ -30,53 +30,23 @@ function offsetTombstones(groupId: string, offsets: readonly CommittedOffset[]):
   return [...partitions.values()].map((offset) => offsetTombstone(groupId, offset))
 }
 
-const groupTombstone = (groupId: string): GroupRecord => ({ type: 'group', groupId, value: null })
-
 /** Returns the tombstones for expired offsets, and for groups that have no members and no offsets left. */
 export function expireOffsets(shard: GroupShard, nowMs: number): GroupRecord[] {
   const retentionMs = shard.env.config['offsets.retention.minutes'] * MINUTE_MS
-  const records: GroupRecord[] = []
-  for (const groupId of shard.groupIds()) {
-    const isForeign = shard.foreign.kindOf(groupId) !== undefined
-    if (isForeign && !shard.foreign.isRemovable(groupId)) continue
-    let left = 0
-    for (const offset of shard.offsets.of(groupId)) {
-      if (isExpired(shard, groupId, offset, nowMs, retentionMs)) records.push(offsetTombstone(groupId, offset))
-      else left++
-    }
-    if (left > 0 || shard.offsets.pending.hasAny(groupId)) continue
-    if (isForeign) records.push(...shard.foreign.tombstones(groupId))
-    else if (canExpire(shard, groupId)) records.push(groupTombstone(groupId))
-  }
-  return records
-}
-
-function isExpired(
-  shard: GroupShard,
-  groupId: string,
-  offset: CommittedOffset,
-  nowMs: number,
-  retentionMs: number,
-): boolean {
-  const group = shard.classic(groupId)
-  const countsFrom = expiryBase(group, offset)
-  if (countsFrom === undefined || group?.isSubscribedTo(offset.topic)) return false
-  if (shard.offsets.pending.has(groupId, offset.topic, offset.partition)) return false
-  return offset.expireTimestamp === -1 ? nowMs - countsFrom >= retentionMs : nowMs >= offset.expireTimestamp
-}
-
-/** Returns the wall-clock time at which the retention of an offset started; undefined if it does not expire. */
-function expiryBase(group: ReturnType<GroupShard['classic']>, offset: CommittedOffset): number | undefined {
-  if (!group || group.protocolType === null) return offset.commitTimestamp
-  if (group.state === 'Empty') return group.stateSinceMs === -1 ? offset.commitTimestamp : group.stateSinceMs
-  return group.state === 'Stable' && group.subscriptions ? offset.commitTimestamp : undefined
-}
-
-/** Returns whether a group can be removed. Not while it has pending member ids, which would become invalid. */
-function canExpire(shard: GroupShard, groupId: string): boolean {
-  const group = shard.classic(groupId)
-  if (group && (group.state !== 'Empty' || group.pendingJoin.size > 0)) return false
-  return group !== undefined || shard.offsets.hasAny(groupId)
+  const { offsets } = shard
+  return [...shard.groupIds()].flatMap((groupId) => {
+    const group = shard.group(groupId)
+    if (!group) return []
+    const all = [...offsets.of(groupId)]
+    const expired = all.filter((offset) => {
+      const countsFrom = group.expiryBase(offset)
+      if (countsFrom === undefined || group.isSubscribedTo(offset.topic)) return false
+      if (offsets.pending.has(groupId, offset.topic, offset.partition)) return false
+      return offset.expireTimestamp === -1 ? nowMs - countsFrom >= retentionMs : nowMs >= offset.expireTimestamp
+    })
+    const isGone = expired.length === all.length && group.isUnused && !offsets.pending.hasAny(groupId)
+    return [...offsetTombstones(groupId, expired), ...(isGone ? group.tombstones() : [])]
+  })
 }
 
 /**
@@ -84,30 +54,24 @@ function canExpire(shard: GroupShard, groupId: string): boolean {
  * @param topics ids by name; ZERO_UUID if unknown
  */
 export function dropTopics(shard: GroupShard, topics: ReadonlyMap<string, string>): GroupRecord[] {
-  const records: GroupRecord[] = []
-  for (const groupId of shard.offsets.groupIds()) {
+  const groupIds = new Set([...topics.keys()].flatMap((topic) => [...shard.offsets.groupIdsOf(topic)]))
+  return [...groupIds].flatMap((groupId) => {
     const dropped = offsetsOf(shard, groupId).filter((offset) => {
       const topicId = topics.get(offset.topic)
       if (topicId === undefined) return false
       // A new topic of the same name may already exist and have offsets.
       return topicId === ZERO_UUID || offset.topicId === ZERO_UUID || offset.topicId === topicId
     })
-    records.push(...offsetTombstones(groupId, dropped))
-  }
-  return records
+    return offsetTombstones(groupId, dropped)
+  })
 }
 
 /** Deletes a group with its offsets. It must have no members. */
 export function deleteGroup(shard: GroupShard, groupId: string): Outcome<GroupRecord, ErrorCode> {
-  const refuse = (response: ErrorCode) => ({ records: [], response })
-  const isForeign = shard.foreign.kindOf(groupId) !== undefined
-  if (isForeign && !shard.foreign.isRemovable(groupId)) return refuse(ErrorCode.NON_EMPTY_GROUP)
-  const group = shard.classic(groupId)
-  if (!isForeign && !group && !shard.isSimple(groupId)) return refuse(ErrorCode.GROUP_ID_NOT_FOUND)
-  if (group && group.state !== 'Empty') return refuse(ErrorCode.NON_EMPTY_GROUP)
-  const tombstones = offsetTombstones(groupId, offsetsOf(shard, groupId))
-  const rest = isForeign ? shard.foreign.tombstones(groupId) : [groupTombstone(groupId)]
-  return { records: [...tombstones, ...rest], response: ErrorCode.NONE }
+  const group = shard.group(groupId)
+  const response = group?.checkDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
+  if (!group || response !== ErrorCode.NONE) return { records: [], response }
+  return { records: [...offsetTombstones(groupId, offsetsOf(shard, groupId)), ...group.tombstones()], response }
 }
 
 export interface OffsetDeletion {
@@ -123,17 +87,12 @@ export function deleteGroupOffsets(
   groupId: string,
   partitions: readonly { topic: string; partition: number }[],
 ): Outcome<GroupRecord, OffsetDeletion> {
-  const refuse = (errorCode: ErrorCode) => ({ records: [], response: { errorCode, codes: [] } })
-  const group = shard.classic(groupId)
-  const kind = shard.foreign.kindOf(groupId)
-  const exists = kind === undefined ? group !== undefined || shard.isSimple(groupId) : kind !== 'share'
-  if (!exists) return refuse(ErrorCode.GROUP_ID_NOT_FOUND)
-  // Subscriptions of consumer and streams groups are unknown here, so every topic counts as subscribed.
-  const isInUse = kind !== undefined && !shard.foreign.isEmpty(groupId)
-  if (group && group.state !== 'Empty' && !group.usesConsumerProtocol) return refuse(ErrorCode.NON_EMPTY_GROUP)
+  const group = shard.group(groupId)
+  const errorCode = group?.checkOffsetDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
+  if (!group || errorCode !== ErrorCode.NONE) return { records: [], response: { errorCode, codes: [] } }
   const records: GroupRecord[] = []
   const codes = partitions.map(({ topic, partition }) => {
-    if (isInUse || group?.isSubscribedTo(topic)) return ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
+    if (group.isSubscribedTo(topic)) return ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
     const { offsets } = shard
     if (offsets.get(groupId, topic, partition) || offsets.pending.has(groupId, topic, partition))
       records.push(offsetTombstone(groupId, { topic, partition }))

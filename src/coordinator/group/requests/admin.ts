@@ -76,14 +76,12 @@ function describe(shard: GroupShard, groupId: string, knowsNotFound: boolean): D
   const described = { errorCode: ErrorCode.NONE, groupId, protocolType: '', protocolData: '', members: [] }
   const group = shard.committedClassic(groupId)
   if (group) return { ...described, ...describeClassic(group) }
-  if (shard.isCommittedSimple(groupId)) return { ...described, groupState: 'Empty' }
-  const kind = shard.foreign.committedKindOf(groupId)
-  // Apache Kafka refuses, and clients use ConsumerGroupDescribe first. That is not served here, so they fall back to
-  // this.
-  if (kind === 'consumer') return { ...described, groupState: foreignState(shard, groupId), protocolType: kind }
+  const other = shard.committedGroup(groupId)
+  // Apache Kafka refuses a consumer group, and clients use ConsumerGroupDescribe first. That is not served here.
+  if (other?.type === 'classic' || other?.type === 'consumer') return { ...described, ...other.listed() }
   const dead = { ...described, groupState: 'Dead' }
   if (!knowsNotFound) return dead
-  const errorMessage = kind ? `Group ${groupId} is not a classic group.` : `Group ${groupId} not found.`
+  const errorMessage = other ? `Group ${groupId} is not a classic group.` : `Group ${groupId} not found.`
   return { ...dead, errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage }
 }
 
@@ -106,22 +104,8 @@ function describeClassic(group: ClassicGroup) {
 }
 
 function list(shard: GroupShard): ListedGroup[] {
-  const listed: ListedGroup[] = []
-  for (const groupId of shard.groupIds()) {
-    const group = shard.committedClassic(groupId)
-    if (group) {
-      const { state: groupState, protocolType } = group
-      listed.push({ groupId, protocolType: protocolType ?? '', groupState, groupType: 'classic' })
-    } else if (shard.isCommittedSimple(groupId)) {
-      listed.push({ groupId, protocolType: '', groupState: 'Empty', groupType: 'classic' })
-    } else {
-      const kind = shard.foreign.committedKindOf(groupId)
-      if (kind === undefined) continue
-      listed.push({ groupId, protocolType: kind, groupState: foreignState(shard, groupId), groupType: kind })
-    }
-  }
-  return listed
+  return [...shard.groupIds()].flatMap((groupId) => {
+    const group = shard.committedGroup(groupId)
+    return group ? { groupId, ...group.listed(), groupType: group.type } : []
+  })
 }
-
-/** Returns Stable for any group with members: other states are not in records. */
-const foreignState = (shard: GroupShard, groupId: string) => (shard.foreign.isEmpty(groupId) ? 'Empty' : 'Stable')

@@ -4,13 +4,13 @@ import type { LeaveGroupRequest, LeaveGroupResponse } from '../../../../protocol
 import type { SyncGroupRequest, SyncGroupResponse } from '../../../../protocol/api/14-sync-group.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
-import { type Decision, NOTHING } from '../classic/environment.ts'
 import { heartbeatClassicGroup } from '../classic/heartbeat.ts'
 import { type JoinCommand, joinClassicGroup } from '../classic/join.ts'
 import { type LeavingMember, leaveClassicGroup } from '../classic/leave.ts'
 import { type JoinAnswer, joinFailed, type Reply, type SyncAnswer, syncFailed } from '../classic/member.ts'
 import { newGroupRecord } from '../classic/stored.ts'
 import { syncClassicGroup } from '../classic/sync.ts'
+import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { GroupRequestContext } from '../ports.ts'
 import type { RequestDeps } from './deps.ts'
@@ -157,21 +157,20 @@ function joinOrCreateGroup(
   command: JoinCommand,
   reply: Reply<JoinAnswer>,
 ): Decision {
-  const isForeign = shard.foreign.kindOf(groupId) !== undefined
-  if (isForeign && !shard.foreign.isRemovable(groupId)) {
+  const known = shard.classic(groupId)
+  if (known) return joinClassicGroup(shard.env, known, command, reply)
+  const other = shard.group(groupId)
+  if (other && other.checkDelete() !== ErrorCode.NONE) {
     reply(joinFailed(command.memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
     return NOTHING
   }
-  const known = shard.classic(groupId)
-  if (known) return joinClassicGroup(shard.env, known, command, reply)
   if (command.memberId !== '') {
     reply(joinFailed(command.memberId, ErrorCode.UNKNOWN_MEMBER_ID))
     return NOTHING
   }
-  const isNew = !shard.isSimple(groupId)
-  const replaced = shard.foreign.tombstones(groupId)
   const group = shard.createClassic(groupId)
-  if (!isNew) return joinClassicGroup(shard.env, group, command, reply)
+  // A simple group exists already by its offsets.
+  if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The response must wait until the new group is committed.
   let early: JoinAnswer | undefined
   let isCommitted = false
@@ -180,7 +179,7 @@ function joinOrCreateGroup(
     else early = answer
   })
   return {
-    records: [...replaced, newGroupRecord(group)],
+    records: [...(other?.tombstones() ?? []), newGroupRecord(group)],
     response: undefined,
     settled: (code) => {
       isCommitted = true

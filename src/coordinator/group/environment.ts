@@ -1,0 +1,25 @@
+import type { Outcome, ShardTimers } from '../runtime/ports.ts'
+import type { GroupConfig } from './config.ts'
+import type { GroupEvent } from './ports.ts'
+import type { GroupRecord } from './records.ts'
+
+/** Result of an operation without a response of its own: a timer, or a request that answers through a `reply`. */
+export type Decision = Outcome<GroupRecord, void>
+
+export const NOTHING: Decision = { records: [], response: undefined }
+
+/** Dependencies of operations on groups. */
+export interface GroupEnvironment {
+  readonly config: GroupConfig
+  readonly timers: ShardTimers<GroupRecord>
+  /** Wall clock, for timestamps in records. */
+  nowMs(): number
+  /** Returns a random UUID in Java's format, with dashes. */
+  uuid(): string
+  /** Called for each join of a member and each rebalance. */
+  note(event: GroupEvent): void
+}
+
+/** Adds the reason that a client gave, if any (KIP-800). */
+export const withReason = (what: string, reason: string | null | undefined): string =>
+  reason ? `${what} (${reason})` : what

@@ -1,0 +1,34 @@
+import type { ErrorCode } from '../../../protocol/errors.ts'
+import type { CommitCommand } from './offsets/commit.ts'
+import type { CommittedOffset } from './offsets/committed-offset.ts'
+import type { GroupRecord } from './records.ts'
+
+export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
+
+/**
+ * What offsets and admin requests need to know of a group of any type, like Group in Apache Kafka. A check returns NONE
+ * or the error for the client.
+ */
+export interface Group {
+  readonly type: GroupType
+  /** Whether the group is removed when it has no offsets left. */
+  readonly isUnused: boolean
+  /** Returns the fields for ListGroups. */
+  listed(): { readonly protocolType: string; readonly groupState: string }
+  /** Checks that the client may commit offsets. */
+  checkCommit(command: CommitCommand): ErrorCode
+  /** Checks that offsets of topics without subscribers may be deleted. */
+  checkOffsetDelete(): ErrorCode
+  /** Checks that the group may be deleted, or be replaced by a group of another type. */
+  checkDelete(): ErrorCode
+  /** Returns whether a member may need the offsets of a topic. */
+  isSubscribedTo(topic: string): boolean
+  /** Returns the wall-clock time at which the retention of an offset started; undefined if it does not expire. */
+  expiryBase(offset: CommittedOffset): number | undefined
+  /** Returns the tombstones for all records of the group but its offsets, in the order of Apache Kafka. */
+  tombstones(): GroupRecord[]
+}
+
+/** Returns whether a commit names no member. TxnOffsetCommit before v3 cannot: the transactional id fences (KIP-447). */
+export const isAnonymous = ({ generationId, memberId, groupInstanceId }: CommitCommand): boolean =>
+  generationId < 0 && memberId === '' && groupInstanceId === null
