@@ -24,6 +24,8 @@ export const TransactionLogValue = message(
     nextProducerId: int64.default(-1n).tag(1, 1),
     producerEpoch: int16,
     nextProducerEpoch: int16.default(-1).tag(3, 1),
+    // Not in Apache Kafka 4.4, which skips tags that it does not know (KIP-915). The number is far from its own.
+    lastProducerEpoch: int16.default(-1).tag(10_000, 1),
     transactionTimeoutMs: int32,
     transactionStatus: int8,
     transactionPartitions: array({ topic: string, partitionIds: array(int32) }).nullable(),

@@ -5,15 +5,15 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import type { BrokerEpoch } from '../base/brand.ts'
 
 /**
- * Connection of one fetcher to a leader. A call rejects if the connection breaks or no response arrives within
- * `replica.socket.timeout.ms`; the fetcher then closes the connection and opens another.
+ * Connection of one fetcher to a leader. A call rejects if the connection breaks, and with NetworkError ETIMEDOUT if no
+ * response arrives in time; the fetcher then closes the connection and opens another.
  */
 export interface LeaderLink {
   /**
    * The records of the response are valid until the next call, unless held (base/slabs.ts).
    * @param version follows from metadata.version: every broker registered at that level supports it
    */
-  fetch(request: typeof FetchRequest.Input, version: number): Promise<FetchResponse>
+  fetch(request: typeof FetchRequest.Input, version: number, timeoutMs: number): Promise<FetchResponse>
   listOffsets(request: typeof ListOffsetsRequest.Input, version: number): Promise<ListOffsetsResponse>
   /** Closes the connection. Pending calls reject. */
   close(): void
@@ -22,7 +22,7 @@ export interface LeaderLink {
 /** Connections to other brokers, to their inter-broker listener. */
 export interface LeaderLinks {
   /** Looks up the address each time. Rejects if the broker is not registered or cannot be reached. */
-  connect(brokerId: number): Promise<LeaderLink>
+  connect(brokerId: number, timeoutMs: number): Promise<LeaderLink>
 }
 
 /** Connection to the active controller. */

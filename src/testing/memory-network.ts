@@ -116,12 +116,21 @@ export class MemoryNetwork {
 
   /** Breaks all connections between two hosts with ECONNRESET; bytes in transit are lost. */
   reset(a: string, b: string): void {
-    for (const { sockets, pipes } of [...this.#connections]) {
-      const { from, to } = pipes[0].link
-      if (!((from === a && to === b) || (from === b && to === a))) continue
+    for (const { sockets } of this.#between(a, b)) {
       for (const socket of sockets)
         socket.close(new NetworkError('ECONNRESET', `connection between ${a} and ${b} was reset`))
     }
+  }
+
+  /** Drops all further bytes of the open connections between two hosts, as a firewall that has forgotten them. */
+  silence(a: string, b: string): void {
+    for (const { pipes } of this.#between(a, b)) for (const pipe of pipes) pipe.lose()
+  }
+
+  #between(a: string, b: string) {
+    return [...this.#connections].filter(({ pipes: [{ link }] }) => {
+      return (link.from === a && link.to === b) || (link.from === b && link.to === a)
+    })
   }
 
   #isCut(from: string, to: string): boolean {

@@ -67,6 +67,33 @@ t.test('a broker that is connected to the controller is not fenced when its clie
   t.same(c.partitionChanges, [])
 })
 
+t.test('a broker that has sent heartbeats while its port refused is not fenced by the next controller', async (t) => {
+  const c = await scenario(t, { controllers: 3 })
+  await c.outcome(c.components(3).broker!.server.close())
+  await c.run(20_000)
+  await c.stop(c.active.id)
+  await c.waitForController()
+  await c.run(20_000)
+  t.same(c.partitionChanges, [])
+})
+
+t.test('a controller that does not know the inter-broker listener watches no listener for clients', async (t) => {
+  const nodeConfig = (id: number) =>
+    id > 3
+      ? {}
+      : {
+          listeners: `PLAINTEXT://n${id}:9092,INSIDE://n${id}:9094`,
+          'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT',
+          'inter.broker.listener.name': 'INSIDE',
+        }
+  const c = await scenario(t, { controllers: 1, nodeConfig })
+  const connections = [...c.components(3).broker!.server.connections]
+  t.same(
+    connections.filter(({ remote }) => remote.host === 'n101'),
+    [],
+  )
+})
+
 t.test('odradek.fast.failover.enable=false leaves a killed broker its session', async (t) => {
   const c = await scenario(t, { controllers: 1, config: { 'odradek.fast.failover.enable': 'false' } })
   c.node(1).kill('written')

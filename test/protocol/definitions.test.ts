@@ -64,6 +64,9 @@ const LEFT_OUT = [
 /** In older sources these have other field names (Vote, TxnOffsetCommit), or the layouts of early access (share groups). */
 const SUPERSEDED = /^(VoteRequest|TxnOffsetCommitRequest|Share.*|ReadShareGroupStateSummaryResponse)$/
 
+/** Tagged fields from this number on are Odradek's own; Apache Kafka skips them. */
+const FIRST_OWN_TAG = 10_000
+
 type Range = readonly [from: number, to: number]
 const NONE: Range = [1, 0]
 
@@ -135,7 +138,7 @@ const structFields = (type: Type): readonly NamedField[] | undefined =>
   type.kind === 'array' ? structFields(type.element) : type.kind === 'struct' ? type.fields : undefined
 
 function ourLayout(fields: readonly NamedField[], version: number): LayoutField[] {
-  const present = fields.filter(([, spec]) => isPresent(spec, version))
+  const present = fields.filter(([, spec]) => isPresent(spec, version) && (spec.tag ?? 0) < FIRST_OWN_TAG)
   return inWireOrder(
     present.map(([name, spec]) => {
       const inner = structFields(spec.type)

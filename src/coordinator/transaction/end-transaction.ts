@@ -114,6 +114,10 @@ function bumped(
 }
 
 function retried(transaction: Transaction, request: EndTransactionRequest): Decision<ProducerIdResult> {
+  // A client that has aborted does not ask to commit: the coordinator has aborted, for example after the timeout.
+  // Apache Kafka 4.4.0 answers INVALID_TXN_STATE, which clients do not survive (KAFKA-20785).
+  const isAborted = transaction.state === 'PrepareAbort' || transaction.state === 'CompleteAbort'
+  if (isAborted && request.isCommit) return refused(ErrorCode.PRODUCER_FENCED)
   const code = retryCode(transaction, request)
   return code === ErrorCode.NONE ? { response: producerOf(transaction) } : refused(code)
 }

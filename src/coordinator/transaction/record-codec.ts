@@ -65,6 +65,7 @@ function storedValueOf(transaction: Transaction, version: number): typeof Transa
       previousProducerId: BigInt(transaction.previousProducerId),
       nextProducerId: BigInt(transaction.nextProducerId),
       clientTransactionVersion: transaction.clientVersion,
+      lastProducerEpoch: state === 'Empty' ? transaction.lastProducerEpoch : NONE,
     }),
   }
 }
@@ -79,7 +80,7 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
     state,
     producerId: producerIdOf(value.producerId),
     producerEpoch,
-    lastProducerEpoch: lastEpochOf(state, producerEpoch, clientVersion),
+    lastProducerEpoch: state === 'Empty' ? value.lastProducerEpoch : lastEpochOf(state, producerEpoch, clientVersion),
     previousProducerId: producerIdOf(value.previousProducerId),
     nextProducerId: producerIdOf(value.nextProducerId),
     timeoutMs: value.transactionTimeoutMs,
@@ -92,7 +93,7 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
 
 /** Returns the epoch before the last bump: with client version 2 each end of a transaction bumps it. */
 function lastEpochOf(state: StoredState, producerEpoch: number, clientVersion: ClientTransactionVersion): number {
-  if (clientVersion !== 2 || state === 'Empty' || state === 'Ongoing') return NONE
+  if (clientVersion !== 2 || state === 'Ongoing') return NONE
   // A new producer id starts with epoch 0 after the last epoch that a client can have had.
   return producerEpoch === 0 ? MAX_EPOCH - 1 : producerEpoch - 1
 }

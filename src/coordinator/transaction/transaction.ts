@@ -12,7 +12,8 @@ export interface Transaction {
   readonly producerEpoch: number
   /**
    * Epoch before the last bump. A request with it is a retry whose response was lost; -1 if no such retry can arrive.
-   * Not stored: after loading it is known only if the last transaction ended by the rules of KIP-890.
+   * Stored only after InitProducerId (KAFKA-20357). Otherwise it is known after loading if the last transaction ended
+   * by the rules of KIP-890.
    */
   readonly lastProducerEpoch: number
   /** Producer id before the last change. Differs from `producerId` only directly after the old id ran out of epochs. */

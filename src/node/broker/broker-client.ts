@@ -15,10 +15,13 @@ export interface BrokerClientOptions {
   callLocal(key: ApiKey, body: unknown): Promise<unknown>
 }
 
-/** Sends requests to brokers. Keeps a connection to the inter-broker listener of each. */
+/** Sends requests to brokers. Keeps connections to the inter-broker listener of each. */
 export class BrokerClient {
   readonly #options: BrokerClientOptions
   readonly #pool: PeerPool
+  /** Further connections for `sendAlone`, and the brokers whose connection has a request in flight. */
+  readonly #lanes: { readonly pool: PeerPool; readonly busy: Set<number> }[] = []
+  #isClosed = false
 
   constructor(options: BrokerClientOptions) {
     this.#options = options
@@ -26,7 +29,44 @@ export class BrokerClient {
   }
 
   /** Rejects as PeerPool does, and if the broker is not registered. */
-  async send<Key extends ApiKey>(
+  send<Key extends ApiKey>(
+    brokerId: number,
+    key: Key,
+    body: ApiOf<Key>['request']['Input'],
+    timeoutMs: number,
+  ): Promise<ApiOf<Key>['response']['T']> {
+    return this.#send(this.#pool, brokerId, key, body, timeoutMs)
+  }
+
+  /**
+   * Like `send`, for a request that may wait for replicas. A broker answers the requests of a connection in their order,
+   * so this request gets a connection that no other uses meanwhile. The caller limits the requests in flight.
+   */
+  async sendAlone<Key extends ApiKey>(
+    brokerId: number,
+    key: Key,
+    body: ApiOf<Key>['request']['Input'],
+    timeoutMs: number,
+  ): Promise<ApiOf<Key>['response']['T']> {
+    const { pool, busy } = this.#lanes.find((lane) => !lane.busy.has(brokerId)) ?? this.#addLane()
+    busy.add(brokerId)
+    try {
+      return await this.#send(pool, brokerId, key, body, timeoutMs)
+    } finally {
+      busy.delete(brokerId)
+    }
+  }
+
+  #addLane() {
+    const { connector, clientId } = this.#options
+    const lane = { pool: new PeerPool(connector, { clientId }), busy: new Set<number>() }
+    if (this.#isClosed) lane.pool.close()
+    this.#lanes.push(lane)
+    return lane
+  }
+
+  async #send<Key extends ApiKey>(
+    pool: PeerPool,
     brokerId: number,
     key: Key,
     body: ApiOf<Key>['request']['Input'],
@@ -34,18 +74,24 @@ export class BrokerClient {
   ): Promise<ApiOf<Key>['response']['T']> {
     const { nodeId, listener, image, callLocal } = this.#options
     if (brokerId === nodeId) return (await callLocal(key, body)) as ApiOf<Key>['response']['T']
-    return this.#pool.send(brokerAddress(image(), brokerId, listener), key, body, timeoutMs)
+    return pool.send(brokerAddress(image(), brokerId, listener), key, body, timeoutMs)
+  }
+
+  get #pools(): PeerPool[] {
+    return [this.#pool, ...this.#lanes.map(({ pool }) => pool)]
   }
 
   /** Closes the connections to brokers that are dead, which may not have closed them. */
   brokersChanged(): void {
     const { listener, image } = this.#options
     const live = [...image().cluster.brokers.values()].filter(({ fenced }) => !fenced)
-    this.#pool.retainOnly(live.flatMap(({ endpoints }) => endpoints.find(({ name }) => name === listener) ?? []))
+    const addresses = live.flatMap(({ endpoints }) => endpoints.find(({ name }) => name === listener) ?? [])
+    for (const pool of this.#pools) pool.retainOnly(addresses)
   }
 
   close(): void {
-    this.#pool.close()
+    this.#isClosed = true
+    for (const pool of this.#pools) pool.close()
   }
 }
 

@@ -18,17 +18,16 @@ export interface BrokerLinksOptions {
 /** Returns the connections of followers to leaders. */
 export function brokerLinks({ nodeId, listener, config, connector, slabs, image }: BrokerLinksOptions): LeaderLinks {
   return {
-    async connect(brokerId) {
+    async connect(brokerId, connectTimeoutMs) {
       const address = brokerAddress(image(), brokerId, listener)
-      const timeoutMs = config['replica.socket.timeout.ms']
       const peer = await connector.connect(address, {
         clientId: `broker-${nodeId}-fetcher`,
         slabs,
-        connectTimeoutMs: timeoutMs,
-        requestTimeoutMs: timeoutMs,
+        connectTimeoutMs,
+        requestTimeoutMs: config['replica.socket.timeout.ms'],
       })
       const link: LeaderLink = {
-        fetch: (request, version) => peer.send(API_KEY.FETCH, request, { version }),
+        fetch: (request, version, timeoutMs) => peer.send(API_KEY.FETCH, request, { version, timeoutMs }),
         listOffsets: (request, version) => peer.send(API_KEY.LIST_OFFSETS, request, { version }),
         close: () => peer.close(),
       }

@@ -14,7 +14,7 @@ export const markerPorts = (client: BrokerClient, image: () => MetadataImage): M
   leaderOf: ({ topic, partition }) => image().topics.byName.get(topic)?.partitions.get(partition)?.leader,
   async write(brokerId, markers) {
     const body = { markers: markers.map(encoded) }
-    const response = await client.send(brokerId, API_KEY.WRITE_TXN_MARKERS, body, TIMEOUT_MS)
+    const response = await client.sendAlone(brokerId, API_KEY.WRITE_TXN_MARKERS, body, TIMEOUT_MS)
     const codes = codesIn(response)
     return markers.map(({ producerId, partitions }) =>
       partitions.map(({ topic, partition }) => {

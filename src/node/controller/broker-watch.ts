@@ -9,12 +9,20 @@ const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
 /** After a connection that lasted this long, the pauses between attempts begin anew. */
 const STABLE_MS = 1000
+/**
+ * A broker that is still unfenced this long after its address began to refuse has gone on sending heartbeats, so it is
+ * alive, and further refusals prove nothing. Long enough for the election of another controller.
+ */
+const REFUSAL_COUNTS_MS = 2000
 
 export interface BrokerWatchOptions {
   readonly system: Pick<System, 'network' | 'timers' | 'clock'>
   readonly nodeId: number
-  /** Name of the inter-broker listener. A broker that has several listeners, and none of this name, is not watched. */
-  readonly listener: string
+  /**
+   * Name of the inter-broker listener; undefined if this node does not know it. A broker that has several listeners,
+   * and none of this name, is not watched: a listener for clients may be behind a proxy.
+   */
+  readonly listener: string | undefined
   /** Called if a broker's address refuses connections. `askedMs` is the monotonic time at which the attempt began. */
   onRefused(broker: BrokerImage, askedMs: number): void
 }
@@ -70,6 +78,8 @@ class WatchedBroker {
   #retryMs = FIRST_RETRY_MS
   /** Until then a refusal proves nothing: a firewall may be in the way, or the address be that of another machine here. */
   #wasReached = false
+  /** Monotonic time of the first refused attempt since the last connection. */
+  #refusedSinceMs: number | undefined
   #isClosed = false
 
   constructor(broker: BrokerImage, { host, port }: HostPort, options: BrokerWatchOptions) {
@@ -93,15 +103,21 @@ class WatchedBroker {
   }
 
   async #connect(): Promise<void> {
-    const { system, onRefused } = this.#options
+    const { system } = this.#options
     const askedMs = system.clock.monotonicMs()
     try {
       this.#keep(await system.network.connect(this.#address, { timeoutMs: CONNECT_MS }))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      if (error.code === 'ECONNREFUSED' && this.#wasReached && !this.#isClosed) onRefused(this.broker, askedMs)
+      if (error.code === 'ECONNREFUSED' && this.#wasReached && !this.#isClosed) this.#refused(askedMs)
       this.#retryLater()
     }
+  }
+
+  #refused(askedMs: number): void {
+    this.#refusedSinceMs ??= askedMs
+    if (askedMs - this.#refusedSinceMs > REFUSAL_COUNTS_MS) this.#wasReached = false
+    else this.#options.onRefused(this.broker, askedMs)
   }
 
   #keep(socket: Socket): void {
@@ -109,6 +125,7 @@ class WatchedBroker {
     const connectedMs = clock.monotonicMs()
     if (!this.#wasReached) this.#retryMs = FIRST_RETRY_MS
     this.#wasReached = true
+    this.#refusedSinceMs = undefined
     this.#socket = socket
     socket.handle({
       onData: () => {},

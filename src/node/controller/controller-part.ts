@@ -113,7 +113,7 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     system,
     nodeId: values['node.id'],
     // A node without the broker role has no such listener itself.
-    listener: listeners.interBroker || (values['inter.broker.listener.name']?.toUpperCase() ?? 'PLAINTEXT'),
+    listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
     onRefused: (broker, askedMs) => {
       // The controller reports its own failures. If its term has ended, the next one tries the broker again.
       if (role.isActive) role.controller.fenceEndedBroker(broker, askedMs).catch(() => {})

@@ -3,12 +3,14 @@ import { ErrorCode, errorName, ProtocolError } from '../../../protocol/errors.ts
 import { AssertionFailure } from '../../base/assert.ts'
 import { DiskError } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
+import { NetworkError } from '../../base/network.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import type { ReplicaConfig } from '../config.ts'
 import type { LogWriter } from '../log-writer.ts'
 import { type Partition, partitionKey } from '../partition.ts'
 import type { LeaderLink, ReplicationPorts } from '../ports.ts'
 import type { ReplicationTraffic } from '../replication-traffic.ts'
+import { FetchDeadline } from './fetch-deadline.ts'
 import { FetchInterrupter } from './fetch-interrupter.ts'
 import { type AskedPartition, FetchSessionClient } from './fetch-session-client.ts'
 import { FetchState } from './fetch-state.ts'
@@ -53,6 +55,7 @@ export class Fetcher {
   readonly #states = new Map<string, FetchState>()
   readonly #session = new FetchSessionClient()
   readonly #interrupter: FetchInterrupter
+  readonly #deadline = new FetchDeadline()
   readonly #logger: Logger
   #link: LeaderLink | undefined
   #wake: (() => void) | undefined
@@ -203,13 +206,14 @@ export class Fetcher {
   }
 
   async #send(wanted: ReadonlyMap<string, AskedPartition>, maxWaitMs: number): Promise<FetchResponse> {
-    const { brokerId, ports, metadataVersion } = this.#context
-    const config = this.#context.config
-    const link = await this.#connect()
+    const { brokerId, ports, metadataVersion, config, clock } = this.#context
+    const timeoutMs = this.#deadline.limitMs(maxWaitMs, config['replica.socket.timeout.ms'])
+    const link = await this.#connect(timeoutMs)
     const version = fetchVersion(metadataVersion())
     const hasState = version >= REPLICA_STATE_SINCE
     const { sessionId, sessionEpoch, topics, forgottenTopicsData } = this.#session.request(wanted)
-    return link.fetch(
+    const sentMs = clock.monotonicMs()
+    const response = await link.fetch(
       {
         replicaId: hasState ? -1 : brokerId,
         replicaState: hasState ? { replicaId: brokerId, replicaEpoch: BigInt(ports.brokerEpoch()) } : NO_REPLICA_STATE,
@@ -222,12 +226,15 @@ export class Fetcher {
         forgottenTopicsData,
       },
       version,
+      timeoutMs,
     )
+    this.#deadline.answered(clock.monotonicMs() - sentMs, maxWaitMs)
+    return response
   }
 
-  async #connect(): Promise<LeaderLink> {
+  async #connect(timeoutMs: number): Promise<LeaderLink> {
     if (this.#link !== undefined) return this.#link
-    const link = await this.#context.ports.links.connect(this.leaderId)
+    const link = await this.#context.ports.links.connect(this.leaderId, timeoutMs)
     if (this.#closed) link.close()
     this.#link = link
     return link
@@ -240,6 +247,8 @@ export class Fetcher {
     this.#session.failed()
     if (error instanceof AssertionFailure) throw error
     if (this.#closed || this.#interrupter.isInterrupted) return
+    if (error instanceof NetworkError && error.code === 'ETIMEDOUT')
+      this.#deadline.timedOut(this.#context.config['replica.socket.timeout.ms'])
     this.#backOffAll(error instanceof Error ? error.message : String(error))
   }
 

@@ -112,3 +112,17 @@ t.test('a coordinator that stops answers all requests and leaves no timer', asyn
   t.equal((await response).errorCode, NOT_COORDINATOR)
   t.equal(h.time.pending, 0)
 })
+
+t.test('a new coordinator answers the retry of an InitProducerId whose response was lost', async (t) => {
+  const h = await Harness.start()
+  const producer = await h.init()
+  const bumped = await h.init(producer)
+  t.same(await (await h.restart()).init(producer), bumped)
+})
+
+t.test('a new coordinator keeps a producer fenced whose successor has been initialized', async (t) => {
+  const h = await Harness.start()
+  const former = await h.init()
+  await h.init()
+  t.match(await (await h.restart()).init(former), { errorCode: ErrorCode.PRODUCER_FENCED })
+})

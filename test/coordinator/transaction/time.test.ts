@@ -17,6 +17,14 @@ t.test('a transaction that is open for longer than its timeout is aborted', asyn
   t.equal(await h.add(producer, ['orders-2']), ErrorCode.PRODUCER_FENCED)
 })
 
+t.test('a commit that arrives after the timeout has aborted the transaction fences the producer', async (t) => {
+  const h = await Harness.start()
+  const producer = await h.init(undefined, 1000)
+  await h.add(producer, ['orders-0'])
+  await h.time.run(20_000)
+  t.equal((await h.commit(producer)).errorCode, ErrorCode.PRODUCER_FENCED)
+})
+
 t.test('below transaction.version 2 a timeout fences with a new epoch that no client gets', async (t) => {
   const h = await Harness.start({ transactionVersion: 0 })
   const producer = await h.init(undefined, 1000)
