@@ -78,6 +78,7 @@ export interface NodeHooksOptions {
 export const nodeHooks = ({ faults, activityLog, controls, time, timers }: NodeHooksOptions): NodeHooks => ({
   faults,
   time,
+  groupTime: time,
   requests: activityLog.requests,
   onGroupEvent: activityLog.groupEvents.add,
   loadControlsHandler: async (token) => {

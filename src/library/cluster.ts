@@ -113,10 +113,10 @@ export class Cluster {
     }
   }
 
-  /** Stops the brokers one after the other, so that each can hand over leadership. The controllers stop last. */
+  /** Stops all brokers at once, since none could take over leadership for long. The controllers stop last. */
   async stop(): Promise<void> {
     this.controls?.faults.clear()
-    for (const node of this.nodes.toReversed()) await node.broker?.stopBroker()
+    await Promise.all(this.nodes.map((node) => node.broker?.stopBroker({ handOver: false })))
     await Promise.all(this.nodes.map((node) => node.stop({ handOver: false })))
   }
 }

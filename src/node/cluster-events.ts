@@ -44,6 +44,7 @@ export class ClusterEvents {
   #foundLeader: Partitions = new Set()
   /** Whether the broker of this node has been unfenced since the process started. */
   #hasStarted = false
+  #isClosed = false
   /** Whether a broker was live when it was last looked at, by broker id. */
   readonly #live = new Map<number, boolean>()
 
@@ -53,6 +54,7 @@ export class ClusterEvents {
 
   /** `id` is -1 while no leader is known. */
   leaderChanged({ id, epoch }: { readonly id: number; readonly epoch: number }): void {
+    if (this.#isClosed) return
     const { system, logger } = this.#options
     const nowMs = system.clock.monotonicMs()
     if (id < 0) {
@@ -81,6 +83,7 @@ export class ClusterEvents {
 
   /** To be called with every committed change after this node has caught up. */
   apply(delta: MetadataDelta, image: MetadataImage): void {
+    if (this.#isClosed) return
     const isFirst = this.#image === undefined
     this.#image = image
     if (isFirst || this.#isOwnStart(delta, image) || !this.#options.isActive()) {
@@ -99,7 +102,9 @@ export class ClusterEvents {
     return true
   }
 
+  /** Ends the logging, also of later changes. */
   close(): void {
+    this.#isClosed = true
     this.#noController?.cancel()
     this.#gathering?.cancel()
   }

@@ -16,7 +16,8 @@ import { isBroker, isController, type NodeListeners, nodeListeners } from './con
 import { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
-import { type AdminServer, openAdmin } from './metrics/admin-server.ts'
+import type { OpenAdmin } from './hooks.ts'
+import { openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { quorumPeers } from './quorum-peers.ts'
 import { type NodeConnectors, type NodeSasl, nodeConnectors, nodeSasl, saslServer } from './sasl.ts'
@@ -64,7 +65,7 @@ export class Node {
   #stopping = false
   #isBrokerStopped = false
   #serves = false
-  #admin: AdminServer | undefined
+  #admin: OpenAdmin | undefined
 
   /** @param onFatal called if the node must stop: an assertion failed, or its disks have failed (a DiskError) */
   constructor(system: System, setup: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
@@ -133,7 +134,7 @@ export class Node {
     if (!this.#setup.dataDirs.includes(metadataDir))
       this.#separateDir = new SeparateMetadataDir(this.#system, metadataDir, this.#logger)
     this.#logs = await this.#openLogs()
-    this.#admin = await openAdmin({
+    this.#admin = await (this.#setup.hooks?.openAdmin ?? openAdmin)({
       config: this.#live.values,
       clock: this.#system.clock,
       hooks: this.#setup.hooks,
@@ -193,7 +194,7 @@ export class Node {
     this.#controllerServer?.serve()
     controller?.start()
     quorum.start()
-    await broker?.start(this.#catchUp(quorum))
+    await broker?.start(this.#catchUp(quorum), async () => this.#setup.beforeServing?.(components))
     this.#serves = true
   }
 
@@ -223,11 +224,15 @@ export class Node {
     await this.#components!.broker!.createTopics(topics)
   }
 
-  /** Stops the broker role: hands over leadership and stops serving clients. The controller role keeps running. */
-  async stopBroker(): Promise<void> {
+  /**
+   * Stops the broker role: hands over leadership and stops serving clients. The controller role keeps running.
+   * @param handOver false if all brokers stop: none can take over, and partitions without a leader are no event to log
+   */
+  async stopBroker({ handOver = true }: { handOver?: boolean } = {}): Promise<void> {
+    if (!handOver) this.#components?.events.close()
     if (this.#isBrokerStopped || !this.#components?.broker) return
     this.#isBrokerStopped = true
-    await this.#components.broker.stop()
+    await this.#components.broker.stop({ handOver })
   }
 
   /**

@@ -52,11 +52,16 @@ export class MetadataLog implements LogView {
   constructor({ environment, dir, config }: MetadataLogOptions) {
     this.#environment = environment
     this.log = openLog(environment, metadataLogDir(dir), config)
-    this.snapshots = new SnapshotStore(environment, this.log.dir)
-    const { latest } = this.snapshots
-    if (latest) this.snapshots.ensureWhole(latest)
-    this.#reconcile()
-    this.#loadVoters()
+    try {
+      this.snapshots = new SnapshotStore(environment, this.log.dir)
+      const { latest } = this.snapshots
+      if (latest) this.snapshots.ensureWhole(latest)
+      this.#reconcile()
+      this.#loadVoters()
+    } catch (error) {
+      this.log.abandon()
+      throw error
+    }
   }
 
   /**

@@ -100,9 +100,12 @@ export class MetadataQuorum {
    * @throws QuorumError, DiskError
    */
   static open(options: QuorumOptions): MetadataQuorum {
+    let log: MetadataLog | undefined
     try {
-      return new MetadataQuorum(options)
+      log = new MetadataLog(options)
+      return new MetadataQuorum(options, log)
     } catch (error) {
+      log?.log.abandon()
       if (error instanceof MissingSnapshotError)
         throw new QuorumError(`the metadata log in ${options.dir} ${error.message}`)
       if (!(error instanceof DecodeError || error instanceof ProtocolError)) throw error
@@ -112,13 +115,13 @@ export class MetadataQuorum {
     }
   }
 
-  private constructor(options: QuorumOptions) {
-    const { environment, nodeId, directoryId, clusterId, isController, config, endpoints, peers, dir } = options
+  private constructor(options: QuorumOptions, log: MetadataLog) {
+    const { environment, nodeId, directoryId, clusterId, isController, config, endpoints, peers } = options
     this.#options = options
     this.#listenerName = config['controller.listener.names']?.split(',')[0]?.trim() || DEFAULT_LISTENER
     this.#staticVoters = parseStaticVoters(config['controller.quorum.voters'], this.#listenerName)
     const bootstrapServers = parseBootstrapServers(config['controller.quorum.bootstrap.servers'])
-    this.#log = new MetadataLog({ environment, dir, config })
+    this.#log = log
     const formatted = formatIfEmpty(this.#log, options, { staticVoters: this.#staticVoters, bootstrapServers })
     const stateStore = new QuorumStateStore(environment.disk, this.#log.dir)
     this.#stateStore = stateStore

@@ -110,7 +110,7 @@ export class BrokerPart {
   }
 
   /** Resolves when the broker is registered, unfenced and serves clients. */
-  async start(caughtUp: Promise<void>): Promise<void> {
+  async start(caughtUp: Promise<void>, beforeServing: () => Promise<void>): Promise<void> {
     const { quorum, logs, setup } = this.#resources
     const { publisher, lifecycle, server } = this
     const { loader } = quorum
@@ -129,6 +129,7 @@ export class BrokerPart {
     await lifecycle.unfence()
     await this.createTopics(setup.topics)
     await this.settled()
+    await beforeServing()
     server.serve()
   }
 
@@ -169,13 +170,16 @@ export class BrokerPart {
     system.timers.soon(() => this.lifecycle.reportNow())
   }
 
-  /** Hands over leadership, has the broker fenced, and stops serving clients. The logs stay open. */
-  async stop(): Promise<void> {
+  /**
+   * Hands over leadership, has the broker fenced, and stops serving clients. The logs stay open.
+   * @param handOver false if all brokers stop together
+   */
+  async stop({ handOver }: { readonly handOver: boolean }): Promise<void> {
     const { server, lifecycle, replicas } = this
     const { live, quorum } = this.#resources
-    const isLastLive = this.#isLastLive()
-    const isSoleNode = isLastLive && isController(live.values) && quorum.voters.length === 1
-    if (isSoleNode) {
+    const isLastLive = !handOver || this.#isLastLive()
+    const atOnce = !handOver || (isLastLive && isController(live.values) && quorum.voters.length === 1)
+    if (atOnce) {
       // No other broker can lead: connections close before clients see partitions without a leader.
       await server.close()
       this.#close()
@@ -183,9 +187,9 @@ export class BrokerPart {
       replicas.beginControlledShutdown()
     }
     await lifecycle.controlledShutdown(isLastLive ? CONTROLLED_SHUTDOWN_MS.alone : CONTROLLED_SHUTDOWN_MS.inCluster, {
-      atOnce: isSoleNode,
+      atOnce,
     })
-    if (isSoleNode) return
+    if (atOnce) return
     await server.close()
     this.#close()
   }
@@ -277,7 +281,7 @@ export class BrokerPart {
     })
   }
 
-  /** Time of records, groups and transactions, which a test may set forward. */
+  /** Time of records and transactions, which a test may set forward. */
   get #recordTime(): { readonly clock: Clock; readonly timers: Timers; wallMs(): number } {
     const { system, setup } = this.#resources
     const time = setup.hooks?.time
@@ -287,7 +291,8 @@ export class BrokerPart {
 
   #groupCoordinator(): GroupCoordinator {
     const { system, setup, live, logger, quorum } = this.#resources
-    const { clock, timers } = this.#recordTime
+    const time = setup.hooks?.groupTime
+    const { clock, timers } = time ? { clock: time, timers: time } : system
     const image = () => quorum.loader.image
     return new GroupCoordinator({
       onEvent: setup.hooks?.onGroupEvent,

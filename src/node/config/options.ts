@@ -4,6 +4,7 @@ import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
 import type { NodeHooks } from '../hooks.ts'
+import type { NodeComponents } from '../node-components.ts'
 import { clusterIdByConfig } from './cluster-id.ts'
 import { ConfigError, type ResolvedConfig, resolveConfig } from './config.ts'
 import { parseTopicSpec, type TopicToCreate } from './config-sources.ts'
@@ -40,6 +41,8 @@ export interface NodeSetup {
   readonly features?: ReadonlyMap<string, VersionRange>
   /** Set if a test controls the node. */
   readonly hooks?: NodeHooks
+  /** Runs when the broker has created `topics`, before it serves clients. */
+  beforeServing?(node: NodeComponents): Promise<void>
 }
 
 export const DEFAULT_PORT = 9092
