@@ -4,6 +4,7 @@
  * Behavior
  * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes.
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
+ * - A consumer above its quota gets no records, and a throttle time (KIP-13). Followers have no such quota.
  * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227).
  *
  * Version notes
@@ -14,6 +15,8 @@
  */
 import { FetchRequest, FetchResponse } from '../../protocol/api/01-fetch.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { giveBack } from '../base/slabs.ts'
+import type { RequestUsage } from '../quota/request-usage.ts'
 import type { FetchPartitionResult, PartitionName } from '../replica/types.ts'
 import { EVERYTHING, mayOnCluster, type Right, rightTo, split } from './authorize.ts'
 import { sessionRequest } from './fetch-session-request.ts'
@@ -40,19 +43,23 @@ export const fetch = (services: Services) =>
       const [partitions, refused] = split(session.partitions, rightToRead(services, replicaId, context), ({ topic }) =>
         topic === '' && replicaId < 0 ? undefined : topic,
       )
+      const { usage } = context
+      if (replicaId >= 0 && refused.length === 0) usage?.exempt()
+      const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
       const fetched = await services.replicas.fetch(
         {
           replicaId,
           replicaEpoch: Number(request.replicaState.replicaEpoch),
           maxWaitMs: request.maxWaitMs,
-          minBytes: request.minBytes,
-          maxBytes: request.maxBytes,
+          minBytes: Math.min(request.minBytes, quotaBytes),
+          maxBytes: Math.min(request.maxBytes, quotaBytes),
           isolationLevel: request.isolationLevel,
           apiVersion: context.apiVersion,
           rackId: request.rackId,
         },
         partitions,
       )
+      if (usage !== undefined && !admit(usage, fetched)) return response(services, session.throttled(), context)
       const results = refused.length === 0 ? fetched : [...fetched, ...refused.map(forbidden)]
       return response(services, session.build(results), context)
     },
@@ -77,6 +84,14 @@ export const fetch = (services: Services) =>
 
 /** Clients fail to parse null records. */
 const EMPTY = Buffer.alloc(0)
+
+/** Charges the records to the client's quota, or returns false and drops them. */
+function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): boolean {
+  const records = results.flatMap((result) => result.records)
+  if (usage.admitFetch(records)) return true
+  giveBack(records)
+  return false
+}
 
 function rightToRead(services: Services, replicaId: number, context: RequestContext): Right {
   if (replicaId < 0) return rightTo(services, context, 'READ', 'TOPIC')

@@ -97,6 +97,8 @@ async function describeByName(
   if (mayCreate && !topicAccess(services, context).mayCreate(name)) return forbidden(name, ZERO_UUID)
   if (!isLegalTopicName(name)) return failed(name, ZERO_UUID, ErrorCode.INVALID_TOPIC_EXCEPTION)
   if (!mayCreate || !isCreatable(name)) return failed(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  if (context.usage?.admitMutation(services.config['num.partitions'], true) === false)
+    return failed(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   const errorCode = await createMissingTopic(services, name)
   const created = services.image().topics.byName.get(name)
   return created ? describe(services, created, context) : failed(name, ZERO_UUID, errorCode)

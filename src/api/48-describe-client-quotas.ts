@@ -6,7 +6,6 @@
  *   components (KIP-546).
  * - Returns INVALID_REQUEST for an empty or repeated entity type, a match value that does not fit the match type, and
  *   ip combined with other types; UNSUPPORTED_VERSION for an unknown entity type.
- * - Quotas are stored but not enforced yet.
  *
  * Version notes
  * - v1 flexible.

@@ -4,7 +4,7 @@
  * Behavior
  * - The controller sets and removes quotas of users, client ids and ip addresses, each entity by itself; the name null
  *   is the default of a type (KIP-546).
- * - Quotas are stored but not enforced yet.
+ * - Each node enforces a quota as soon as its metadata image has it (src/quota).
  *
  * Version notes
  * - v1 flexible.

@@ -28,6 +28,7 @@ import { createHandlers } from './handlers.ts'
 import { ReleaseLimits } from './release-limits.ts'
 import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
+import { contextOf, throttled } from './throttling.ts'
 
 /** Finds the handler of a request, runs it, and encodes its response or error. */
 export class Dispatcher {
@@ -67,7 +68,7 @@ export class Dispatcher {
         ? this.#forwarding.handle(handler, request, incoming, context)
         : this.#run(handler, request, context)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
-    respond = withErrorResponses(respond, logger)
+    respond = throttled(withErrorResponses(respond, logger))
     return requests === undefined ? respond : recorded(respond, requests, clock)
   }
 
@@ -86,8 +87,8 @@ export class Dispatcher {
       return apiKey === ApiVersionsResponse.key
         ? this.#unsupportedApiVersions(correlationId, versions!)
         : notServed(header, versions)
-    const context: RequestContext = { apiVersion, clientId: header.clientId ?? '', connection }
-    if (this.#forwarding?.isDirect(handler) && !this.#isWatched())
+    const context = contextOf(this.#services, handler, incoming)
+    if (this.#forwarding?.isDirect(handler) && context.usage === undefined && !this.#isWatched())
       return (await this.#forwarding.forward(handler, incoming, context)) ?? notServed(header, versions)
     let request: unknown
     try {
@@ -102,7 +103,9 @@ export class Dispatcher {
     if (response === null) return { kind: 'none' }
     if (apiKey === ApiVersionsResponse.key && isUnsupported(response))
       return this.#unsupportedApiVersions(correlationId, versions)
-    return { kind: 'reply', chunks: encodeResponse(handler, apiVersion, correlationId, response) }
+    const chunks = encodeResponse(handler, apiVersion, correlationId, response)
+    context.usage?.encoded(chunks)
+    return { kind: 'reply', chunks }
   }
 
   /** Returns the limits for a client; undefined if there are none, and for other nodes. */
@@ -127,7 +130,7 @@ export class Dispatcher {
 
   /** Handles a client's request that a broker has forwarded in an Envelope (KIP-590). */
   handleForwarded(frame: Buffer, connection: ClientConnection): Promise<Buffer> {
-    return handleForwarded(frame, connection, this.#handlers, this.#run)
+    return handleForwarded(frame, connection, this.#handlers, this.#run, this.#services.quotas)
   }
 
   /** Checks `requiredClusterAccess` and runs the handler. All requests pass here. */

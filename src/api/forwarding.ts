@@ -4,6 +4,7 @@ import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVers
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 import type { ClientConnection, IncomingRequest, Reply } from '../base/request.ts'
+import { withThrottleTime } from '../quota/request-usage.ts'
 import type { Answer, Handler, RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -68,13 +69,15 @@ export async function handleForwarded(
   connection: ClientConnection,
   handlers: ReadonlyMap<number, Handler>,
   run: RunHandler,
+  quotas: Services['quotas'],
 ): Promise<Buffer> {
   const { api, version, correlationId, clientId, body } = asUnsupported(() => decodeRequestHeader(frame))
   const handler = handlers.get(api.key)
   if (!handler?.forwarded) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
   if (!supportsVersion(handler, version)) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
   const request = asUnsupported(() => handler.request.decode(body, version))
-  const context = { apiVersion: version, clientId: clientId ?? '', connection }
+  const usage = quotas?.usageOf(connection, clientId ?? '')
+  const context = { apiVersion: version, clientId: clientId ?? '', connection, usage }
   let response: unknown
   try {
     response = await run(handler, request, context)
@@ -82,6 +85,8 @@ export async function handleForwarded(
     if (!(error instanceof ProtocolError) || error.code === ErrorCode.NOT_CONTROLLER) throw error
     response = handler.refuse(request, error.code, context)
   }
+  // The broker mutes its client. Muting this connection would throttle all clients of that broker.
+  if (usage !== undefined) response = withThrottleTime(response, usage)
   return Buffer.concat(encodeResponse(handler, version, correlationId, response))
 }
 

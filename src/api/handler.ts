@@ -1,6 +1,7 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Message } from '../../protocol/schema/message.ts'
 import type { ClientConnection } from '../base/request.ts'
+import type { RequestUsage } from '../quota/request-usage.ts'
 import type { Operation } from '../security/authorizer.ts'
 import { ANONYMOUS } from '../security/principal.ts'
 
@@ -11,6 +12,8 @@ export interface RequestContext {
   readonly apiVersion: number
   readonly clientId: string
   readonly connection: ClientConnection
+  /** Charges the request to the quotas of its client; undefined if the client has none. */
+  readonly usage?: RequestUsage | undefined
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a message with any fields

@@ -4,6 +4,7 @@ import type { ConfigOf } from '../base/config.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { ClientConnection } from '../base/request.ts'
+import type { ControllerConfig } from '../controller/config.ts'
 import type { Controller, TopicOnDemand } from '../controller/controller.ts'
 import type { groupConfig } from '../coordinator/group/config.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
@@ -11,6 +12,7 @@ import type { transactionConfig } from '../coordinator/transaction/config.ts'
 import type { TransactionRequests } from '../coordinator/transaction/ports.ts'
 import type { EffectiveConfig } from '../metadata/effective-config.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import type { ClientQuotas } from '../quota/client-quotas.ts'
 import type { FetchSessionCache } from '../replica/fetch-session/fetch-session.ts'
 import type { ProducerIdManager } from '../replica/producer-id-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
@@ -43,7 +45,10 @@ export interface LogDirUsage {
 export interface Services {
   readonly nodeId: number
   readonly clusterId: string
-  readonly config: ConfigOf<typeof apiConfig> & ConfigOf<typeof groupConfig> & ConfigOf<typeof transactionConfig>
+  readonly config: ConfigOf<typeof apiConfig> &
+    ControllerConfig &
+    ConfigOf<typeof groupConfig> &
+    ConfigOf<typeof transactionConfig>
   readonly configs: EffectiveConfig
   readonly clock: System['clock']
   readonly logger: Logger
@@ -54,6 +59,8 @@ export interface Services {
   readonly timers: System['timers']
   /** Undefined if every client may do everything. */
   readonly authorizer?: Authorizer | undefined
+  /** Undefined if no client is throttled. */
+  readonly quotas?: ClientQuotas | undefined
   /** Current metadata image of this node. Do not keep it across an await. */
   image(): MetadataImage
   readonly replicas: ReplicaManager

@@ -25,6 +25,8 @@ export interface ClientConnection {
   softwareVersion?: string
   /** Undefined for requests that have no connection of their own. */
   readonly isOpen?: boolean
+  /** Starts no further request for this time (KIP-219). */
+  mute?(durationMs: number): void
 }
 
 /** Returns whether another node has opened the connection. */

@@ -1,33 +1,63 @@
-/** Rate of bytes over a fixed number of time windows, like Kafka's Rate. */
+interface Window {
+  readonly startMs: number
+  lastMs: number
+  sum: number
+}
+
+/**
+ * Sums values over the last time windows, like Kafka's SampledStat. A window starts with its first value, and is dropped
+ * when its last value is older than all windows together.
+ */
 export class WindowedRate {
   readonly #windowMs: number
   readonly #count: number
-  #windows: { startMs: number; bytes: number }[] = []
+  readonly #windows: Window[] = []
 
   constructor(windowMs: number, count: number) {
     this.#windowMs = windowMs
     this.#count = count
   }
 
-  record(bytes: number, nowMs: number): void {
-    this.#drop(nowMs)
+  record(value: number, nowMs: number): void {
     const last = this.#windows.at(-1)
-    if (last !== undefined && nowMs - last.startMs < this.#windowMs) last.bytes += bytes
-    else this.#windows.push({ startMs: nowMs, bytes })
-    if (this.#windows.length > this.#count) this.#windows.shift()
+    if (last !== undefined && nowMs - last.startMs < this.#windowMs) {
+      last.sum += value
+      last.lastMs = nowMs
+      return
+    }
+    // One more than the count, since the oldest window has partly expired.
+    if (this.#windows.push({ startMs: nowMs, lastMs: nowMs, sum: value }) > this.#count + 1) this.#windows.shift()
   }
 
-  /** Returns bytes per second since the start of the oldest window, over at least one whole window. */
-  measure(nowMs: number): number {
+  sum(nowMs: number): number {
     this.#drop(nowMs)
-    const first = this.#windows[0]
-    if (first === undefined) return 0
-    const bytes = this.#windows.reduce((sum, window) => sum + window.bytes, 0)
-    return (bytes * 1000) / Math.max(nowMs - first.startMs, this.#windowMs)
+    let sum = 0
+    for (const window of this.#windows) sum += window.sum
+    return sum
+  }
+
+  /** Returns the sum per second since the start of the oldest window, over at least one window (Kafka's SimpleRate). */
+  measure(nowMs: number): number {
+    return (this.sum(nowMs) * 1000) / Math.max(this.#elapsedMs(nowMs), this.#windowMs)
+  }
+
+  /**
+   * Returns the time since the start of the oldest window, padded with whole windows to all but one of them (Kafka's
+   * Rate). So the first values count as if quiet windows had come before them.
+   */
+  paddedSpanMs(nowMs: number): number {
+    const elapsedMs = this.#elapsedMs(nowMs)
+    const missing = Math.max(0, this.#count - 1 - Math.floor(elapsedMs / this.#windowMs))
+    return Math.max(1, elapsedMs + missing * this.#windowMs)
+  }
+
+  #elapsedMs(nowMs: number): number {
+    this.#drop(nowMs)
+    return nowMs - (this.#windows[0]?.startMs ?? nowMs)
   }
 
   #drop(nowMs: number): void {
-    const oldestMs = nowMs - this.#windowMs * this.#count
-    this.#windows = this.#windows.filter(({ startMs }) => startMs > oldestMs)
+    const expiredMs = nowMs - this.#windowMs * this.#count
+    while (this.#windows.length > 0 && this.#windows[0]!.lastMs <= expiredMs) this.#windows.shift()
   }
 }

@@ -108,6 +108,8 @@ export class Connection implements ClientConnection {
   #advancing = false
   #paused = false
   #endTimer: Timer | undefined
+  /** Set while the client is throttled. */
+  #muteTimer: Timer | undefined
 
   constructor(options: ConnectionOptions) {
     const { socket } = options
@@ -136,6 +138,20 @@ export class Connection implements ClientConnection {
 
   get isOpen(): boolean {
     return this.#state === 'open'
+  }
+
+  get isMuted(): boolean {
+    return this.#muteTimer !== undefined
+  }
+
+  /** Starts no further request for this time, counted from now. Requests in flight get their responses. */
+  mute(durationMs: number): void {
+    if (this.#state !== 'open') return
+    this.#muteTimer?.cancel()
+    this.#muteTimer = this.#options.timers.after(durationMs, () => {
+      this.#muteTimer = undefined
+      this.advance()
+    })
   }
 
   /** Memory of this connection: requests in flight and read ahead, unsent responses. */
@@ -207,7 +223,7 @@ export class Connection implements ClientConnection {
   }
 
   #startNext(): Step {
-    if (this.#state !== 'open') return 'blocked'
+    if (this.#state !== 'open' || this.isMuted) return 'blocked'
     if (this.#startedThisTurn >= MAX_STARTS_A_TURN) {
       this.#scheduleTurn()
       return 'blocked'
@@ -342,7 +358,9 @@ export class Connection implements ClientConnection {
   /** Pauses reading if the next request cannot start and enough is read ahead. */
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
-    const pause = this.#state !== 'open' || (step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD)
+    const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD
+    // A muted connection must not read the client's close, which would drop the requests with acks=0 before it.
+    const pause = this.#state !== 'open' || isFull || this.isMuted
     if (pause === this.#paused) return
     this.#paused = pause
     if (pause) this.#socket.pause()
@@ -377,6 +395,8 @@ export class Connection implements ClientConnection {
     const heldBytes = (this.#next?.frame.length ?? 0) + (this.#admittedBytes ?? 0)
     this.#next = undefined
     this.#admittedBytes = undefined
+    this.#muteTimer?.cancel()
+    this.#muteTimer = undefined
     this.#frames.clear()
     budget.forget(this)
     budget.release(heldBytes)

@@ -5,6 +5,7 @@ import type { System } from '../base/ports.ts'
 import type { Authenticator, Dispatch } from '../base/request.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import type { Timer } from '../base/time.ts'
+import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
 import { RequestBudget, UnsentBytes } from './budget.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
 import { Connection } from './connection.ts'
@@ -68,6 +69,7 @@ export class NetServer {
   #listeners: OpenListener[] = []
   /** Accepted connections that wait for `serve`, or because of max.connections. */
   readonly #waiting: { socket: Socket; listener: string }[] = []
+  #throttle: AcceptThrottle | undefined
   #serving = false
   #closing: (() => void) | undefined
   #idleTimer: Timer | undefined
@@ -106,6 +108,17 @@ export class NetServer {
     this.#serveWaiting()
   }
 
+  /** Slows down or closes new connections that exceed these rates. */
+  limitAcceptRates(rates: AcceptRates): void {
+    this.#throttle = new AcceptThrottle({
+      rates,
+      timers: this.#options.system.timers,
+      accept: (socket, listener) => this.#accept(socket, listener),
+      onRejected: ({ remote }, limit) =>
+        this.#warn(`connection from ${formatHostPort(remote)} rejected: too many new connections (${limit})`),
+    })
+  }
+
   /** Binds all listeners, or none. @throws NetworkError with a message for the user */
   async open(): Promise<void> {
     try {
@@ -133,6 +146,7 @@ export class NetServer {
     this.#idleTimer?.cancel()
     await Promise.all(this.#listenings.map((listening) => listening.close()))
     this.#listenings = []
+    this.#throttle?.close()
     for (const { socket } of this.#waiting.splice(0)) socket.destroy()
     if (this.#connections.size === 0) return
     const gone = new Promise<void>((resolve) => {
@@ -194,7 +208,7 @@ export class NetServer {
     try {
       const listening = await network.listen(
         { host: address.host, port: address.port },
-        (socket) => this.#accept(socket, spec.name),
+        (socket) => (this.#throttle ? this.#throttle.offer(socket, spec.name) : this.#accept(socket, spec.name)),
         {
           backlog: this.#config['socket.listen.backlog.size'],
           onError: (error) => this.#warn(`a connection could not be accepted: ${error.message}`),

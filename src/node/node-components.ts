@@ -4,6 +4,8 @@ import { assert } from '../base/assert.ts'
 import { SUPPORTED_FEATURES } from '../metadata/features.ts'
 import type { MetadataLoader } from '../metadata/loader.ts'
 import type { MetadataQuorum } from '../quorum/metadata-quorum.ts'
+import { ClientQuotas } from '../quota/client-quotas.ts'
+import { ConnectionRates } from '../quota/connection-rates.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { BrokerPart } from './broker/broker-part.ts'
 import { ClusterEvents } from './cluster-events.ts'
@@ -25,6 +27,8 @@ export interface NodeComponents {
   readonly watch: ImageWatch
   readonly measurements: Measurements
   readonly events: ClusterEvents
+  readonly quotas: ClientQuotas
+  readonly connectionRates: ConnectionRates
   readonly client: ControllerClient
   readonly controller: ControllerPart | undefined
   readonly broker: BrokerPart | undefined
@@ -60,17 +64,30 @@ export function createComponents(resources: NodeResources): NodeComponents {
     assert(controller !== undefined, 'a node without the controller role leads the quorum')
     return controller.call(key, body)
   })
-  const parts = { isCaughtUp: () => isCaughtUp, client, controller: () => controller, broker: () => broker }
+  const quotas = new ClientQuotas({ clock: system.clock, config: live.values, image: () => loader.image })
+  const parts = { quotas, isCaughtUp: () => isCaughtUp, client, controller: () => controller, broker: () => broker }
   const options = { resources, services: servicesOf(resources, parts), client, measurements }
   const controller: ControllerPart | undefined = isController(live.values) ? new ControllerPart(options) : undefined
   const broker: BrokerPart | undefined = isBroker(live.values) ? new BrokerPart(options) : undefined
+  const connectionRates = connectionRatesOf(resources)
+  broker?.server.limitAcceptRates(connectionRates)
   loader.subscribe((delta, image) => {
     if (live.apply(delta, image)) broker?.reconfigured()
   })
-  return { logs, quorum, loader, watch, measurements, events, client, controller, broker }
+  return { logs, quorum, loader, watch, measurements, events, quotas, connectionRates, client, controller, broker }
 }
 
+const connectionRatesOf = ({ system, setup, live, listeners, quorum }: NodeResources) =>
+  new ConnectionRates({
+    clock: system.clock,
+    config: live.values,
+    ofListeners: setup.config.ofListeners,
+    protectedListener: listeners.clients.length > 1 ? listeners.interBroker : undefined,
+    image: () => quorum.loader.image,
+  })
+
 interface Parts {
+  readonly quotas: ClientQuotas
   readonly client: ControllerClient
   isCaughtUp(): boolean
   controller(): ControllerPart | undefined
@@ -102,6 +119,7 @@ function servicesOf({ system, setup, live, logger, logs, quorum }: NodeResources
     requests: setup.hooks?.requests,
     // Until the image has caught up only super users are served: a partial log may lack a DENY entry.
     authorizer: authorizerOf(values, () => (parts.isCaughtUp() ? image().security.acls : undefined)),
+    quotas: parts.quotas,
     image,
     quorum,
     controllerId: () => nodeId,

@@ -18,7 +18,13 @@ function broken(failure: Error) {
     throw failure
   }
   const room = new Proxy({}, { get: () => fail })
-  const known: Record<string, unknown> = { logger: silentLogger, image: fail, requests: undefined, faults: undefined }
+  const known: Record<string, unknown> = {
+    logger: silentLogger,
+    image: fail,
+    requests: undefined,
+    faults: undefined,
+    quotas: undefined,
+  }
   const services = new Proxy(known, { get: (_, name: string) => (name in known ? known[name] : room) })
   const api = new Dispatcher(services as unknown as Services, 'broker')
   return async <Key extends ApiKey>(key: Key, version: number, body: ApiOf<Key>['request']['Input']) => {

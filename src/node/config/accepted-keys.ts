@@ -14,8 +14,6 @@ import {
   string,
 } from '../../base/config.ts'
 
-const INT_MAX = 2 ** 31 - 1
-
 /** Returns the properties that all keys without effect share. */
 const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${why}.` }) as const
 const THREADS = inert('one event loop does the work of those threads')
@@ -25,7 +23,6 @@ const DELEGATION_TOKENS = inert('delegation tokens are not served')
 const SHARE_GROUPS = inert('share groups are not served')
 const NEW_GROUPS = inert('consumer groups of KIP-848 and streams groups are not served')
 const REMOTE_STORAGE = inert('there is no remote storage')
-const QUOTAS = inert('requests are not throttled by client quotas')
 const METRICS = inert('metrics are served at odradek.admin.listener')
 const PLUGINS = inert('Java classes are not loaded')
 const OTHERS = inert('Odradek does not use it')
@@ -275,11 +272,7 @@ export function acceptedKeys(): ConfigTable {
     'remote.log.storage.manager.impl.prefix': string({ default: 'rsm.config.', notEmpty: true, ...REMOTE_STORAGE }),
     'remote.log.storage.system.enable': boolean({ default: false, ...REMOTE_STORAGE }),
 
-    'client.quota.callback.class': className({ default: null, ...QUOTAS }),
-    'controller.quota.window.num': int({ default: 11, min: 1, ...QUOTAS }),
-    'controller.quota.window.size.seconds': int({ default: 1, min: 1, ...QUOTAS }),
-    'quota.window.num': int({ default: 11, min: 1, ...QUOTAS }),
-    'quota.window.size.seconds': int({ default: 1, min: 1, ...QUOTAS }),
+    'client.quota.callback.class': className({ default: null, ...PLUGINS }),
 
     'kafka.metrics.polling.interval.secs': int({ default: 10, min: 1, ...METRICS }),
     'kafka.metrics.reporters': list({ default: [], ...METRICS }),
@@ -307,7 +300,6 @@ export function acceptedKeys(): ConfigTable {
     'internal.metadata.delete.delay.millis': long({ default: 60000, internal: true, ...OTHERS }),
     'internal.metadata.log.segment.bytes': int({ default: null, internal: true, ...OTHERS }),
     'internal.metadata.max.batch.size.in.bytes': int({ default: 8388608, internal: true, ...OTHERS }),
-    'max.connection.creation.rate': int({ default: INT_MAX, min: 0, update: 'cluster-wide', ...OTHERS }),
     'request.timeout.ms': int({ default: 30000, ...OTHERS }),
     'server.max.startup.time.ms': long({ default: LONG_MAX, min: 0, internal: true, ...OTHERS }),
     'socket.connection.setup.timeout.max.ms': long({ default: 30000, ...OTHERS }),

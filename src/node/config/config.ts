@@ -23,6 +23,7 @@ import { logConfig } from '../../log/log-config.ts'
 import { problemOfGroupBounds } from '../../metadata/broker-values.ts'
 import { netConfig } from '../../net/config.ts'
 import { quorumConfig } from '../../quorum/config.ts'
+import { quotaConfig } from '../../quota/config.ts'
 import { replicaConfig } from '../../replica/config.ts'
 import { securityConfig } from '../../security/config.ts'
 import { parseAdminListener, problemOfControls } from '../metrics/admin-server.ts'
@@ -81,6 +82,7 @@ export const brokerConfig = mergeTables(
   controllerConfig,
   quorumConfig,
   apiConfig,
+  quotaConfig,
   securityConfig,
 )
 export type BrokerConfig = ConfigOf<typeof brokerConfig>

@@ -4,6 +4,7 @@ import { controllerMetrics } from './controller.ts'
 import { groupMetrics } from './groups.ts'
 import { partitionMetrics } from './partitions.ts'
 import { quorumMetrics } from './quorum.ts'
+import { clientQuotaMetrics, connectionRateMetrics } from './quotas.ts'
 import { replicationMetrics } from './replication.ts'
 import { connectionMetrics, diskMetrics } from './saturation.ts'
 import { trafficMetrics } from './traffic.ts'
@@ -20,7 +21,11 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
   const { quorum, loader, controller, broker, logs, measurements } = components
   const nowMs = options.nowMs()
   const { image } = loader
-  const metrics = [...quorumMetrics(quorum, measurements, nowMs), ...diskMetrics(logs, nowMs)]
+  const metrics = [
+    ...quorumMetrics(quorum, measurements, nowMs),
+    ...diskMetrics(logs, nowMs),
+    ...clientQuotaMetrics(components.quotas, nowMs),
+  ]
   if (controller) {
     metrics.push(
       ...controllerMetrics({
@@ -44,6 +49,7 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
     ...measurements.requests.metrics(),
     ...measurements.loop.metrics(),
     ...connectionMetrics(server),
+    ...connectionRateMetrics(components.connectionRates, server, nowMs),
     ...(options.partitions ? partitionMetrics(options.nodeId, replicas) : []),
   ]
 }

@@ -1,0 +1,48 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { type IncomingRequest, isFromNode } from '../base/request.ts'
+import { type RequestUsage, withThrottleTime } from '../quota/request-usage.ts'
+import { mayOnCluster } from './authorize.ts'
+import { CloseConnection, type Handler, type RequestContext } from './handler.ts'
+import type { DecodedRequest, Respond } from './respond.ts'
+import type { Services } from './services.ts'
+
+/** Returns the context of a request, with its `usage` if a quota applies to it. */
+export function contextOf(services: Services, handler: Handler, incoming: IncomingRequest): RequestContext {
+  const { header, connection } = incoming
+  const clientId = header.clientId ?? ''
+  const context = { apiVersion: header.apiVersion, clientId, connection }
+  const usage = services.quotas?.usageOf(connection, clientId)
+  if (usage === undefined) return context
+  // A default quota must not slow down the cluster itself.
+  const isOfCluster =
+    isFromNode(connection) ||
+    handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
+    handler.key === API_KEY.WRITE_TXN_MARKERS
+  return isOfCluster && mayOnCluster(services, context, 'CLUSTER_ACTION') ? context : { ...context, usage }
+}
+
+/**
+ * Charges each request to the quotas of its client. If the client exceeds one, the response leaves at once with the
+ * throttle time, and the connection is not read for that time (KIP-219).
+ */
+export const throttled =
+  (respond: Respond): Respond =>
+  (decoded) => {
+    const { usage } = decoded.context
+    return usage === undefined ? respond(decoded) : charged(respond, decoded, usage)
+  }
+
+async function charged(respond: Respond, decoded: DecodedRequest, usage: RequestUsage): Promise<unknown> {
+  const { header, frame, connection } = decoded.incoming
+  if (header.apiKey === API_KEY.PRODUCE) usage.produced(frame.length)
+  const responding = respond(decoded)
+  usage.waits()
+  // Produce requests are pipelined: the next ones would start before this one has its response.
+  if (usage.throttleMs > 0) connection.mute?.(usage.throttleMs)
+  const response = await responding
+  if (response === null || response instanceof CloseConnection) return response
+  usage.answered()
+  const answer = withThrottleTime(response, usage)
+  if (answer.throttleTimeMs) connection.mute?.(answer.throttleTimeMs)
+  return answer
+}

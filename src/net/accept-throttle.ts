@@ -1,0 +1,96 @@
+import type { Socket } from '../base/network.ts'
+import type { Timer, Timers } from '../base/time.ts'
+
+/** Limits of the rate of new connections (KIP-612). Each call counts a connection. */
+export interface AcceptRates {
+  /** Returns 0, or the time after which a connection that exceeds the quota of its address is closed. */
+  refusalMs(listener: string, host: string): number
+  /** Returns how long a connection waits before it is accepted. */
+  delayMs(listener: string): number
+}
+
+export interface AcceptThrottleOptions {
+  readonly rates: AcceptRates
+  readonly timers: Timers
+  accept(socket: Socket, listener: string): void
+  /** Called for a connection that is closed because of the limit with this name. */
+  onRejected(socket: Socket, limit: string): void
+}
+
+/** Unread connections that wait on one listener, and that wait to be closed. Further ones are closed at once. */
+const MAX_HELD = 1000
+
+/** Holds new connections unread while a connection rate is exceeded. */
+export class AcceptThrottle {
+  readonly #options: AcceptThrottleOptions
+  /** Connections of each listener that wait, in their order. The first has the timer. */
+  readonly #queues = new Map<string, Socket[]>()
+  readonly #refused = new Set<Socket>()
+  readonly #timers = new Set<Timer>()
+
+  constructor(options: AcceptThrottleOptions) {
+    this.#options = options
+  }
+
+  offer(socket: Socket, listener: string): void {
+    const { rates, onRejected } = this.#options
+    const refusalMs = rates.refusalMs(listener, socket.remote.host)
+    const queue = this.#queues.get(listener)
+    if (refusalMs > 0) {
+      onRejected(socket, 'connection_creation_rate')
+      this.#refuse(socket, refusalMs)
+    } else if (queue === undefined) {
+      this.#acceptInTurn(listener, [socket])
+    } else if (queue.length < MAX_HELD) {
+      queue.push(socket)
+    } else {
+      onRejected(socket, 'max.connection.creation.rate')
+      socket.destroy()
+    }
+  }
+
+  /** Closes all connections that wait. */
+  close(): void {
+    for (const timer of this.#timers) timer.cancel()
+    for (const socket of [...this.#refused, ...[...this.#queues.values()].flat()]) socket.destroy()
+    for (const held of [this.#timers, this.#refused, this.#queues]) held.clear()
+  }
+
+  /** The delay slows down a client that connects again as soon as its connection closes. */
+  #refuse(socket: Socket, delayMs: number): void {
+    if (this.#refused.size >= MAX_HELD) {
+      socket.destroy()
+      return
+    }
+    this.#refused.add(socket)
+    this.#after(delayMs, () => {
+      this.#refused.delete(socket)
+      socket.destroy()
+    })
+  }
+
+  #acceptInTurn(listener: string, queue: Socket[]): void {
+    const { rates, accept } = this.#options
+    while (queue.length > 0) {
+      const delayMs = rates.delayMs(listener)
+      if (delayMs > 0) {
+        this.#queues.set(listener, queue)
+        this.#after(delayMs, () => {
+          accept(queue.shift()!, listener)
+          this.#acceptInTurn(listener, queue)
+        })
+        return
+      }
+      accept(queue.shift()!, listener)
+    }
+    this.#queues.delete(listener)
+  }
+
+  #after(delayMs: number, task: () => void): void {
+    const timer = this.#options.timers.after(delayMs, () => {
+      this.#timers.delete(timer)
+      task()
+    })
+    this.#timers.add(timer)
+  }
+}

@@ -1,0 +1,78 @@
+import { gauge, type Metric, type RecentValues, type Sample } from '../../base/metrics.ts'
+import type { NetServer } from '../../net/server.ts'
+import type { ClientQuotas } from '../../quota/client-quotas.ts'
+import type { ConnectionRates } from '../../quota/connection-rates.ts'
+import { namesOfMeter } from '../../quota/limits.ts'
+import type { MeterTable, RateMeter } from '../../quota/meters.ts'
+
+const QUOTA = 'kafka_server_quota'
+const SOCKETS = 'kafka_server_socket_server_metrics'
+
+const averageOf = (values: RecentValues, nowMs: number): number => values.average(nowMs) || 0
+
+/** Returns a series for each meter of a user or client id. Clients without a quota have none. */
+export function clientQuotaMetrics({ meters }: ClientQuotas, nowMs: number): Metric[] {
+  const samples = <Meter>(resource: string, table: MeterTable<Meter>, read: (meter: Meter) => number): Sample[] =>
+    table.list(nowMs).map(([key, meter]) => ({ value: read(meter), labels: { resource, ...namesOfMeter(key) } }))
+  const rate = (meter: RateMeter) => meter.perSecond(nowMs)
+  const throttleTime = (meter: RateMeter) => averageOf(meter.throttleTimes, nowMs)
+  const { produce, fetch, request, mutation } = meters
+  return [
+    gauge(`${QUOTA}_byte_rate`, 'Bytes per second of clients with a quota.', [
+      ...samples('Produce', produce, rate),
+      ...samples('Fetch', fetch, rate),
+    ]),
+    gauge(
+      `${QUOTA}_request_time`,
+      'Percent of the time of the event loop that clients with a quota use.',
+      samples('Request', request, rate),
+    ),
+    gauge(
+      `${QUOTA}_mutation_rate`,
+      'Partitions per second that clients with a quota create or delete.',
+      samples('ControllerMutation', mutation, rate),
+    ),
+    gauge(
+      `${QUOTA}_tokens`,
+      'Partitions that clients with a quota may still create or delete at once.',
+      samples('ControllerMutation', mutation, (meter) => meter.tokens(nowMs)),
+    ),
+    gauge(`${QUOTA}_throttle_time`, 'Average milliseconds of recent throttle times.', [
+      ...samples('Produce', produce, throttleTime),
+      ...samples('Fetch', fetch, throttleTime),
+      ...samples('Request', request, throttleTime),
+      ...samples('ControllerMutation', mutation, throttleTime),
+    ]),
+  ]
+}
+
+export function connectionRateMetrics(rates: ConnectionRates, { connections }: NetServer, nowMs: number): Metric[] {
+  const listeners = [...rates.listeners].map(([listener, meters]) => ({ labels: { listener }, ...meters }))
+  return [
+    gauge(
+      `${SOCKETS}_broker_connection_accept_rate`,
+      'New connections per second that count for max.connection.creation.rate.',
+      rates.broker.perSecond(nowMs),
+    ),
+    gauge(
+      `${SOCKETS}_connection_accept_rate`,
+      'New connections per second.',
+      listeners.map(({ labels, accepted }) => ({ labels, value: accepted.perSecond(nowMs) })),
+    ),
+    gauge(
+      `${SOCKETS}_connection_accept_throttle_time`,
+      'Average milliseconds that recent connections waited for max.connection.creation.rate.',
+      listeners.map(({ labels, accepted }) => ({ labels, value: averageOf(accepted.throttleTimes, nowMs) })),
+    ),
+    gauge(
+      `${SOCKETS}_ip_connection_accept_throttle_time`,
+      'Average milliseconds after which recent connections were closed for the quota of their address.',
+      listeners.map(({ labels, addressThrottleTimes }) => ({ labels, value: averageOf(addressThrottleTimes, nowMs) })),
+    ),
+    gauge(
+      `${QUOTA}_muted_connections`,
+      'Connections that are not read because their client has exceeded a quota.',
+      [...connections].filter(({ isMuted }) => isMuted).length,
+    ),
+  ]
+}

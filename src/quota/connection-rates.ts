@@ -1,0 +1,102 @@
+import { canonicalAddress } from '../base/ip-address.ts'
+import { RecentValues } from '../base/metrics.ts'
+import type { Clock } from '../base/time.ts'
+import { entityOfQuotaKey, QUOTA_ENTITY } from '../metadata/client-quotas.ts'
+import type { MetadataImage, SecurityImage } from '../metadata/image.ts'
+import { type QuotaConfig, UNLIMITED_RATE, windowsOf } from './config.ts'
+import { MeterTable, RateMeter, type Windows } from './meters.ts'
+
+const MAX_RATE = 'max.connection.creation.rate'
+const IP_QUOTA = 'connection_creation_rate'
+
+export interface ConnectionRatesOptions {
+  readonly clock: Clock
+  /** Current values of the broker. */
+  readonly config: QuotaConfig
+  /** Static keys with the prefix `listener.name.`, as text. */
+  readonly ofListeners: ReadonlyMap<string, string>
+  /** Listener to which the limit of the broker does not apply: that between brokers, unless it is the only one. */
+  readonly protectedListener: string | undefined
+  image(): MetadataImage
+}
+
+/** Measures new connections against the limits of the broker, of their listener and of their address (KIP-612). */
+export class ConnectionRates {
+  readonly broker: RateMeter
+  readonly listeners = new Map<string, { readonly accepted: RateMeter; readonly addressThrottleTimes: RecentValues }>()
+  readonly #addresses: MeterTable<RateMeter>
+  readonly #options: ConnectionRatesOptions
+  readonly #windows: Windows
+  #addressLimits: { readonly of: SecurityImage['quotas']; readonly limits: Map<string | null, number> } | undefined
+
+  constructor(options: ConnectionRatesOptions) {
+    this.#options = options
+    this.#windows = windowsOf(options.config, 'quota')
+    this.broker = new RateMeter(this.#windows)
+    this.#addresses = new MeterTable(() => new RateMeter(this.#windows))
+  }
+
+  /** Counts a connection for its address. Returns 0, or the time after which the excess connection must be closed. */
+  refusalMs(listener: string, host: string): number {
+    const limits = this.#limitsOfAddresses()
+    if (limits.size === 0) return 0
+    const address = canonicalAddress(host)
+    const limit = limits.get(address) ?? limits.get(null)
+    if (limit === undefined) return 0
+    const nowMs = this.#options.clock.monotonicMs()
+    const meter = this.#addresses.use(address, nowMs)
+    const delayMs = this.#count(meter, limit, nowMs)
+    if (delayMs === 0) return 0
+    meter.record(-1, nowMs)
+    this.#of(listener).addressThrottleTimes.record(delayMs, nowMs)
+    return delayMs
+  }
+
+  /** Counts a connection for the broker and its listener. Returns how long it, and the next ones, must wait. */
+  delayMs(listener: string): number {
+    const { clock, config, protectedListener } = this.#options
+    const nowMs = clock.monotonicMs()
+    const { accepted } = this.#of(listener)
+    const delayMs = Math.max(
+      listener === protectedListener ? 0 : this.#count(this.broker, config[MAX_RATE], nowMs),
+      this.#count(accepted, this.#limitOfListener(listener), nowMs),
+    )
+    if (delayMs > 0) accepted.throttleTimes.record(delayMs, nowMs)
+    return delayMs
+  }
+
+  /** Returns the throttle time, which is one window at most. */
+  #count(meter: RateMeter, limit: number, nowMs: number): number {
+    meter.record(1, nowMs)
+    return Math.min(meter.excessMs(limit, nowMs), this.#windows.sizeMs)
+  }
+
+  #of(listener: string) {
+    let meters = this.listeners.get(listener)
+    if (meters === undefined) {
+      meters = { accepted: new RateMeter(this.#windows), addressThrottleTimes: new RecentValues() }
+      this.listeners.set(listener, meters)
+    }
+    return meters
+  }
+
+  #limitOfListener(listener: string): number {
+    const limit = Number(this.#options.ofListeners.get(`listener.name.${listener.toLowerCase()}.${MAX_RATE}`))
+    return limit >= 0 ? limit : UNLIMITED_RATE
+  }
+
+  /** Returns the quotas by canonical address; the default has the key null. */
+  #limitsOfAddresses(): ReadonlyMap<string | null, number> {
+    const { quotas } = this.#options.image().security
+    if (this.#addressLimits?.of === quotas) return this.#addressLimits.limits
+    const limits = new Map<string | null, number>()
+    for (const [key, values] of quotas) {
+      const limit = values.get(IP_QUOTA)
+      if (limit === undefined) continue
+      const name = entityOfQuotaKey(key).get(QUOTA_ENTITY.IP) ?? null
+      limits.set(name === 'localhost' ? '127.0.0.1' : name && canonicalAddress(name), limit)
+    }
+    this.#addressLimits = { of: quotas, limits }
+    return limits
+  }
+}

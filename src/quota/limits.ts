@@ -1,0 +1,66 @@
+import { createHash } from 'node:crypto'
+import { QUOTA_ENTITY, type QuotaEntity, quotaKey } from '../metadata/client-quotas.ts'
+import type { SecurityImage } from '../metadata/image.ts'
+
+const QUOTA_NAMES = [
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'request_percentage',
+  'controller_mutation_rate',
+] as const
+export type QuotaName = (typeof QUOTA_NAMES)[number]
+
+/** One quota as it applies to a client. */
+export interface Limit {
+  readonly perSecond: number
+  /** Key of the meter. Clients with the same key share the quota. */
+  readonly meter: string
+}
+
+export type Limits = Readonly<Partial<Record<QuotaName, Limit>>>
+
+/** Longer names are replaced by their hash in the key of a meter: a client id can have 32 kB. */
+const MAX_NAME_LENGTH = 200
+
+/** A name, null for the default, or undefined if the entity has no part of this type. */
+type Part = string | null | undefined
+
+/**
+ * Returns the quotas of a client; undefined if it has none. For each quota the most specific entity counts (KIP-55).
+ * Clients share a meter if they agree in the types that this entity has, so a default gives each name its own.
+ */
+export function limitsOf(quotas: SecurityImage['quotas'], user: string, clientId: string): Limits | undefined {
+  let limits: Partial<Record<QuotaName, Limit>> | undefined
+  // As in Apache Kafka, an empty client id matches no quota of client ids, not even the default.
+  const idParts: Part[] = clientId === '' ? [undefined] : [clientId, null, undefined]
+  for (const userPart of [user, null, undefined]) {
+    for (const idPart of idParts) {
+      const values = quotas.get(quotaKey(entityOf(userPart, idPart)))
+      if (values === undefined) continue
+      const meter = meterKey(userPart === undefined ? '' : user, idPart === undefined ? '' : clientId)
+      for (const name of QUOTA_NAMES.filter((name) => values.has(name))) {
+        limits ??= {}
+        limits[name] ??= { perSecond: values.get(name)!, meter }
+      }
+    }
+  }
+  return limits
+}
+
+function entityOf(user: Part, clientId: Part): QuotaEntity {
+  const entity = new Map<string, string | null>()
+  if (clientId !== undefined) entity.set(QUOTA_ENTITY.CLIENT_ID, clientId)
+  if (user !== undefined) entity.set(QUOTA_ENTITY.USER, user)
+  return entity
+}
+
+const shortName = (name: string): string =>
+  name.length <= MAX_NAME_LENGTH ? name : `sha256:${createHash('sha256').update(name).digest('hex')}`
+
+const meterKey = (user: string, clientId: string): string => JSON.stringify([shortName(user), shortName(clientId)])
+
+/** Returns the names in the key of a meter; a name that the quota does not tell apart is empty. */
+export function namesOfMeter(key: string): { user: string; clientId: string } {
+  const [user, clientId] = JSON.parse(key) as [string, string]
+  return { user, clientId }
+}

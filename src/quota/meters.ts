@@ -1,0 +1,108 @@
+import { RecentValues } from '../base/metrics.ts'
+import { WindowedRate } from '../base/windowed-rate.ts'
+
+export interface Windows {
+  readonly count: number
+  readonly sizeMs: number
+}
+
+/** Measures what a client, or a group of clients, uses of one quota. */
+export class RateMeter {
+  /** Throttle times that clients of this meter were given. */
+  readonly throttleTimes = new RecentValues()
+  readonly #rate: WindowedRate
+
+  constructor({ sizeMs, count }: Windows) {
+    this.#rate = new WindowedRate(sizeMs, count)
+  }
+
+  record(value: number, nowMs: number): void {
+    this.#rate.record(value, nowMs)
+  }
+
+  /** Returns the sum of the values in the windows. */
+  used(nowMs: number): number {
+    return this.#rate.sum(nowMs)
+  }
+
+  perSecond(nowMs: number): number {
+    return (this.#rate.sum(nowMs) * 1000) / this.#rate.paddedSpanMs(nowMs)
+  }
+
+  /** Returns how long a client must pause until the measured rate is down to `limit` per second; 0 within the limit. */
+  excessMs(limit: number, nowMs: number): number {
+    return Math.max(0, Math.round((this.#rate.sum(nowMs) * 1000) / limit - this.#rate.paddedSpanMs(nowMs)))
+  }
+}
+
+/** Meter of controller mutations: a token bucket that one operation can overdraw (KIP-599). */
+export class MutationMeter extends RateMeter {
+  readonly #burstSeconds: number
+  #tokens = Number.POSITIVE_INFINITY
+  #refilledMs = 0
+  #limit = 0
+
+  constructor(windows: Windows) {
+    super(windows)
+    this.#burstSeconds = (windows.count * windows.sizeMs) / 1000
+  }
+
+  /** Returns the balance at `limit` tokens per second. Default: the limit of the last call. */
+  tokens(nowMs: number, limit = this.#limit): number {
+    this.#tokens = Math.min(limit * this.#burstSeconds, this.#tokens + (limit * (nowMs - this.#refilledMs)) / 1000)
+    this.#refilledMs = nowMs
+    this.#limit = limit
+    return this.#tokens
+  }
+
+  take(count: number, limit: number, nowMs: number): void {
+    this.#tokens = this.tokens(nowMs, limit) - count
+    this.record(count, nowMs)
+  }
+
+  /** Returns the time until the balance is not negative any more. */
+  override excessMs(limit: number, nowMs: number): number {
+    return Math.max(0, Math.round((-this.tokens(nowMs, limit) * 1000) / limit))
+  }
+}
+
+/** Meters of one kind that a node keeps. Clients choose their own ids, so there can be any number of names. */
+export const MAX_METERS = 10_000
+/** Time after which an unused meter is dropped, as in Apache Kafka. */
+const IDLE_MS = 3_600_000
+
+/** Meters by key. When the table is full, the meter that was unused for the longest time is dropped. */
+export class MeterTable<Meter> {
+  /** In the order of their last use. */
+  readonly #entries = new Map<string, { readonly meter: Meter; usedMs: number }>()
+  readonly #create: () => Meter
+
+  constructor(create: () => Meter) {
+    this.#create = create
+  }
+
+  use(key: string, nowMs: number): Meter {
+    let entry = this.#entries.get(key)
+    if (entry === undefined) {
+      this.#drop(MAX_METERS - 1, nowMs)
+      entry = { meter: this.#create(), usedMs: nowMs }
+    } else {
+      this.#entries.delete(key)
+      entry.usedMs = nowMs
+    }
+    this.#entries.set(key, entry)
+    return entry.meter
+  }
+
+  list(nowMs: number): [key: string, meter: Meter][] {
+    this.#drop(MAX_METERS, nowMs)
+    return [...this.#entries].map(([key, { meter }]) => [key, meter])
+  }
+
+  #drop(keep: number, nowMs: number): void {
+    for (const [key, { usedMs }] of this.#entries) {
+      if (this.#entries.size <= keep && nowMs - usedMs < IDLE_MS) return
+      this.#entries.delete(key)
+    }
+  }
+}

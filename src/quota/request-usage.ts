@@ -1,0 +1,141 @@
+import type { Clock } from '../base/time.ts'
+import type { Limit, Limits } from './limits.ts'
+import type { MeterTable, MutationMeter, RateMeter, Windows } from './meters.ts'
+
+/** The meters of a node, by quota. */
+export interface ClientMeters {
+  readonly windows: Windows
+  readonly produce: MeterTable<RateMeter>
+  readonly fetch: MeterTable<RateMeter>
+  /** Percent of a second that the event loop has worked for requests. */
+  readonly request: MeterTable<RateMeter>
+  readonly mutation: MeterTable<MutationMeter>
+}
+
+/** Largest value of the field ThrottleTimeMs. */
+const MAX_THROTTLE_MS = 2 ** 31 - 1
+
+/** Charges one request to the quotas of its client, and finds its throttle time: the longest of all quotas. */
+export class RequestUsage {
+  #limits: Limits
+  readonly #meters: ClientMeters
+  readonly #clock: Clock
+  #throttleMs = 0
+  /** When the event loop last began to work for the request, and how long it has worked before. */
+  #workBeganMs: number
+  #workedMs = 0
+  /** Bytes that `admitFetch` has charged. */
+  #fetchedBytes: number | undefined
+
+  constructor(limits: Limits, meters: ClientMeters, clock: Clock) {
+    this.#limits = limits
+    this.#meters = meters
+    this.#clock = clock
+    this.#workBeganMs = clock.monotonicMs()
+  }
+
+  /** Time for which the client must pause because of what was charged so far. */
+  get throttleMs(): number {
+    return this.#throttleMs
+  }
+
+  /** Charges nothing from now on. */
+  exempt(): void {
+    this.#limits = {}
+  }
+
+  /** Charges a Produce request. Its records are stored even if it exceeds the quota. */
+  produced(bytes: number): void {
+    const limit = this.#limits.producer_byte_rate
+    if (limit !== undefined) this.#charge(this.#meters.produce, limit, bytes)
+  }
+
+  /** Size of the largest Fetch response that a client with an empty meter can get without being throttled. */
+  get maxFetchBytes(): number {
+    const { count, sizeMs } = this.#meters.windows
+    const perSecond = this.#limits.consumer_byte_rate?.perSecond ?? Number.POSITIVE_INFINITY
+    return Math.floor((perSecond * Math.max(1, count - 1) * sizeMs) / 1000)
+  }
+
+  /** Charges the records of a Fetch response, or returns false if they exceed the quota and must be left out. */
+  admitFetch(records: readonly Uint8Array[]): boolean {
+    const limit = this.#limits.consumer_byte_rate
+    if (limit === undefined) return true
+    const nowMs = this.#clock.monotonicMs()
+    const meter = this.#meters.fetch.use(limit.meter, nowMs)
+    const bytes = sizeOf(records)
+    const wasQuiet = meter.used(nowMs) < limit.perSecond
+    meter.record(bytes, nowMs)
+    // Apache Kafka never delivers a batch that is larger than all windows allow. Here the client pauses after it.
+    const isOversized = bytes > this.maxFetchBytes && wasQuiet
+    const throttleMs = isOversized
+      ? Math.round((bytes * 1000) / limit.perSecond)
+      : meter.excessMs(limit.perSecond, nowMs)
+    this.#throttle(meter, throttleMs, nowMs)
+    if (throttleMs > 0 && !isOversized) meter.record(-bytes, nowMs)
+    else this.#fetchedBytes = bytes
+    return this.#fetchedBytes !== undefined
+  }
+
+  /**
+   * Charges partitions that are created or deleted (KIP-599).
+   * @param isStrict whether the client knows THROTTLING_QUOTA_EXCEEDED; other clients are only throttled
+   * @returns false if the quota is overdrawn, and the partitions must not be changed
+   */
+  admitMutation(partitions: number, isStrict: boolean): boolean {
+    const limit = this.#limits.controller_mutation_rate
+    if (limit === undefined) return true
+    const nowMs = this.#clock.monotonicMs()
+    const meter = this.#meters.mutation.use(limit.meter, nowMs)
+    const isAdmitted = !isStrict || meter.tokens(nowMs, limit.perSecond) >= 0
+    if (isAdmitted) meter.take(partitions, limit.perSecond, nowMs)
+    if (!isAdmitted || !isStrict) this.#throttle(meter, meter.excessMs(limit.perSecond, nowMs), nowMs)
+    return isAdmitted
+  }
+
+  /** Stops counting time: the request waits for replicas, records or other members. */
+  waits(): void {
+    this.#workedMs = this.#clock.monotonicMs() - this.#workBeganMs
+  }
+
+  /** Charges the time in which the request was decoded and handled (KIP-124). Throttles for one window at most. */
+  answered(): void {
+    const limit = this.#limits.request_percentage
+    if (limit === undefined) return
+    this.#charge(this.#meters.request, limit, asPercent(this.#workedMs), this.#meters.windows.sizeMs)
+    this.#workBeganMs = this.#clock.monotonicMs()
+  }
+
+  /** Charges the time for encoding the response, and its bytes besides records. These throttle only later requests. */
+  encoded(chunks: readonly Uint8Array[]): void {
+    const { consumer_byte_rate: fetch, request_percentage: request } = this.#limits
+    const nowMs = this.#clock.monotonicMs()
+    if (fetch !== undefined && this.#fetchedBytes !== undefined)
+      this.#meters.fetch.use(fetch.meter, nowMs).record(Math.max(0, sizeOf(chunks) - this.#fetchedBytes), nowMs)
+    if (request !== undefined)
+      this.#meters.request.use(request.meter, nowMs).record(asPercent(nowMs - this.#workBeganMs), nowMs)
+  }
+
+  #charge(table: MeterTable<RateMeter>, limit: Limit, value: number, maxThrottleMs = MAX_THROTTLE_MS): void {
+    const nowMs = this.#clock.monotonicMs()
+    const meter = table.use(limit.meter, nowMs)
+    meter.record(value, nowMs)
+    this.#throttle(meter, Math.min(meter.excessMs(limit.perSecond, nowMs), maxThrottleMs), nowMs)
+  }
+
+  #throttle(meter: RateMeter, throttleMs: number, nowMs: number): void {
+    if (throttleMs === 0) return
+    meter.throttleTimes.record(throttleMs, nowMs)
+    this.#throttleMs = Math.min(Math.max(this.#throttleMs, throttleMs), MAX_THROTTLE_MS)
+  }
+}
+
+/** Returns the response with the longer of two throttle times: that of `usage`, and that of a controller in it. */
+export function withThrottleTime(response: unknown, usage: RequestUsage): { readonly throttleTimeMs?: number } {
+  const given = response as { readonly throttleTimeMs?: number }
+  return usage.throttleMs > (given.throttleTimeMs ?? 0) ? { ...given, throttleTimeMs: usage.throttleMs } : given
+}
+
+const asPercent = (durationMs: number): number => (durationMs * 100) / 1000
+
+const sizeOf = (chunks: readonly Uint8Array[]): number => chunks.reduce((sum, { length }) => sum + length, 0)

@@ -1,0 +1,45 @@
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { defaultsOf } from '../../src/base/config.ts'
+import { quotaKey } from '../../src/metadata/client-quotas.ts'
+import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
+import { quotaConfig } from '../../src/quota/config.ts'
+import { ConnectionRates, type ConnectionRatesOptions } from '../../src/quota/connection-rates.ts'
+import { memoryServer, type RawClient, replyTo, smallRequest } from '../net/harness.ts'
+
+/** Opens twelve connections at one instant, each with a request. */
+async function twelveClients(options: Partial<ConnectionRatesOptions>) {
+  const made = await memoryServer({ dispatch: (request) => replyTo(request) })
+  const defaults = { clock: made.time, config: defaultsOf(quotaConfig), image: () => EMPTY_IMAGE }
+  made.server.limitAcceptRates(
+    new ConnectionRates({ ...defaults, ofListeners: new Map(), protectedListener: undefined, ...options }),
+  )
+  const clients: RawClient[] = []
+  while (clients.length < 12) clients.push(await made.connect())
+  for (const client of clients) client.send(smallRequest(API_KEY.METADATA, 1))
+  await made.settle()
+  return { ...made, clients, served: () => clients.filter(({ answers }) => answers.length > 0).length }
+}
+
+t.test('connections above the rate of the broker or listener wait, one after the other', async (t) => {
+  const config = { ...defaultsOf(quotaConfig), 'max.connection.creation.rate': 1 }
+  const ofListeners = new Map([['listener.name.plaintext.max.connection.creation.rate', '1']])
+  for (const options of [{ config }, { ofListeners }]) {
+    const { time, served } = await twelveClients(options)
+    for (const count of [10, 11, 12]) {
+      t.equal(served(), count)
+      await time.run(1000)
+    }
+  }
+  t.equal((await twelveClients({ config, protectedListener: 'PLAINTEXT' })).served(), 12, 'but not those of brokers')
+})
+
+t.test('connections above the quota of their address are closed unread after the throttle time', async (t) => {
+  const quotas = new Map([[quotaKey(new Map([['ip', null]])), new Map([['connection_creation_rate', 1]])]])
+  const image = { ...EMPTY_IMAGE, security: { ...EMPTY_IMAGE.security, quotas } }
+  const { time, clients, served, warnings } = await twelveClients({ image: () => image })
+  t.notOk(clients.some(({ closed }) => closed))
+  await time.run(1000)
+  t.same([served(), clients.filter(({ closed }) => closed).length], [10, 2])
+  t.match(warnings, [/rejected: too many new connections \(connection_creation_rate\)/])
+})
