@@ -6,30 +6,34 @@ interface Pending {
   readonly timer: Timer
 }
 
-/** By how much the wall clock was ahead of the real time since `sinceMs`, which is a real time. */
+/** From the real time `sinceMs` on, the wall clock is ahead by `aheadMs`. */
 interface Step {
   readonly sinceMs: number
   readonly aheadMs: number
 }
 
-/** Without any steps of a test. */
+/** The steps of a clock that no test has set forward. */
 export const REAL_TIME: readonly Step[] = [{ sinceMs: Number.NEGATIVE_INFINITY, aheadMs: 0 }]
+
+/** The timers of groups are `sessions`: a test can leave them out when it sets the clock forward. */
+type TimerKind = 'all' | 'sessions'
 
 /** How far a test has set one or more clocks forward. */
 export class ClockShift {
-  /** Newest last. Can be set to earlier ones, so that the wall clock returns to that time. */
+  /** Newest last. Assigning earlier steps sets the wall clock back. */
   steps = REAL_TIME
-  /** The monotonic clock never returns. */
-  monotonicAheadMs = 0
+  /** How far the monotonic clocks are ahead, which never go back. */
+  readonly monotonicAheadMs: Record<TimerKind, number> = { all: 0, sessions: 0 }
 
   get aheadMs(): number {
     return this.steps.at(-1)!.aheadMs
   }
 
-  /** @param realMs the real time, from which the clocks are ahead by another `ms` */
-  add(ms: number, realMs: number): void {
+  /** Sets the clocks forward by `ms`, at the real time `realMs`. */
+  add(ms: number, realMs: number, keepSessions = false): void {
     this.steps = [...this.steps, { sinceMs: realMs, aheadMs: this.aheadMs + ms }]
-    this.monotonicAheadMs += ms
+    this.monotonicAheadMs.all += ms
+    if (!keepSessions) this.monotonicAheadMs.sessions += ms
   }
 
   aheadAt(realMs: number): number {
@@ -42,26 +46,28 @@ export class AdjustableTime implements Clock, Timers {
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #pending = new Set<Pending>()
-  readonly shift: ClockShift
+  readonly #shift: ClockShift
+  readonly #kind: TimerKind
 
-  constructor(system: { readonly clock: Clock; readonly timers: Timers }, shift = new ClockShift()) {
+  constructor(system: { readonly clock: Clock; readonly timers: Timers }, shift: ClockShift, kind: TimerKind = 'all') {
     this.#clock = system.clock
     this.#timers = system.timers
-    this.shift = shift
+    this.#shift = shift
+    this.#kind = kind
   }
 
   wallMs(): number {
-    return this.#clock.wallMs() + this.shift.aheadMs
+    return this.#clock.wallMs() + this.#shift.aheadMs
   }
 
   monotonicMs(): number {
-    return this.#clock.monotonicMs() + this.shift.monotonicAheadMs
+    return this.#clock.monotonicMs() + this.#shift.monotonicAheadMs[this.#kind]
   }
 
   ageMs(timestampMs: number): number {
     const realMs = this.#clock.wallMs()
-    // A time that is still to come is from a broker's clock, any other one from that of a producer.
-    const aheadMs = timestampMs > realMs ? 0 : this.shift.aheadAt(timestampMs)
+    // A timestamp in the real future is from the broker's clock. Producers keep the real time.
+    const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }
 
@@ -87,13 +93,7 @@ export class AdjustableTime implements Clock, Timers {
     this.#timers.soon(task)
   }
 
-  /** Sets both clocks forward, and runs the tasks that are due by then, each once, in the order of their time. */
-  advance(ms: number): void {
-    this.shift.add(ms, this.#clock.wallMs())
-    this.runDue()
-  }
-
-  /** Runs what is due after the clocks were set forward. */
+  /** Runs the tasks that are due since the clocks were set forward, each once, in the order of their time. */
   runDue(): void {
     const nowMs = this.monotonicMs()
     const due = [...this.#pending].filter(({ dueMs }) => dueMs <= nowMs).sort((one, other) => one.dueMs - other.dueMs)

@@ -1,52 +1,72 @@
-import type { RequestLog } from '../api/activity/request-log.ts'
+import { RequestLog } from '../api/activity/request-log.ts'
 import { apiKeyOf } from '../api/faults/faults.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
+import type { TransactionDescription } from '../coordinator/transaction/ports.ts'
 import { formatHostPort } from '../net/listener.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
+import { transactionsOf } from './cluster-view.ts'
 import type { Activity, ConnectedClient, SeenGroupEvent, SeenProducer, SeenTransaction } from './controls.ts'
 
 const MAX_EVENTS = 1000
 
-/** Keeps the last joins and rebalances. */
-export class GroupEvents {
-  #events: SeenGroupEvent[] = []
+/** Records the requests and group events of a broker or a cluster, and lists its clients. */
+export class ActivityLog {
+  readonly requestLog = new RequestLog()
+  readonly #brokers: () => readonly BrokerPart[]
   readonly #wallMs: () => number
+  #events: SeenGroupEvent[] = []
+  /**
+   * The transactions and producers at the last reset, which are not listed until they change. The broker keeps them, so
+   * that their clients can go on.
+   */
+  #earlier: ReadonlySet<string> = new Set()
 
-  constructor(wallMs: () => number) {
+  /** @param brokers returns the running brokers */
+  constructor(brokers: () => readonly BrokerPart[], wallMs: () => number) {
+    this.#brokers = brokers
     this.#wallMs = wallMs
   }
 
-  readonly add = (event: GroupEvent): void => {
+  readonly activity: Activity = {
+    requests: (filter) => {
+      if (filter?.api !== undefined) apiKeyOf(filter.api)
+      return this.requestLog.list(filter)
+    },
+    clients: () => this.#brokers().flatMap(clientsOf),
+    groupEvents: (groupId) =>
+      this.#events.slice(-MAX_EVENTS).filter((event) => groupId === undefined || event.groupId === groupId),
+    producers: () => this.#producers().filter((producer) => !this.#earlier.has(producerKey(producer))),
+    transactions: () =>
+      this.#transactions()
+        .filter((transaction) => !this.#earlier.has(transactionKey(transaction)))
+        .map(seenTransaction),
+  }
+
+  readonly addGroupEvent = (event: GroupEvent): void => {
     this.#events.push({ at: new Date(this.#wallMs()), ...event })
     if (this.#events.length === 2 * MAX_EVENTS) this.#events = this.#events.slice(-MAX_EVENTS)
   }
 
-  list(groupId?: string): SeenGroupEvent[] {
-    return this.#events.slice(-MAX_EVENTS).filter((event) => groupId === undefined || event.groupId === groupId)
-  }
-
   clear(): void {
+    this.requestLog.clear()
     this.#events = []
+    this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])
+  }
+
+  #producers(): SeenProducer[] {
+    return this.#brokers().flatMap(producersOf)
+  }
+
+  #transactions(): TransactionDescription[] {
+    return this.#brokers().flatMap((broker) => transactionsOf(broker))
   }
 }
 
-/** The requests and group events that a broker or a cluster records under test. */
-export interface ActivityLog {
-  readonly requests: RequestLog
-  readonly groupEvents: GroupEvents
-}
+const producerKey = (producer: SeenProducer): string => JSON.stringify(producer)
 
-/** @param brokers returns the running brokers */
-export const activityOf = ({ requests, groupEvents }: ActivityLog, brokers: () => readonly BrokerPart[]): Activity => ({
-  requests: (filter) => {
-    if (filter?.api !== undefined) apiKeyOf(filter.api)
-    return requests.list(filter)
-  },
-  clients: () => brokers().flatMap(clientsOf),
-  groupEvents: (groupId) => groupEvents.list(groupId),
-  producers: () => brokers().flatMap(producersOf),
-  transactions: () => brokers().flatMap(transactionsOf),
-})
+/** Without the state: an abort by the reset may complete later. */
+const transactionKey = ({ transactionalId, producerId, producerEpoch, startMs }: TransactionDescription): string =>
+  JSON.stringify([transactionalId, producerId, producerEpoch, startMs])
 
 const clientsOf = ({ server }: BrokerPart): ConnectedClient[] =>
   [...server.connections].map(({ clientId, remote, softwareName, softwareVersion }) => ({
@@ -70,13 +90,8 @@ const producersOf = ({ replicas }: BrokerPart): SeenProducer[] =>
       })),
     )
 
-function transactionsOf({ transactions }: BrokerPart): SeenTransaction[] {
-  const listed = transactions.list({ states: [], producerIds: [], openForMs: -1 })
-  if (typeof listed === 'number') return []
-  return listed.map(({ transactionalId, state, producerId, producerEpoch }) => {
-    const found = transactions.describe(transactionalId)
-    const partitions = typeof found === 'number' ? [] : found.partitions
-    const names = partitions.map(({ topic, partition }) => `${topic}-${partition}`)
-    return { transactionalId, state, producerId, epoch: producerEpoch, partitions: names }
-  })
+function seenTransaction(transaction: TransactionDescription): SeenTransaction {
+  const { transactionalId, state, producerId, producerEpoch: epoch } = transaction
+  const partitions = transaction.partitions.map(({ topic, partition }) => `${topic}-${partition}`)
+  return { transactionalId, state, producerId, epoch, partitions }
 }

@@ -2,12 +2,12 @@ import type { RequestFilter, SeenRequest } from '../api/activity/seen-request.ts
 import type { Faults } from '../api/faults/fault.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
 
-// What a test sees. The declarations of the package are made of these, so they import no other parts of the broker.
+// The types that tests use. They become the declarations of the package, and so import no other parts of the broker.
 
 export interface ConnectedClient {
   readonly clientId: string
   readonly address: string
-  /** Name and version of the client library, if it has told them; see KIP-511. */
+  /** Name and version of the client library, if the client has sent them (KIP-511). */
   readonly software: string | null
 }
 
@@ -36,12 +36,12 @@ export interface SeenTransaction {
   readonly partitions: readonly string[]
 }
 
-/** What clients have done, and which are there. */
+/** The connected clients, and what clients have done since the start or the last reset. */
 export interface Activity {
-  /** The last 100 requests of each client id, in their order. */
-  requests(filter?: RequestFilter): SeenRequest[]
+  /** The last 100 requests of each client id and API, oldest first. */
+  requests<Api extends string = string>(filter?: RequestFilter<Api>): SeenRequest[]
   clients(): ConnectedClient[]
-  /** Joins of members and rebalances with their reasons; the last 1,000. */
+  /** The last 1,000 joins and rebalances, with their reasons. */
   groupEvents(groupId?: string): SeenGroupEvent[]
   producers(): SeenProducer[]
   /** Transactional ids with their last transaction. */
@@ -53,9 +53,14 @@ export interface TestClock {
   readonly now: Date
   /**
    * Sets the clock forward by a duration such as `90s` or `7d`, or by milliseconds. Sessions, transactions and records
-   * that are too old then expire at once. Resolves when retention has removed old segments.
+   * that are too old then expire at once. Resolves when retention and compaction have run.
    */
-  advance(duration: string | number): Promise<void>
+  advance(duration: string | number, options?: AdvanceOptions): Promise<void>
+}
+
+export interface AdvanceOptions {
+  /** The members of groups keep their sessions; only records and transactions get older. */
+  readonly keepSessions?: boolean
 }
 
 export interface WaitOptions {
@@ -63,7 +68,22 @@ export interface WaitOptions {
   readonly timeoutMs?: number
 }
 
-/** A record as a test wants to see it. Keys, values and headers are read as UTF-8. */
+export interface MessageWaitOptions extends WaitOptions {
+  /** Number of records that must pass the test. Default 1. */
+  readonly count?: number
+}
+
+export interface GroupWaitOptions extends WaitOptions {
+  /** Least number of members. Default 1. */
+  readonly members?: number
+}
+
+export interface LagWaitOptions extends WaitOptions {
+  /** Default: the topics that the members subscribe to, or without members the topics with committed offsets. */
+  readonly topics?: readonly string[]
+}
+
+/** A record whose key, value and headers are read as UTF-8. Of a repeated header it has the last value. */
 export interface Message {
   readonly topic: string
   readonly partition: number
@@ -74,30 +94,85 @@ export interface Message {
   readonly headers: Readonly<Record<string, string | null>>
 }
 
-/** A consumer group as a test wants to see it. */
+/** A record that was read from a topic. */
+export interface StoredMessage extends Message {
+  /** The exact bytes, as Buffers, and all headers in their order. Not enumerable: comparisons leave it out. */
+  readonly bytes: {
+    readonly key: Uint8Array | null
+    readonly value: Uint8Array | null
+    readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
+  }
+}
+
+export type MessageTest = (message: StoredMessage) => unknown
+
+/** Text is written as UTF-8, bytes as they are, and any other value as JSON. */
+export type RecordData = string | Uint8Array | number | boolean | object | null
+
+export interface RecordFields {
+  readonly key?: RecordData | undefined
+  /** Null for a tombstone. */
+  readonly value: RecordData
+  /** By name, with a list of values for a repeated header; or a list of all headers. */
+  readonly headers?:
+    | Readonly<Record<string, RecordData>>
+    | readonly { readonly key: string; readonly value: RecordData }[]
+    | undefined
+  /** A date, or milliseconds since 1970. Default: the real time. */
+  readonly timestamp?: Date | number | undefined
+  /** Default: by the key, as Kafka's Java client chooses; 0 without a key. */
+  readonly partition?: number | undefined
+}
+
+/** A record to write. Text or bytes alone are the value of a record without a key. */
+export type RecordToProduce = RecordFields | string | Uint8Array
+
+export interface ProducedRecord {
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface CommittedOffset {
+  readonly topic: string
+  readonly partition: number
+  /** Offset of the next record that the group reads. */
+  readonly offset: number
+}
+
+/** The state and the members of a consumer group. */
 export interface GroupState {
   readonly groupId: string
   readonly state: string
   readonly members: readonly { readonly memberId: string; readonly clientId: string }[]
 }
 
-/** With which a test makes a broker misbehave, sets its clock, and sees and resets what it holds. */
+/** Lets a test inject faults, set the clock, and write, read and reset the data of a broker or a cluster. */
 export interface TestControls {
   /** Makes the broker answer some requests with errors, late or not at all. */
   readonly faults: Faults
   readonly clock: TestClock
   readonly activity: Activity
-  /** Returns all committed records of a topic, in the order of their timestamps. */
-  messages(topic: string): Promise<Message[]>
-  /** Resolves with the records of a topic when it has at least `count`; rejects after 10 seconds. */
-  waitForMessages(topic: string, count: number, options?: WaitOptions): Promise<Message[]>
+  /**
+   * Writes records with acks=all, and resolves with their partitions and offsets. Faults do not apply. Writes nothing if
+   * a record is wrong.
+   */
+  produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
+  /** Returns all committed records of a topic. Partitions keep their order, and are merged by timestamp. */
+  messages(topic: string): Promise<StoredMessage[]>
+  /**
+   * With a number, resolves with all records of a topic when it has at least so many. With a function, resolves with
+   * the records for which it returns true, when there are `count` of them. Rejects after 10 seconds.
+   */
+  waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
   /** Resolves when all members of a group have their partitions; rejects after 10 seconds. */
-  waitForGroup(groupId: string, options?: WaitOptions & { readonly members?: number }): Promise<GroupState>
+  waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>
+  /** Resolves with the offsets of a group when it has committed all records of its topics; rejects after 10 seconds. */
+  waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
   /** Makes the replica on a node the leader of a partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
-   * Deletes topics, groups, open transactions and faults, creates the topics of the start again, and sets the clock to
-   * the real time.
+   * Deletes topics, groups, open transactions and faults, creates the topics of the start again with their seeds, and
+   * sets the clock to the real time.
    */
   reset(): Promise<void>
   /**
@@ -105,6 +180,27 @@ export interface TestControls {
    * transaction is open.
    */
   snapshot(name?: string): Promise<void>
-  /** Replaces everything by what there was at the snapshot: records have the same offsets and the same age again. */
+  /** Replaces all topics and groups by those of a snapshot. Each record has the offset and the age that it had then. */
   restore(name?: string): Promise<void>
+}
+
+/** A node of a cluster in this process. */
+export interface RunningNode {
+  readonly id: number
+  readonly port: number
+  /** `host:port` of this node only. */
+  readonly bootstrapServers: string
+  readonly isRunning: boolean
+  /**
+   * Stops the node as `kill -9` does: flushes nothing and hands over nothing. `start` uses its data and ports again.
+   */
+  kill(): Promise<void>
+  /** Stops the node cleanly, after it has handed over leadership. */
+  stop(): Promise<void>
+  /** Starts the node again after `kill` or `stop`, and resolves when it serves clients. Rejects if it is running. */
+  start(): Promise<void>
+  /** Cuts the connections to all other nodes. Clients still reach the node. */
+  isolate(): void
+  /** Ends `isolate`. */
+  heal(): void
 }

@@ -1,29 +1,34 @@
 import type { IncomingMessage } from 'node:http'
-import type { Timers } from '../base/time.ts'
+import { decodeTextFile } from '../base/text-file.ts'
 import type { JsonResponse } from '../node/hooks.ts'
 import { isLoopback } from '../node/loopback.ts'
 import { VERSION } from '../node/version.ts'
 import { isSameSecret } from '../security/secrets.ts'
-import type { TestControls } from './controls.ts'
-import { openApi, ROUTES, type Route } from './http-routes.ts'
-import { WaitTimeout } from './wait-for.ts'
+import type { RunningNode, TestControls } from './controls.ts'
+import { ALL_ROUTES, type Endpoint } from './http-routes.ts'
+import { openApi } from './openapi.ts'
+import { WaitTimeout } from './waits.ts'
 
 const MAX_BODY_BYTES = 64 * 1024
+const MAX_RECORDS_BYTES = 32 * 1024 * 1024
 
-export interface HttpControlsOptions {
+interface Controlled {
   readonly controls: TestControls
-  readonly timers: Timers
-  /** Required in each request unless null. */
-  readonly token: string | null
+  /** Returns the nodes of a cluster in this process. */
+  readonly members: (() => readonly RunningNode[]) | undefined
 }
 
-/** Answers a request for the test controls as JSON. Returns undefined for a path that they do not have. */
+/**
+ * Answers a request for the test controls as JSON. Returns undefined for a path that the controls do not have.
+ * @param token required in each request unless null
+ */
 export async function answerControls(
   request: IncomingMessage,
-  { controls, timers, token }: HttpControlsOptions,
+  { controls, members }: Controlled,
+  token: string | null,
 ): Promise<JsonResponse | undefined> {
   const [pathname = '', search] = (request.url ?? '').split('?', 2)
-  const routes = ROUTES.filter(({ path }) => pattern(path).test(pathname))
+  const routes = ALL_ROUTES.filter(({ path }) => pattern(path).test(pathname))
   const isDescription = pathname === '/openapi.json'
   if (!isDescription && routes.length === 0) return undefined
   const refusal = refusalOf(request, token)
@@ -37,14 +42,16 @@ export async function answerControls(
     const path = pathParameters(route, pathname)
     if (path.id !== undefined && !/^\d+$/.test(path.id)) throw wrongType('id', 'integer')
     const query = checkedQuery(route, Object.fromEntries(new URLSearchParams(search)))
-    const body = checkedBody(route, await readBody(request))
-    return { status: 200, json: await route.run(controls, { path, query, body }, timers) }
+    const body = route.takesRecords
+      ? checkedRecords(await readBody(request, MAX_RECORDS_BYTES))
+      : checkedBody(route, await readBody(request, MAX_BODY_BYTES))
+    return { status: 200, json: await route.run(controls, { path, query, body }, members?.() ?? []) }
   } catch (error) {
     return failure(error instanceof WaitTimeout ? 504 : 400, (error as Error).message)
   }
 }
 
-/** Keeps out web pages, which a browser on this machine lets send requests, and programs without the token. */
+/** Refuses programs without the token, and web pages, whose requests a local browser would pass on. */
 function refusalOf({ headers }: IncomingMessage, token: string | null): JsonResponse | undefined {
   if (headers.origin !== undefined) return failure(403, 'web pages may not control the broker')
   if (token === null) {
@@ -61,35 +68,40 @@ const PARAMETER = /\{(\w+)\}/g
 
 const pattern = (path: string): RegExp => new RegExp(`^${path.replace(PARAMETER, '(?<$1>[^/]+)')}$`)
 
-function pathParameters({ path }: Route, pathname: string): Record<string, string> {
+function pathParameters({ path }: Endpoint, pathname: string): Record<string, string> {
   const { groups = {} } = pattern(path).exec(pathname)!
   return Object.fromEntries(Object.entries(groups).map(([name, text]) => [name, decodeURIComponent(text)]))
 }
 
-async function readBody(request: IncomingMessage): Promise<Record<string, unknown>> {
+async function readBody(request: IncomingMessage, maxBytes: number): Promise<Record<string, unknown>> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of request as AsyncIterable<Buffer>) {
     bytes += chunk.length
-    if (bytes > MAX_BODY_BYTES) throw new RangeError(`a request has at most ${MAX_BODY_BYTES} bytes`)
+    if (bytes > maxBytes) throw new RangeError(`a request has at most ${maxBytes} bytes`)
     chunks.push(chunk)
   }
   if (bytes === 0) return {}
-  const body = parseJson(Buffer.concat(chunks).toString())
+  const body = parseJson(Buffer.concat(chunks))
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     throw new TypeError('the body must be a JSON object')
   return body as Record<string, unknown>
 }
 
-function parseJson(text: string): unknown {
+function parseJson(bytes: Buffer): unknown {
   try {
-    return JSON.parse(text)
+    return JSON.parse(decodeTextFile(bytes))
   } catch (error) {
     throw new TypeError(`the body must be a JSON object: ${(error as Error).message}`, { cause: error })
   }
 }
 
-function checkedBody({ body = {} }: Route, given: Record<string, unknown>): Record<string, unknown> {
+function checkedRecords(given: Record<string, unknown>): Record<string, unknown> {
+  if (Object.keys(given).join() === 'records') return given
+  throw new TypeError('the body must have the one field records, as in {"records":[{"key":"a","value":"b"}]}')
+}
+
+function checkedBody({ body = {} }: Endpoint, given: Record<string, unknown>): Record<string, unknown> {
   for (const [name, value] of Object.entries(given)) {
     const { type } = fieldOf(body, name, 'field')
     const isRight = type === 'integer' ? Number.isSafeInteger(value) && Number(value) >= 0 : typeof value === type
@@ -100,7 +112,7 @@ function checkedBody({ body = {} }: Route, given: Record<string, unknown>): Reco
   return given
 }
 
-function checkedQuery({ query = {} }: Route, given: Record<string, string>): Record<string, string> {
+function checkedQuery({ query = {} }: Endpoint, given: Record<string, string>): Record<string, string> {
   for (const [name, value] of Object.entries(given)) {
     const { type } = fieldOf(query, name, 'parameter')
     if (type === 'integer' && !/^\d+$/.test(value)) throw wrongType(name, type)
@@ -108,7 +120,7 @@ function checkedQuery({ query = {} }: Route, given: Record<string, string>): Rec
   return given
 }
 
-function fieldOf(fields: NonNullable<Route['body']>, name: string, kind: string): { readonly type: string } {
+function fieldOf(fields: NonNullable<Endpoint['body']>, name: string, kind: string): { readonly type: string } {
   const field = Object.hasOwn(fields, name) ? fields[name] : undefined
   if (field !== undefined) return field
   throw new TypeError(`there is no ${kind} ${name}: ${Object.keys(fields).join(', ') || 'none is allowed here'}`)

@@ -1,7 +1,9 @@
+import type { DecodedRecord } from '../../protocol/records/record.ts'
 import type { Fault, FaultOptions } from '../api/faults/fault.ts'
-import type { Timers } from '../base/time.ts'
-import type { TestControls } from './controls.ts'
-import { waitFor } from './wait-for.ts'
+import { toRecordJson } from '../base/record-json.ts'
+import type { RecordToProduce, RunningNode, TestControls } from './controls.ts'
+import { listOf, ref, type Schema } from './http-schemas.ts'
+import { DEFAULT_TIMEOUT_MS } from './waits.ts'
 
 /** A request for a route: parts of the path by name, query and decoded body. */
 interface RouteRequest {
@@ -16,17 +18,26 @@ export interface Field {
   readonly required?: boolean
 }
 
-export interface Route {
-  /** Name in `odradek control`. */
-  readonly command: string
+export interface Endpoint {
   readonly method: 'GET' | 'POST' | 'DELETE'
   /** Parts in braces are parameters. */
   readonly path: string
   readonly doc: string
   readonly query?: Readonly<Record<string, Field>>
   readonly body?: Readonly<Record<string, Field>>
-  /** Returns the response as JSON. */
-  run(controls: TestControls, request: RouteRequest, timers: Timers): unknown
+  /** The body is `{ "records": [...] }`, in place of `body`. */
+  readonly takesRecords?: boolean
+  readonly returns: Schema
+  /**
+   * Returns the response as JSON.
+   * @param nodes of a cluster in this process; none for a single node
+   */
+  run(controls: TestControls, request: RouteRequest, nodes: readonly RunningNode[]): unknown
+}
+
+export interface Route extends Endpoint {
+  /** Name in `odradek control`. */
+  readonly command: string
 }
 
 const TIMEOUT: Field = { type: 'integer', doc: 'Milliseconds to wait; default 10,000.' }
@@ -63,12 +74,61 @@ function addFault({ faults }: TestControls, { body }: RouteRequest): unknown {
   return shown(delayMs === undefined ? faults.disconnect(api, options) : faults.delay(api, delayMs, options))
 }
 
+async function readMessages(controls: TestControls, { path, query }: RouteRequest): Promise<unknown> {
+  const { count, format = 'text' } = query
+  if (format !== 'text' && format !== 'records') throw new TypeError(`format must be text or records, got ${format}`)
+  const messages = await (count === undefined
+    ? controls.messages(path.topic!)
+    : controls.waitForMessages(path.topic!, Number(count), timeout(query)))
+  if (format === 'text') return messages
+  return messages.map(({ topic, partition, offset, timestamp, bytes }) =>
+    toRecordJson(topic, partition, { ...bytes, offset, timestamp: timestamp.getTime() } as DecodedRecord),
+  )
+}
+
+const NODE_ACTIONS = [
+  ['kill', 'Ends a node of a cluster as kill -9 does.'],
+  ['stop', 'Stops a node of a cluster after it has handed over its leadership.'],
+  ['start', 'Starts a node of a cluster again, and returns when it serves clients.'],
+  ['isolate', 'Cuts the connections between a node of a cluster and the other nodes.'],
+  ['heal', 'Ends the isolation of a node.'],
+] as const
+
+function ofCluster(nodes: readonly RunningNode[]): readonly RunningNode[] {
+  if (nodes.length > 0) return nodes
+  throw new RangeError('only a cluster in one process has nodes to control: use --brokers or startCluster')
+}
+
+const shownNode = ({ id, port, bootstrapServers, isRunning }: RunningNode) => ({
+  id,
+  port,
+  bootstrapServers,
+  isRunning,
+})
+
+const NODE_ROUTES = NODE_ACTIONS.map(
+  ([action, doc]): Route => ({
+    command: `${action}-node`,
+    method: 'POST',
+    path: `/nodes/{id}/${action}`,
+    doc,
+    returns: ref('Node'),
+    run: async (_controls, { path }, nodes) => {
+      const node = ofCluster(nodes).find(({ id }) => id === Number(path.id))
+      if (node === undefined) throw new RangeError(`there is no node ${path.id}; ids are 1 to ${nodes.length}`)
+      await node[action]()
+      return shownNode(node)
+    },
+  }),
+)
+
 export const ROUTES: readonly Route[] = [
   {
     command: 'faults',
     method: 'GET',
     path: '/faults',
     doc: 'Lists the faults in effect.',
+    returns: listOf(ref('Fault')),
     run: ({ faults }) => faults.list().map(shown),
   },
   {
@@ -77,6 +137,7 @@ export const ROUTES: readonly Route[] = [
     path: '/faults',
     doc: 'Makes the broker answer some requests with an error, late or not at all.',
     body: FAULT_FIELDS,
+    returns: ref('Fault'),
     run: addFault,
   },
   {
@@ -85,10 +146,11 @@ export const ROUTES: readonly Route[] = [
     path: '/faults/{id}',
     doc: 'Returns a fault when it has affected at least `hits` requests.',
     query: { hits: { type: 'integer', doc: 'Number of requests to wait for; default 0.' }, timeoutMs: TIMEOUT },
-    run: ({ faults }, { path, query }, timers) => {
+    returns: ref('Fault'),
+    run: async ({ faults }, { path, query }) => {
       const fault = faults.find(Number(path.id))
-      const look = () => (fault.hits >= Number(query.hits ?? 0) ? shown(fault) : undefined)
-      return waitFor(timers, look, () => `fault ${fault.id} has affected ${fault.hits} requests`, timeout(query))
+      await fault.hit(Number(query.hits ?? 0), { timeoutMs: DEFAULT_TIMEOUT_MS, ...timeout(query) })
+      return shown(fault)
     },
   },
   {
@@ -96,6 +158,7 @@ export const ROUTES: readonly Route[] = [
     method: 'DELETE',
     path: '/faults/{id}',
     doc: 'Removes a fault.',
+    returns: ref('Fault'),
     run: ({ faults }, { path }) => {
       const fault = faults.find(Number(path.id))
       fault.remove()
@@ -107,6 +170,7 @@ export const ROUTES: readonly Route[] = [
     method: 'DELETE',
     path: '/faults',
     doc: 'Removes all faults.',
+    returns: listOf(ref('Fault')),
     run: ({ faults }) => {
       faults.clear()
       return []
@@ -117,6 +181,7 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/clock',
     doc: 'Returns the time of records, groups and transactions.',
+    returns: ref('Clock'),
     run: ({ clock }) => ({ now: clock.now }),
   },
   {
@@ -124,9 +189,13 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/clock',
     doc: 'Sets the clock forward.',
-    body: { advance: { type: 'string', doc: 'A duration such as 90s, 2h or 7d.', required: true } },
+    body: {
+      advance: { type: 'string', doc: 'A duration such as 90s, 2h or 7d.', required: true },
+      keepSessions: { type: 'boolean', doc: 'The members of groups keep their sessions.' },
+    },
+    returns: ref('Clock'),
     run: async ({ clock }, { body }) => {
-      await clock.advance(body.advance as string)
+      await clock.advance(body.advance as string, { keepSessions: body.keepSessions === true })
       return { now: clock.now }
     },
   },
@@ -134,7 +203,8 @@ export const ROUTES: readonly Route[] = [
     command: 'reset',
     method: 'POST',
     path: '/reset',
-    doc: 'Deletes topics, groups, open transactions and faults, and creates the topics of the start again; the clock gets the real time.',
+    doc: 'Deletes topics, groups, open transactions and faults, creates the topics of the start again with their seeds, and sets the clock to the real time.',
+    returns: ref('Nothing'),
     run: async (controls) => {
       await controls.reset()
       return {}
@@ -145,11 +215,13 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/topics/{topic}/messages',
     doc: 'Returns the committed records of a topic, when it has at least `count`.',
-    query: { count: { type: 'integer', doc: 'Number of records to wait for; default 0.' }, timeoutMs: TIMEOUT },
-    run: (controls, { path, query }) =>
-      query.count === undefined
-        ? controls.messages(path.topic!)
-        : controls.waitForMessages(path.topic!, Number(query.count), timeout(query)),
+    query: {
+      count: { type: 'integer', doc: 'Number of records to wait for; default 0.' },
+      timeoutMs: TIMEOUT,
+      format: { type: 'string', doc: 'Either text (the default), or records for all headers and bytes as base64.' },
+    },
+    returns: listOf({ oneOf: [ref('Message'), ref('Record')] }),
+    run: readMessages,
   },
   {
     command: 'wait-for-group',
@@ -157,10 +229,27 @@ export const ROUTES: readonly Route[] = [
     path: '/groups/{group}',
     doc: 'Returns a group when all its members have their partitions.',
     query: { members: { type: 'integer', doc: 'Number of members to wait for; default 1.' }, timeoutMs: TIMEOUT },
+    returns: ref('Group'),
     run: (controls, { path, query }) =>
       controls.waitForGroup(path.group!, {
         ...timeout(query),
         ...(query.members === undefined ? {} : { members: Number(query.members) }),
+      }),
+  },
+  {
+    command: 'wait-for-no-lag',
+    method: 'GET',
+    path: '/groups/{group}/lag',
+    doc: 'Returns the offsets of a group when it has committed all records of its topics.',
+    query: {
+      topics: { type: 'string', doc: 'Topics, separated by commas; default: the topics of the group.' },
+      timeoutMs: TIMEOUT,
+    },
+    returns: listOf(ref('CommittedOffset')),
+    run: (controls, { path, query }) =>
+      controls.waitForNoLag(path.group!, {
+        ...timeout(query),
+        ...(query.topics && { topics: query.topics.split(',') }),
       }),
   },
   {
@@ -172,6 +261,7 @@ export const ROUTES: readonly Route[] = [
       partition: { type: 'integer', doc: 'Partition of the topic.', required: true },
       nodeId: { type: 'integer', doc: 'Id of the node.', required: true },
     },
+    returns: ref('Nothing'),
     run: async (controls, { path, body }) => {
       const { partition, nodeId } = body as { partition: number; nodeId: number }
       await controls.moveLeader(path.topic!, partition, nodeId)
@@ -183,6 +273,7 @@ export const ROUTES: readonly Route[] = [
     method: 'POST',
     path: '/snapshots/{name}',
     doc: 'Keeps topics, committed records and group offsets in memory.',
+    returns: ref('Nothing'),
     run: async (controls, { path }) => {
       await controls.snapshot(path.name)
       return {}
@@ -192,7 +283,8 @@ export const ROUTES: readonly Route[] = [
     command: 'restore',
     method: 'POST',
     path: '/snapshots/{name}/restore',
-    doc: 'Replaces everything by what there was at the snapshot.',
+    doc: 'Replaces all topics and groups by those of a snapshot.',
+    returns: ref('Nothing'),
     run: async (controls, { path }) => {
       await controls.restore(path.name)
       return {}
@@ -202,11 +294,12 @@ export const ROUTES: readonly Route[] = [
     command: 'requests',
     method: 'GET',
     path: '/requests',
-    doc: 'Returns the last 100 requests of each client.',
+    doc: 'Returns the last 100 requests of each client and API.',
     query: {
-      clientId: { type: 'string', doc: 'Only those of this client.' },
-      api: { type: 'string', doc: 'Only those of this API, such as Produce.' },
+      clientId: { type: 'string', doc: 'Only requests of this client.' },
+      api: { type: 'string', doc: 'Only requests of this API, such as Produce.' },
     },
+    returns: listOf(ref('Request')),
     run: ({ activity }, { query }) => activity.requests(query),
   },
   {
@@ -214,6 +307,7 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/clients',
     doc: 'Returns the connected clients with their software.',
+    returns: listOf(ref('Client')),
     run: ({ activity }) => activity.clients(),
   },
   {
@@ -221,6 +315,7 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/groups/{group}/events',
     doc: 'Returns the joins and rebalances of a group with their reasons.',
+    returns: listOf(ref('GroupEvent')),
     run: ({ activity }, { path }) => activity.groupEvents(path.group),
   },
   {
@@ -228,6 +323,7 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/producers',
     doc: 'Returns the idempotent and transactional producers of each partition.',
+    returns: listOf(ref('Producer')),
     run: ({ activity }) => activity.producers(),
   },
   {
@@ -235,53 +331,32 @@ export const ROUTES: readonly Route[] = [
     method: 'GET',
     path: '/transactions',
     doc: 'Returns the transactional ids with their last transactions.',
+    returns: listOf(ref('Transaction')),
     run: ({ activity }) => activity.transactions(),
+  },
+  {
+    command: 'nodes',
+    method: 'GET',
+    path: '/nodes',
+    doc: 'Lists the nodes of a cluster.',
+    returns: listOf(ref('Node')),
+    run: (_controls, _request, nodes) => ofCluster(nodes).map(shownNode),
+  },
+  ...NODE_ROUTES,
+]
+
+/** The routes of `odradek control`, and the route that writes records: the command for that is `odradek produce`. */
+export const ALL_ROUTES: readonly Endpoint[] = [
+  ...ROUTES,
+  {
+    method: 'POST',
+    path: '/topics/{topic}/messages',
+    doc: 'Writes records, and returns their partitions and offsets.',
+    takesRecords: true,
+    returns: listOf(ref('ProducedRecord')),
+    run: (controls, { path, body }) => controls.produce(path.topic!, body.records as RecordToProduce[]),
   },
 ]
 
 const timeout = ({ timeoutMs }: RouteRequest['query']) =>
   timeoutMs === undefined ? {} : { timeoutMs: Number(timeoutMs) }
-
-/** All but the first have the reason in `error`. */
-const RESPONSES = {
-  200: { description: 'Done.' },
-  400: { description: 'The request is wrong.' },
-  401: { description: 'The broker has a token, and the request does not.' },
-  403: { description: 'The request comes from a web page or, without a token, not from this machine.' },
-  504: { description: 'What was waited for did not happen in time.' },
-}
-
-/** Describes the routes for programs, in OpenAPI 3.1. */
-export function openApi(version: string): object {
-  const paths: Record<string, Record<string, object>> = {}
-  for (const { method, path, doc, query = {}, body } of ROUTES) {
-    const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({
-      name,
-      in: 'path',
-      required: true,
-      schema: { type: name === 'id' ? 'integer' : 'string' },
-    }))
-    const inQuery = Object.entries(query).map(([name, field]) => ({
-      name,
-      in: 'query',
-      description: field.doc,
-      schema: { type: field.type },
-    }))
-    paths[path] ??= {}
-    paths[path][method.toLowerCase()] = {
-      summary: doc,
-      parameters: [...inPath, ...inQuery],
-      ...(body && { requestBody: { required: true, content: { 'application/json': { schema: schemaOf(body) } } } }),
-      responses: RESPONSES,
-    }
-  }
-  return { openapi: '3.1.0', info: { title: 'Odradek in tests', version }, paths }
-}
-
-const schemaOf = (fields: Readonly<Record<string, Field>>) => ({
-  type: 'object',
-  required: Object.keys(fields).filter((name) => fields[name]!.required),
-  properties: Object.fromEntries(
-    Object.entries(fields).map(([name, { type, doc }]) => [name, { type, description: doc }]),
-  ),
-})

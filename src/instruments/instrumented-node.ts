@@ -1,16 +1,23 @@
-import { AdjustableTime } from '../base/adjustable-time.ts'
 import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { NodeSetup } from '../node/config/options.ts'
 import { Node } from '../node/node.ts'
 import type { TestControls } from './controls.ts'
-import { newActivityLog, newFaults, nodeHooks, testControls } from './test-controls.ts'
+import { Instruments } from './instruments.ts'
+import { withSeeds } from './seeds.ts'
 
 export interface InstrumentedNodeOptions {
   readonly logger: Logger
-  /** Gets the warnings about faults that no request has met. Default: `logger`. */
+  /** Gets the warnings about faults that no request has met, and about pending waits. Default: `logger`. */
   readonly warnings?: Logger
   onFatal(error: Error): void
+}
+
+export interface InstrumentedNode {
+  readonly node: Node
+  readonly controls: TestControls
+  /** Ends faults and waits, and stops the node. */
+  stop(): Promise<void>
 }
 
 /** Creates a node together with the test controls for this node alone. */
@@ -18,15 +25,17 @@ export function instrumentedNode(
   system: System,
   setup: NodeSetup,
   { logger, warnings = logger, onFatal }: InstrumentedNodeOptions,
-): { readonly node: Node; readonly controls: TestControls } {
-  const { timers } = system
-  const time = new AdjustableTime(system)
-  const shared = { time, timers, faults: newFaults(warnings), activityLog: newActivityLog(time) }
-  const controls = testControls({
-    ...shared,
+): InstrumentedNode {
+  const instruments = new Instruments(system, {
+    logger: warnings,
     topics: () => setup.topics,
     nodes: () => (node.components ? [node.components] : []),
   })
-  const node: Node = new Node(system, { ...setup, hooks: nodeHooks({ ...shared, controls }) }, logger, onFatal)
-  return { node, controls }
+  const hooks = instruments.hooksOf(system)
+  const node: Node = new Node(system, { ...withSeeds(setup, system), hooks }, logger, onFatal)
+  const stop = () => {
+    instruments.close()
+    return node.stop()
+  }
+  return { node, controls: instruments.controls, stop }
 }

@@ -1,27 +1,48 @@
 import { type BatchView, batches } from '../../protocol/records/batch.ts'
-import { readRecords } from '../../protocol/records/record.ts'
+import { type DecodedRecord, readRecords } from '../../protocol/records/record.ts'
 import type { AbortedTransaction } from '../log/log-read.ts'
 import type { Partition } from '../replica/partition.ts'
-import type { Message } from './controls.ts'
+import type { Message, StoredMessage } from './controls.ts'
 
 const READ_BYTES = 1024 * 1024
 
-/** Returns what a consumer with read_committed would get from a partition that this broker leads. */
-export async function committedMessages(partition: Partition): Promise<Message[]> {
-  const { topic, index } = partition
-  const messages: Message[] = []
-  for await (const batch of committedBatches(partition)) {
-    if (batch.isControl) continue
-    for (const record of readRecords(batch)) messages.push({ ...decoded(record), topic, partition: index })
-  }
-  return messages
+/**
+ * Returns what a consumer with read_committed would get from the leaders of some partitions. The partitions are merged by
+ * timestamp, and the records of each keep their order.
+ */
+export async function committedMessages(partitions: readonly Partition[]): Promise<StoredMessage[]> {
+  const all = (await Promise.all(partitions.map(rankedMessages))).flat()
+  return all.sort((one, other) => one.rank - other.rank).map(({ message }) => message)
 }
 
-/** Yields the batches up to the first open transaction, without those of aborted ones. */
-export async function* committedBatches({ log }: Partition): AsyncGenerator<BatchView, void, void> {
+/** The rank of a record is the largest timestamp of its partition up to the record. */
+async function rankedMessages(partition: Partition) {
+  const ranked: { readonly rank: number; readonly message: StoredMessage }[] = []
+  const { logStartOffset } = partition.log
+  let rank = Number.NEGATIVE_INFINITY
+  for await (const batch of committedBatches(partition)) {
+    if (batch.isControl) continue
+    for (const record of readRecords(batch)) {
+      // DeleteRecords can move the start of the log into a batch.
+      if (record.offset < logStartOffset) continue
+      rank = Math.max(rank, record.timestamp)
+      ranked.push({ rank, message: messageOf(partition, record) })
+    }
+  }
+  return ranked
+}
+
+/** Yields the batches up to the first open transaction, without the batches of aborted transactions. */
+export async function* committedBatches(
+  { log }: Partition,
+  { from = 0, readBytes = READ_BYTES } = {},
+): AsyncGenerator<BatchView, void, void> {
   const upTo = log.lastStableOffset()
-  for (let offset = log.logStartOffset; offset < upTo; ) {
-    const slice = await log.read({ offset, maxBytes: READ_BYTES, upTo, minOneBatch: true, isolated: true })
+  for (let offset = from; ; ) {
+    // Retention may run between two reads.
+    offset = Math.max(offset, log.logStartOffset)
+    if (offset >= upTo) break
+    const slice = await log.read({ offset, maxBytes: readBytes, upTo, minOneBatch: true, isolated: true })
     if (slice.bytes === 0) break
     const transactions = new AbortedTransactions(slice.abortedTransactions ?? [])
     for (const batch of batches(Buffer.concat(slice.records))) {
@@ -33,7 +54,7 @@ export async function* committedBatches({ log }: Partition): AsyncGenerator<Batc
 
 /** The aborted transactions of a read. All its batches must be passed in order. */
 class AbortedTransactions {
-  /** Those that have not begun yet, by first offset. */
+  /** The transactions that begin after the last batch, sorted by first offset. */
   readonly #later: AbortedTransaction[]
   readonly #producers = new Set<number>()
 
@@ -45,20 +66,24 @@ class AbortedTransactions {
     while (this.#later.length > 0 && this.#later[0]!.firstOffset <= batch.lastOffset) {
       this.#producers.add(this.#later.shift()!.producerId)
     }
-    // A producer may begin another transaction after its marker, which is the last batch of the aborted one.
+    // A producer may begin another transaction after its marker, which is the last batch of the aborted transaction.
     if (batch.isControl) this.#producers.delete(batch.producerId)
     return batch.isTransactional && this.#producers.has(batch.producerId)
   }
 }
 
-type Decoded = ReturnType<typeof readRecords> extends Generator<infer Record> ? Record : never
-
 const textOf = (bytes: Buffer | null): string | null => bytes?.toString() ?? null
 
-const decoded = ({ offset, timestamp, key, value, headers }: Decoded) => ({
-  offset,
-  timestamp: new Date(timestamp),
-  key: textOf(key),
-  value: textOf(value),
-  headers: Object.fromEntries(headers.map((header) => [header.key, textOf(header.value)])),
-})
+function messageOf({ topic, index }: Partition, { offset, timestamp, key, value, headers }: DecodedRecord) {
+  const message: Message = {
+    offset,
+    timestamp: new Date(timestamp),
+    key: textOf(key),
+    value: textOf(value),
+    headers: Object.fromEntries(headers.map((header) => [header.key, textOf(header.value)])),
+    topic,
+    partition: index,
+  }
+  // Not enumerable, so that tests can compare and print a whole message without its bytes.
+  return Object.defineProperty(message, 'bytes', { value: { key, value, headers } }) as StoredMessage
+}

@@ -1,33 +1,73 @@
-import type { ClockShift } from '../base/adjustable-time.ts'
 import { durationMs } from '../base/duration.ts'
+import { ageMs } from '../base/time.ts'
+import { isCompacted } from '../log/topic-config.ts'
+import type { NodeComponents } from '../node/node-components.ts'
+import { type ClusterView, transactionsOf } from './cluster-view.ts'
 import type { TestClock } from './controls.ts'
+import { checkOptionNames } from './waits.ts'
 
-/** Later times have no four-digit year, and end up beyond those that `Date` has. */
+/** Later times have no four-digit year, and much later ones are beyond the range of `Date`. */
 const LAST_MS = Date.UTC(9999, 11, 31)
+/** Limit for waits that cannot end while a node is isolated or a partition has no leader. */
+const SETTLED_WITHIN_MS = 2000
 
-/** Time that can be set forward. */
-export interface SettableTime {
-  readonly shift: ClockShift
+interface SettableTime {
   wallMs(): number
-  advance(ms: number): void
+  advance(ms: number, keepSessions: boolean): void
 }
 
-/** @param afterwards called when the clock was set */
-export function testClock(time: SettableTime, afterwards: () => Promise<void>): TestClock {
+export function testClock(view: ClusterView, time: SettableTime): TestClock {
   return {
     get now() {
       return new Date(time.wallMs())
     },
-    async advance(duration) {
-      const isBack = Number(duration) < 0 || /^\s*-./.test(String(duration))
-      if (isBack) throw new RangeError('a clock cannot be set back')
-      const ms = typeof duration === 'number' ? duration : durationMs(String(duration))
-      if (ms === undefined || Number.isNaN(ms)) {
-        throw new TypeError(`a clock advances by a duration such as 90s, 2h or 7d; got ${duration}`)
-      }
+    async advance(duration, options = {}) {
+      checkOptionNames(options, ['keepSessions'])
+      const ms = millisecondsOf(duration)
       if (time.wallMs() + ms > LAST_MS) throw new RangeError('a clock can be set forward to the end of the year 9999')
-      time.advance(ms)
-      await afterwards()
+      time.advance(ms, options.keepSessions ?? false)
+      if (view.nodes().length === 0) return
+      const nowMs = time.wallMs()
+      await view.waits.atMost(SETTLED_WITHIN_MS, () => !hasExpiringTransaction(view, nowMs) && isReplicated(view))
+      await Promise.all(view.nodes().map(cleanLogs))
     },
   }
+}
+
+function millisecondsOf(duration: string | number): number {
+  const isBack = Number(duration) < 0 || /^\s*-./.test(String(duration))
+  if (isBack) throw new RangeError('a clock cannot be set back')
+  const ms = typeof duration === 'number' ? duration : durationMs(String(duration))
+  if (ms !== undefined && !Number.isNaN(ms)) return ms
+  throw new TypeError(`a clock advances by a duration such as 90s, 2h or 7d; got ${duration}`)
+}
+
+const hasExpiringTransaction = (view: ClusterView, nowMs: number): boolean =>
+  view.hasEndingTransaction ||
+  view.brokers.some((broker) =>
+    transactionsOf(broker, ['Ongoing']).some(({ startMs, timeoutMs }) => startMs + timeoutMs < nowMs),
+  )
+
+/** Retention and compaction end at the high watermark, which a new leader learns from its followers. */
+const isReplicated = (view: ClusterView): boolean =>
+  view.brokers.every(({ replicas }) =>
+    [...replicas.partitions()].every((one) => !one.isLeader || one.knowsLatest || !one.hasEnoughInSync),
+  )
+
+/** Applies retention and compaction now, instead of at their next checks. */
+async function cleanLogs({ logs, broker }: NodeComponents): Promise<void> {
+  const compacted = [...(broker?.replicas.partitions() ?? [])].flatMap(({ log }) =>
+    isCompacted(log.config) ? log : [],
+  )
+  await Promise.all(
+    compacted.map(async (log) => {
+      // Compaction leaves out the active segment, and only an append closes that. A test often sends no more records.
+      const active = log.segments.at(-1)!
+      const limitMs = Math.min(log.config['segment.ms'], log.config['max.compaction.lag.ms'])
+      if (log.isClosed || active.sizeBytes === 0) return
+      if (ageMs(logs.environment.clock, active.firstTimestamp()) > limitMs) log.roll()
+      await log.flush(log.segments.at(-1)!.baseOffset)
+    }),
+  )
+  await logs.cleaner.removeOldSegments()
 }

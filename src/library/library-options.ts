@@ -1,6 +1,9 @@
 import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../base/logger.ts'
 import { nearestName } from '../base/nearest-name.ts'
+import type { RecordToProduce } from '../instruments/controls.ts'
+import { seededTopic } from '../instruments/seeds.ts'
+import { formatHostPort } from '../net/listener.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
 
 /** Configs by Kafka's keys. Numbers and booleans are converted to text. */
@@ -14,6 +17,11 @@ export interface TopicOptions {
   replicationFactor?: number
   /** Topic configs by Kafka's keys: `{ 'cleanup.policy': 'compact' }`. */
   config?: Config
+  /**
+   * Records that the topic has at the start and after each `reset`, or the path of a file with them, such as
+   * `odradek consume --json` writes. A topic in `dataDir` that has had records gets no seed at the start.
+   */
+  seed?: string | readonly RecordToProduce[]
 }
 
 /**
@@ -23,7 +31,7 @@ export interface TopicOptions {
 export type Topics = readonly string[] | Readonly<Record<string, number | TopicOptions>>
 
 const MAX_PORT = 65_535
-const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config']
+const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /** @throws ConfigError */
 export function checkLogLevel(level: string): void {
@@ -48,7 +56,10 @@ export function controlsSettings(port: number | undefined): Record<string, strin
   return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
 }
 
-/** Refuses unknown options, so that a misspelt one is not ignored. @throws ConfigError */
+export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>
+  address && `http://${formatHostPort(address)}`
+
+/** Refuses unknown options, so that a misspelt option is not ignored. @throws ConfigError */
 export function checkOptions(owner: string, options: object, known: readonly string[]): void {
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue
@@ -84,8 +95,9 @@ export function topicsToCreate(topics: Topics): TopicToCreate[] {
         `topics: ${name} must be a number of partitions or an object with ${TOPIC_OPTIONS.join(', ')}`,
       )
     checkOptions(`topic ${name}`, options, TOPIC_OPTIONS)
-    const { partitions = -1, replicationFactor = -1, config = {} } = options
-    return { name, partitions, replicationFactor, configs: configTexts(`topic ${name}`, config) }
+    const { partitions = -1, replicationFactor = -1, config = {}, seed } = options
+    const topic = { name, partitions, replicationFactor, configs: configTexts(`topic ${name}`, config) }
+    return seed === undefined ? topic : seededTopic(topic, seed)
   })
 }
 

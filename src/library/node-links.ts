@@ -14,7 +14,7 @@ export class NodeLinks {
     this.#timers = timers
   }
 
-  /** Tells which node listens on a port. */
+  /** Records the node that listens on a port. */
   register(port: number, nodeId: number): void {
     this.#nodeOfPort.set(port, nodeId)
   }
@@ -33,7 +33,7 @@ export class NodeLinks {
     }
   }
 
-  /** Closes the connections between a node and all others. New ones time out until `heal`. */
+  /** Closes the connections between a node and all others. New connections time out until `heal`. */
   isolate(nodeId: number): void {
     this.#isolated.add(nodeId)
     for (const { ends, socket } of [...this.#sockets]) if (ends.includes(nodeId)) socket.destroy()

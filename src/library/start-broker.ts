@@ -15,6 +15,7 @@ import {
   checkOptions,
   configTexts,
   controlsSettings,
+  controlsUrlOf,
   type Topics,
   topicsToCreate,
   warnOnce,
@@ -34,7 +35,7 @@ export interface BrokerOptions {
   nodeId?: number
   /** Release of Apache Kafka whose APIs, features and defaults clients get, such as '3.9'. Default: the newest one. */
   asVersion?: string
-  /** Port on loopback where other processes control the broker over HTTP; 0: a free one. Default: none. */
+  /** Port on loopback where other processes control the broker over HTTP; 0: a free port. Default: none. */
   controls?: number
   /** Default error. The log goes to standard error. */
   logLevel?: LogLevel
@@ -83,12 +84,13 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const onFatal = (error: Error) => {
     throw error
   }
-  const { node: broker, controls } = instrumentedNode(createSystem(), setup, { logger, warnings, onFatal })
+  const instrumented = instrumentedNode(createSystem(), setup, { logger, warnings, onFatal })
+  const { node: broker, controls } = instrumented
   const removeData = async () => {
     if (setup.temporary) await Promise.all(setup.dataDirs.map(removeTemporaryDirectory))
   }
-  await awaitDataDirs(setup.dataDirs, logger)
   try {
+    await awaitDataDirs(setup.dataDirs, logger)
     await broker.start()
   } catch (error) {
     await removeData()
@@ -96,8 +98,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   }
   let stopped: Promise<void> | undefined
   const stop = () => {
-    controls.faults.clear()
-    stopped ??= broker.stop().then(removeData)
+    stopped ??= instrumented.stop().then(removeData)
     return stopped
   }
   const { advertised } = broker.listeners[0]!
@@ -109,7 +110,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     port: advertised.port,
     nodeId: broker.nodeId,
     clusterId: broker.clusterId,
-    controlsUrl: broker.adminAddress && `http://${formatHostPort(broker.adminAddress)}`,
+    controlsUrl: controlsUrlOf(broker.adminAddress),
     ...controls,
     stop,
     [Symbol.asyncDispose]: stop,

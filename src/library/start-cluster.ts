@@ -3,18 +3,18 @@ import type { LogLevel } from '../base/logger.ts'
 import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectory } from '../base/system/temporary-directory.ts'
-import type { TestControls } from '../instruments/controls.ts'
-import { formatHostPort } from '../net/listener.ts'
+import type { RunningNode, TestControls } from '../instruments/controls.ts'
 import { resolveConfig } from '../node/config/config.ts'
-import { loopbackHost } from '../node/loopback.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
-import { Cluster, type ClusterMember } from './cluster.ts'
+import { Cluster } from './cluster.ts'
 import {
   asVersionSetting,
   type Config,
   checkLogLevel,
   checkOptions,
   configTexts,
+  controlsSettings,
+  controlsUrlOf,
   type Topics,
   topicsToCreate,
   warnOnce,
@@ -23,7 +23,7 @@ import {
 export interface ClusterOptions {
   /** Number of nodes, each a broker and a controller. Default 3. */
   brokers?: number
-  /** Port of node 1; the other nodes use the next ones. Default 0: the operating system chooses each. */
+  /** Port of node 1; the other nodes use the following ports. Default 0: the operating system chooses each. */
   port?: number
   /** Directory for data that outlives `stop`. Default: a temporary directory, removed by `stop`. */
   dataDir?: string
@@ -37,37 +37,23 @@ export interface ClusterOptions {
   topics?: Topics
   /** Release of Apache Kafka whose APIs, features and defaults clients get, such as '3.9'. Default: the newest one. */
   asVersion?: string
+  /**
+   * Port on loopback where other processes control the cluster over HTTP, also while nodes are down; 0: a free port.
+   * Nodes 2 to N answer the same requests on the following ports. Default: none.
+   */
+  controls?: number
   /** Default error. The log goes to standard error. */
   logLevel?: LogLevel
 }
 
-const OPTIONS = ['brokers', 'port', 'dataDir', 'config', 'racks', 'topics', 'asVersion', 'logLevel']
-
-/** A node of a cluster in this process. */
-export interface RunningNode {
-  readonly id: number
-  readonly port: number
-  /** `host:port` of this node only. */
-  readonly bootstrapServers: string
-  readonly isRunning: boolean
-  /**
-   * Stops the node as `kill -9` does: flushes nothing and hands over nothing. `start` uses its data and ports again.
-   */
-  kill(): Promise<void>
-  /** Stops the node cleanly, after it has handed over leadership. */
-  stop(): Promise<void>
-  /** Starts the node again after `kill` or `stop`, and resolves when it serves clients. Rejects if it is running. */
-  start(): Promise<void>
-  /** Cuts the connections to all other nodes. Clients still reach the node. */
-  isolate(): void
-  /** Ends `isolate`. */
-  heal(): void
-}
+const OPTIONS = ['brokers', 'port', 'dataDir', 'config', 'racks', 'topics', 'asVersion', 'controls', 'logLevel']
 
 export interface RunningCluster extends TestControls, AsyncDisposable {
   /** `host:port` of all nodes, separated by commas, for the bootstrap setting of clients. */
   readonly bootstrapServers: string
   readonly clusterId: string
+  /** Address for `controls`, such as `http://127.0.0.1:9404`; undefined without them. */
+  readonly controlsUrl: string | undefined
   /** Returns the node with this id, 1 to N. @throws RangeError */
   node(id: number): RunningNode
   /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
@@ -89,7 +75,12 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   checkOptions('startCluster', options, OPTIONS)
   const { brokers = 3, port = 0, config = {}, racks, topics = {}, logLevel = 'error' } = options
   checkLogLevel(logLevel)
-  const flags = { ...TEST_TIMES, ...configTexts('config', config), ...asVersionSetting(options.asVersion) }
+  const flags = {
+    ...TEST_TIMES,
+    ...configTexts('config', config),
+    ...asVersionSetting(options.asVersion),
+    ...controlsSettings(options.controls),
+  }
   const { warnings } = resolveConfig({ flags })
   const warningLogger = createLogger({ level: options.logLevel ?? 'warn' })
   warnOnce(warnings, warningLogger)
@@ -109,58 +100,34 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     if (temporary) await removeTemporaryDirectory(dataDir)
   }
   const logger = createLogger({ level: logLevel })
-  const cluster = new Cluster(createSystem(), setup, logger, (error) => {
-    throw error
-  })
-  await awaitDataDirs(cluster.dataDirs, logger)
+  let cluster: Cluster
   try {
+    cluster = new Cluster(createSystem(), setup, logger, (error) => {
+      throw error
+    })
+    await awaitDataDirs(cluster.dataDirs, logger)
     await cluster.start(creating)
   } catch (error) {
     await removeData()
     throw error
   }
+  const nodes = cluster.nodes.map((node) => node.forTests())
   let stopped: Promise<void> | undefined
   const stop = () => {
     stopped ??= cluster.stop().then(removeData)
     return stopped
   }
   return {
-    get bootstrapServers() {
-      return cluster.nodes.map(bootstrapOf).join(',')
-    },
+    bootstrapServers: nodes.map(({ bootstrapServers }) => bootstrapServers).join(','),
+    controlsUrl: controlsUrlOf(cluster.nodes[0]!.broker!.adminAddress),
     clusterId: cluster.clusterId,
     node(id) {
-      const node = cluster.nodes[id - 1]
+      const node = nodes[id - 1]
       if (node === undefined) throw new RangeError(`there is no node ${id}; ids are 1 to ${brokers}`)
-      return runningNode(node)
+      return node
     },
     ...cluster.controls!,
     stop,
     [Symbol.asyncDispose]: stop,
-  }
-}
-
-const bootstrapOf = ({ port }: ClusterMember): string => formatHostPort({ host: loopbackHost(), port })
-
-function runningNode(node: ClusterMember): RunningNode {
-  return {
-    id: node.id,
-    get port() {
-      return node.port
-    },
-    get bootstrapServers() {
-      return bootstrapOf(node)
-    },
-    get isRunning() {
-      return node.isRunning
-    },
-    kill: async () => node.kill(),
-    stop: () => node.stop(),
-    start: async () => {
-      if (node.isRunning) throw new Error(`node ${node.id} runs already`)
-      await node.start()
-    },
-    isolate: () => node.isolate(),
-    heal: () => node.heal(),
   }
 }

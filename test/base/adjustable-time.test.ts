@@ -1,10 +1,11 @@
 import t from 'tap'
-import { AdjustableTime } from '../../src/base/adjustable-time.ts'
+import { AdjustableTime, ClockShift } from '../../src/base/adjustable-time.ts'
 import { ManualTime } from '../../src/testing/manual-time.ts'
 
 t.test('tasks run when the real time or the advanced one has passed', async (t) => {
   const real = new ManualTime()
-  const time = new AdjustableTime({ clock: real, timers: real })
+  const shift = new ClockShift()
+  const time = new AdjustableTime({ clock: real, timers: real }, shift)
   const done: string[] = []
   time.after(300, () => done.push('c'))
   time.after(100, () => done.push('a'))
@@ -17,7 +18,8 @@ t.test('tasks run when the real time or the advanced one has passed', async (t) 
   const startMs = time.wallMs()
   real.advance(100)
   t.same(done, ['a'])
-  time.advance(1000)
+  shift.add(1000, real.wallMs())
+  time.runDue()
   t.same(done, ['a', 'b', 'c'])
   t.equal(time.wallMs(), startMs + 1100)
   real.advance(99)
@@ -29,9 +31,10 @@ t.test('tasks run when the real time or the advanced one has passed', async (t) 
 
 t.test('a record is as old as the time that has passed for producers, and what a test has added since', async (t) => {
   const real = new ManualTime()
-  const time = new AdjustableTime({ clock: real, timers: real })
+  const shift = new ClockShift()
+  const time = new AdjustableTime({ clock: real, timers: real }, shift)
   const before = real.wallMs()
-  time.advance(8000)
+  shift.add(8000, real.wallMs())
   const ofBroker = time.wallMs()
   real.advance(10)
   const after = real.wallMs()
@@ -39,7 +42,7 @@ t.test('a record is as old as the time that has passed for producers, and what a
   t.equal(time.ageMs(after), 0)
   t.equal(time.ageMs(ofBroker), 10)
   real.advance(1)
-  time.advance(1000)
+  shift.add(1000, real.wallMs())
   t.equal(time.ageMs(after), 1001)
   t.equal(time.ageMs(ofBroker), 1011)
 })

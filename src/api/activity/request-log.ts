@@ -4,6 +4,7 @@ import type { RequestHeader } from '../../base/request.ts'
 import type { RequestFilter, SeenRequest } from './seen-request.ts'
 
 interface Entry {
+  readonly number: number
   readonly atMs: number
   readonly header: RequestHeader
   readonly bytes: number
@@ -11,7 +12,7 @@ interface Entry {
   readonly failure: number | string
 }
 
-/** Number of requests that are kept of each client, and of clients. */
+/** Number of requests that are kept for each client and API, so that polls do not displace rare requests. */
 const MAX_REQUESTS = 100
 const MAX_CLIENTS = 1000
 
@@ -19,29 +20,31 @@ const API_NAMES = new Map<number, string>(API_TABLE.map(({ key, name }) => [key,
 
 /** The last requests of each client. */
 export class RequestLog {
-  /** By client id, in the order of their first requests. */
-  readonly #clients = new Map<string, Entry[]>()
+  /** By client id, in the order of their first requests, and by API key. */
+  readonly #clients = new Map<string, Map<number, Entry[]>>()
+  #count = 0
 
   /** @param failure an error code, or why the connection was closed */
   add(atMs: number, header: RequestHeader, bytes: number, tookMs: number, failure: number | string): void {
     const clientId = header.clientId ?? ''
-    let entries = this.#clients.get(clientId)
-    if (entries === undefined) {
-      entries = []
-      this.#clients.set(clientId, entries)
-      if (this.#clients.size > MAX_CLIENTS) this.#clients.delete(this.#clients.keys().next().value!)
-    }
-    entries.push({ atMs, header, bytes, tookMs, failure })
+    if (!this.#clients.has(clientId)) this.#clients.set(clientId, new Map())
+    if (this.#clients.size > MAX_CLIENTS) this.#clients.delete(this.#clients.keys().next().value!)
+    const apis = this.#clients.get(clientId)!
+    if (!apis.has(header.apiKey)) apis.set(header.apiKey, [])
+    const entries = apis.get(header.apiKey)!
+    entries.push({ number: this.#count++, atMs, header, bytes, tookMs, failure })
     if (entries.length === 2 * MAX_REQUESTS) entries.splice(0, MAX_REQUESTS)
   }
 
-  /** Returns the last requests, in their order. */
+  /** Returns the last requests, in the order of their responses. */
   list({ clientId, api }: RequestFilter = {}): SeenRequest[] {
     const clients = clientId === undefined ? [...this.#clients.values()] : [this.#clients.get(clientId) ?? []]
     return clients
-      .flatMap((entries) => entries.slice(-MAX_REQUESTS).map(shown))
-      .filter((request) => api === undefined || request.api === api)
-      .sort((one, other) => one.at.getTime() - other.at.getTime())
+      .flatMap((apis) => [...apis])
+      .filter(([key]) => api === undefined || API_NAMES.get(key) === api)
+      .flatMap(([, entries]) => entries.slice(-MAX_REQUESTS))
+      .sort((one, other) => one.number - other.number)
+      .map(shown)
   }
 
   clear(): void {

@@ -1,3 +1,6 @@
+import type { CheckedName } from '../faults/checked-name.ts'
+import type { ApiName } from '../faults/names.ts'
+
 /** A request that a broker has handled. */
 export interface SeenRequest {
   readonly at: Date
@@ -12,7 +15,7 @@ export interface SeenRequest {
   readonly error: string | null
 }
 
-export interface RequestFilter {
+export interface RequestFilter<Api extends string = string> {
   readonly clientId?: string
-  readonly api?: string
+  readonly api?: CheckedName<Api, ApiName>
 }

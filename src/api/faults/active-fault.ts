@@ -1,7 +1,8 @@
+import { OffsetFetchRequest } from '../../../protocol/api/09-offset-fetch.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { isFromNode } from '../../base/request.ts'
 import type { Handler, RequestContext } from '../handler.ts'
-import type { Fault, FaultOptions } from './fault.ts'
+import type { Fault, FaultOptions, HitOptions } from './fault.ts'
 import type { Effect, Run } from './faults.ts'
 import { markResponse } from './marked-responses.ts'
 import { isAfterAppend, isFetchPartitionError } from './partial-errors.ts'
@@ -18,8 +19,24 @@ interface Waiting {
   reject(error: Error): void
 }
 
-/** Of the random numbers; a seed of 0 would give only zeros. */
+/** Modulus of the random numbers. A seed must be above 0 and below it. */
 export const MODULUS = 2_147_483_647
+
+/** @param progress returns what the wait has found, and the cause */
+export type Wait = (
+  hit: Promise<void>,
+  progress: () => readonly [state: string, cause: string | undefined],
+  options: HitOptions,
+) => Promise<void>
+
+interface Definition {
+  readonly id: number
+  readonly api: string
+  readonly apiKey: number
+  readonly effect: Effect
+  readonly description: string
+  readonly options: FaultOptions
+}
 
 /** Which requests a fault affects, and how often it has. */
 export class ActiveFault implements Fault {
@@ -27,28 +44,28 @@ export class ActiveFault implements Fault {
   readonly description: string
   readonly effect: Effect
   hits = 0
+  readonly #api: string
   readonly #apiKey: number
   readonly #options: FaultOptions
+  readonly #wait: Wait
   readonly #onEnd: (fault: ActiveFault) => void
   #waiting: readonly Waiting[] = []
   #hasEnded = false
   #random: number
+  /** Number of requests of the API since the fault was added, and the client id of the last one. */
+  #requests = 0
+  #lastClientId = ''
 
-  constructor(
-    id: number,
-    apiKey: number,
-    effect: Effect,
-    description: string,
-    options: FaultOptions,
-    onEnd: (fault: ActiveFault) => void,
-  ) {
-    this.id = id
-    this.#apiKey = apiKey
-    this.effect = effect
-    this.description = description
-    this.#options = options
+  constructor(definition: Definition, wait: Wait, onEnd: (fault: ActiveFault) => void) {
+    this.id = definition.id
+    this.description = definition.description
+    this.effect = definition.effect
+    this.#api = definition.api
+    this.#apiKey = definition.apiKey
+    this.#options = definition.options
+    this.#wait = wait
     this.#onEnd = onEnd
-    this.#random = options.seed ?? 1
+    this.#random = definition.options.seed ?? 1
   }
 
   get isForTopic(): boolean {
@@ -63,7 +80,10 @@ export class ActiveFault implements Fault {
   /** Returns the part of a request that the fault concerns; undefined for none. */
   partsOf(handler: Handler, request: unknown, nameOf: NameOf): Parts | undefined {
     if (!this.isForPartitions(handler)) return { meant: request, rest: undefined }
-    return splitRequest(request, this.#isFor, nameOf)
+    const split = (part: unknown) => splitRequest(part, this.#isFor, nameOf)
+    // From v8 on, OffsetFetch has its topics in groups. Its errors are put into the response, so it needs no split.
+    const { groups = [] } = handler.key === OffsetFetchRequest.key ? (request as OffsetFetchRequest) : {}
+    return groups.some(split) ? { meant: request, rest: undefined } : split(request)
   }
 
   /** Changes the response of `run` if it has what the fault concerns. */
@@ -79,7 +99,10 @@ export class ActiveFault implements Fault {
   concerns({ key }: Handler, { clientId, connection }: RequestContext): boolean {
     if (key !== this.#apiKey) return false
     const { clientId: wanted } = this.#options
-    return wanted === undefined ? !isFromNode(connection) : wanted === clientId
+    if (isFromNode(connection) && wanted !== clientId) return false
+    this.#requests++
+    this.#lastClientId = clientId
+    return wanted === undefined || wanted === clientId
   }
 
   /** Whether a request is handled before it gets the error, or its connection is closed. */
@@ -106,15 +129,27 @@ export class ActiveFault implements Fault {
     return this.#random / MODULUS
   }
 
-  hit(times = 1): Promise<void> {
+  hit(timesOrOptions: number | HitOptions = 1, given: HitOptions = {}): Promise<void> {
+    const [times, options] = typeof timesOrOptions === 'object' ? [1, timesOrOptions] : [timesOrOptions, given]
     if (this.hits >= times) return Promise.resolve()
     const met = new Promise<void>((resolve, reject) => {
       this.#waiting = [...this.#waiting, { times, resolve, reject }]
     })
-    // A test may end the fault before it awaits this.
     met.catch(() => {})
+    const state = () => `fault ${this.id} has affected ${this.hits} requests`
+    const waited = this.#wait(met, () => [state(), this.#describeMisses(times)], options)
+    // A test may end the fault before it awaits this.
+    waited.catch(() => {})
     if (this.#hasEnded) this.#giveUp()
-    return met
+    return waited
+  }
+
+  #describeMisses(times: number): string {
+    const awaited = `${times} awaited of "${this.description}"`
+    if (this.#requests === 0) return `${awaited}; no client has sent a ${this.#api} request since it was added`
+    const missed = this.#requests - this.hits
+    if (missed === 0) return awaited
+    return `${awaited}; ${missed} ${this.#api} requests did not match it, the last request was of client ${this.#lastClientId}`
   }
 
   remove(): void {

@@ -1,3 +1,11 @@
+import type { CheckedName } from './checked-name.ts'
+import type { ApiName, ErrorName } from './names.ts'
+
+export interface HitOptions {
+  /** Default: no limit. */
+  readonly timeoutMs?: number
+}
+
 export interface FaultOptions {
   /** Only requests that name this topic. An error then concerns only its partitions. */
   readonly topic?: string
@@ -23,18 +31,23 @@ export interface Fault {
   /** Number of requests affected so far. */
   readonly hits: number
   /** Resolves when so many requests have been affected, by default 1. Rejects if the fault ends before. */
-  hit(times?: number): Promise<void>
+  hit(times?: number, options?: HitOptions): Promise<void>
+  hit(options: HitOptions): Promise<void>
   remove(): void
 }
 
 /** Makes a broker answer some requests as a broker in trouble would, so that tests can see what their clients do. */
 export interface Faults {
   /** Answers requests of an API with an error of Apache Kafka, such as `NOT_ENOUGH_REPLICAS`. */
-  error(api: string, error: string, options?: FaultOptions): Fault
+  error<Api extends string, Name extends string>(
+    api: CheckedName<Api, ApiName>,
+    error: CheckedName<Name, ErrorName>,
+    options?: FaultOptions,
+  ): Fault
   /** Handles requests of an API later. */
-  delay(api: string, delayMs: number, options?: FaultOptions): Fault
+  delay<Api extends string>(api: CheckedName<Api, ApiName>, delayMs: number, options?: FaultOptions): Fault
   /** Closes the connection of a request instead of handling it. */
-  disconnect(api: string, options?: FaultOptions): Fault
+  disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Fault
   /** Faults in effect. */
   list(): readonly Fault[]
   /** Returns a fault that is or was in effect. @throws RangeError */

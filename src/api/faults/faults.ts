@@ -3,8 +3,10 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { nearestName } from '../../base/nearest-name.ts'
 import type { Timers } from '../../base/time.ts'
 import { CloseConnection, type Handler, type RequestContext } from '../handler.ts'
-import { ActiveFault, MODULUS } from './active-fault.ts'
+import { ActiveFault, type Wait } from './active-fault.ts'
+import { bringAbout, type Call, errorInVersion } from './consequences.ts'
 import type { Fault, FaultOptions, Faults } from './fault.ts'
+import { checkFaultOptions } from './fault-options.ts'
 import { isMarked } from './marked-responses.ts'
 import { isAllOrNothing, refuseAsKafka } from './partial-errors.ts'
 import { atOnce, FETCH_SESSION_ENDED, mergeResponses, type NameOf, withoutFetchSession } from './split-request.ts'
@@ -19,13 +21,14 @@ export type Run = (handler: Handler, request: unknown, context: RequestContext) 
 export interface FaultPorts {
   readonly timers: Timers
   readonly nameOf: NameOf
-  /** Removes a member from its group. */
-  expel(member: GroupMember): Promise<unknown>
+  readonly call: Call
 }
 
-interface GroupMember {
-  readonly groupId: string
-  readonly memberId: string
+export interface FaultListeners {
+  /** Called for a fault that no request has met until `clear` removes it. */
+  onUnused(fault: Fault): void
+  /** Adds a time limit to the wait of `Fault.hit`, and reports it if it takes long. */
+  readonly wait: Wait
 }
 
 interface Situation {
@@ -40,14 +43,13 @@ const MAX_KNOWN = 1000
 /** The faults that a test has asked for. */
 export class InjectedFaults implements Faults {
   #active: readonly ActiveFault[] = []
-  /** The last ones by id, those that have ended too. */
+  /** The newest faults by id, including faults that have ended. */
   readonly #known = new Map<number, ActiveFault>()
-  readonly #onUnused: (fault: Fault) => void
+  readonly #listeners: FaultListeners
   #lastId = 0
 
-  /** @param onUnused called for a fault that no request has met until `clear` removes it */
-  constructor(onUnused: (fault: Fault) => void = () => {}) {
-    this.#onUnused = onUnused
+  constructor(listeners: FaultListeners) {
+    this.#listeners = listeners
   }
 
   error(api: string, error: string, options: FaultOptions = {}): Fault {
@@ -79,7 +81,7 @@ export class InjectedFaults implements Faults {
   clear(): void {
     const unused = this.#active.filter(({ hits }) => hits === 0)
     for (const fault of this.#active) fault.remove()
-    for (const fault of unused) this.#onUnused(fault)
+    for (const fault of unused) this.#listeners.onUnused(fault)
   }
 
   get isEmpty(): boolean {
@@ -88,9 +90,10 @@ export class InjectedFaults implements Faults {
 
   #add(api: string, effect: Effect, what: string, options: FaultOptions): Fault {
     const key = apiKeyOf(api)
-    checkOptions(options)
+    checkFaultOptions(api, effect, options)
     const id = ++this.#lastId
-    const fault = new ActiveFault(id, key, effect, describe(api, what, options), options, (ended) => {
+    const definition = { id, api, apiKey: key, effect, description: describe(api, what, options), options }
+    const fault = new ActiveFault(definition, this.#listeners.wait, (ended) => {
       this.#active = this.#active.filter((one) => one !== ended)
     })
     this.#active = [...this.#active, fault]
@@ -124,20 +127,14 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   }
   if (fault.isHandled(handler)) await pass(others, run, parts.meant, at)
   if (effect.kind === 'disconnect') throw new CloseConnection(fault.description)
-  const member = memberDenied(parts.meant, effect.code)
-  if (member !== undefined) await ports.expel(member)
-  const refused = refuseAsKafka(handler, parts.meant, effect.code, context, fault.isForTopic)
+  await bringAbout(handler, parts.meant, effect.code, ports.call)
+  const code = errorInVersion(handler, effect.code, context)
+  const refused = refuseAsKafka(handler, parts.meant, code, context, fault.isForTopic)
   if (parts.rest === undefined || refused instanceof CloseConnection) return refused
   const answered = isAllOrNothing(handler, context)
     ? handler.refuse(parts.rest, ErrorCode.OPERATION_NOT_ATTEMPTED, context)
     : await pass(others, run, atOnce(handler, parts.rest), at)
   return mergeResponses(refused, answered)
-}
-
-/** Returns the member that a response calls unknown. Otherwise its group would wait for it to join again. */
-function memberDenied(request: unknown, code: ErrorCode): GroupMember | undefined {
-  const { groupId, memberId } = request as Partial<GroupMember>
-  return code === ErrorCode.UNKNOWN_MEMBER_ID && groupId && memberId ? { groupId, memberId } : undefined
 }
 
 /** Without NONE: a request that was not handled must not look successful. */
@@ -165,22 +162,6 @@ function known(table: Readonly<Record<string, number>>, name: string, what: stri
   throw new TypeError(
     `there is no ${what} ${name}${suggestion ? `; did you mean ${suggestion}?` : `: ${names.join(', ')}`}`,
   )
-}
-
-const OPTIONS = ['topic', 'partition', 'clientId', 'times', 'probability', 'seed', 'handled']
-
-function checkOptions(options: FaultOptions): void {
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
-  if (unknown !== undefined) throw new TypeError(`a fault has no option ${unknown}: ${OPTIONS.join(', ')}`)
-  const { times = 1, probability = 1, partition = 0, seed = 1 } = options
-  if (!(Number.isInteger(times) && times > 0)) throw new RangeError(`times must be at least 1, got ${times}`)
-  if (!(probability >= 0 && probability <= 1)) throw new RangeError(`probability must be 0 to 1, got ${probability}`)
-  if (!(Number.isInteger(partition) && partition >= 0))
-    throw new RangeError(`partition must be a whole number, got ${partition}`)
-  if (!(Number.isInteger(seed) && seed > 0 && seed < MODULUS))
-    throw new RangeError(`seed must be from 1 to ${MODULUS - 1}, got ${seed}`)
-  if (options.partition !== undefined && options.topic === undefined)
-    throw new TypeError('a fault for a partition needs its topic')
 }
 
 function describe(api: string, what: string, { topic, partition, clientId }: FaultOptions): string {

@@ -10,7 +10,9 @@ export type IsMeant = (topic: string, partition: number | undefined) => boolean
 /** Returns the name of a topic in a request, which newer versions identify by its id. */
 export type NameOf = (topic: Fields) => string
 
-const PARTITION_LISTS = ['partitions', 'partitionData', 'partitionIndexes']
+/** Fields that identify a topic in a request, and fields of a topic that list its partitions. */
+export const TOPIC_KEYS = ['name', 'topic', 'topicId']
+export const PARTITION_LISTS = ['partitions', 'partitionData', 'partitionIndexes']
 /** Older versions of DeleteTopics have only the names. */
 const TOPIC_NAMES = 'topicNames'
 const SESSIONLESS = { sessionId: 0, sessionEpoch: -1 }
@@ -47,9 +49,7 @@ export function splitRequest(
 const isTopicList = (value: unknown): value is readonly Fields[] =>
   Array.isArray(value) &&
   value.length > 0 &&
-  value.every(
-    (item) => typeof item === 'object' && item !== null && ['name', 'topic', 'topicId'].some((key) => key in item),
-  )
+  value.every((item) => typeof item === 'object' && item !== null && TOPIC_KEYS.some((key) => key in item))
 
 type Parts = readonly [meant: Fields | undefined, rest: Fields | undefined]
 

@@ -1,27 +1,16 @@
-import { API_KEY } from '../../../protocol/api/index.ts'
 import { encodeRequest } from '../forwarding.ts'
 import type { Respond } from '../respond.ts'
 import type { Services } from '../services.ts'
+import type { Call } from './consequences.ts'
 import type { FaultPorts, InjectedFaults, Run } from './faults.ts'
 
-/**
- * Passes each request through the faults that a test has asked for.
- * @param call handles a request of this process itself
- */
-export function withFaults(
-  respond: Respond,
-  faults: InjectedFaults,
-  services: Services,
-  call: (apiKey: number, request: unknown) => Promise<unknown>,
-): Respond {
+/** Passes each request through the faults that a test has asked for. */
+export function withFaults(respond: Respond, faults: InjectedFaults, services: Services, call: Call): Respond {
   const ports: FaultPorts = {
     timers: services.timers,
     nameOf: ({ name, topic, topicId }) =>
       String(name || topic || services.image().topics.byId.get(String(topicId))?.name),
-    expel: ({ groupId, memberId }) => {
-      const member = { memberId, groupInstanceId: null, reason: 'a fault denied the member' }
-      return call(API_KEY.LEAVE_GROUP, { groupId, members: [member] })
-    },
+    call,
   }
   return (decoded) => {
     if (faults.isEmpty) return respond(decoded)

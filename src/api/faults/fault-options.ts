@@ -1,0 +1,53 @@
+import { API_TABLE } from '../../../protocol/api/index.ts'
+import type { Type } from '../../../protocol/schema/types.ts'
+import { MODULUS } from './active-fault.ts'
+import type { FaultOptions } from './fault.ts'
+import type { Effect } from './faults.ts'
+import { PARTITION_LISTS, TOPIC_KEYS } from './split-request.ts'
+
+const OPTIONS = ['topic', 'partition', 'clientId', 'times', 'probability', 'seed', 'handled']
+
+/** Refuses options that do not exist, and options with which no request could meet the fault. */
+export function checkFaultOptions(api: string, effect: Effect, options: FaultOptions): void {
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
+  if (unknown !== undefined) throw new TypeError(`a fault has no option ${unknown}: ${OPTIONS.join(', ')}`)
+  checkNumbers(options)
+  for (const name of ['topic', 'clientId'] as const)
+    if (typeof (options[name] ?? '') !== 'string') throw new TypeError(`${name} must be a string, got ${options[name]}`)
+  const { topic, partition } = options
+  if (topic === undefined) {
+    if (partition !== undefined) throw new TypeError('a fault for a partition needs its topic')
+    return
+  }
+  const fields = fieldsOfTopics(api)
+  if (fields === undefined)
+    throw new TypeError(`${api} requests name no topic, so none would meet this fault: leave out the option topic`)
+  // An error of Metadata is put into the response, which has the partitions.
+  const hasPartitions =
+    fields.some((name) => PARTITION_LISTS.includes(name)) || (api === 'Metadata' && effect.kind === 'error')
+  if (partition !== undefined && !hasPartitions)
+    throw new TypeError(
+      `${api} requests name no partition, so none would meet this fault: leave out the option partition`,
+    )
+}
+
+function checkNumbers({ times = 1, probability = 1, partition = 0, seed = 1 }: FaultOptions): void {
+  if (!(Number.isInteger(times) && times > 0)) throw new RangeError(`times must be at least 1, got ${times}`)
+  if (!(probability >= 0 && probability <= 1)) throw new RangeError(`probability must be 0 to 1, got ${probability}`)
+  if (!(Number.isInteger(partition) && partition >= 0))
+    throw new RangeError(`partition must be a whole number, got ${partition}`)
+  if (!(Number.isInteger(seed) && seed > 0 && seed < MODULUS))
+    throw new RangeError(`seed must be from 1 to ${MODULUS - 1}, got ${seed}`)
+}
+
+/** Returns the fields of a topic in the requests of an API; undefined if the requests have no list of topics. */
+function fieldsOfTopics(api: string): string[] | undefined {
+  const { fields } = API_TABLE.find(({ name }) => name === api)!.request.struct
+  return fields
+    .filter(([name]) => /topic/i.test(name))
+    .map(([, { type }]) => fieldsOfItems(type))
+    .find((names) => names.some((name) => TOPIC_KEYS.includes(name)))
+}
+
+const fieldsOfItems = (type: Type): string[] =>
+  type.kind === 'array' && type.element.kind === 'struct' ? type.element.fields.map(([name]) => name) : []

@@ -1,0 +1,10 @@
+import type { API_TABLE } from '../../../protocol/api/index.ts'
+import type { ErrorCode } from '../../../protocol/errors.ts'
+
+// scripts/declarations.js writes these two types out as lists, so that the package needs no declarations of the protocol.
+
+/** Name of an API in Kafka's protocol guide, such as `Produce`. */
+export type ApiName = (typeof API_TABLE)[number]['name']
+
+/** Name of an error in Kafka's protocol guide, such as `NOT_ENOUGH_REPLICAS`. */
+export type ErrorName = Exclude<keyof typeof ErrorCode, 'NONE'>

@@ -1,0 +1,129 @@
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { isInternalTopic } from '../api/internal-topics.ts'
+import { nearestName } from '../base/nearest-name.ts'
+import type { TransactionDescription } from '../coordinator/transaction/ports.ts'
+import type { MetadataImage, TopicImage } from '../metadata/image.ts'
+import type { BrokerPart } from '../node/broker/broker-part.ts'
+import type { NodeComponents } from '../node/node-components.ts'
+import type { Partition } from '../replica/partition.ts'
+import type { Waits } from './waits.ts'
+
+/** The leader of a partition. */
+export interface Leader {
+  readonly broker: BrokerPart
+  readonly partition: Partition
+}
+
+/** Finds topics, leaders and transactions in the running nodes of this process. */
+export class ClusterView {
+  readonly waits: Waits
+  /** Returns the running nodes. */
+  readonly nodes: () => readonly NodeComponents[]
+
+  constructor(nodes: () => readonly NodeComponents[], waits: Waits) {
+    this.nodes = nodes
+    this.waits = waits
+  }
+
+  /** The running brokers. @throws Error if there is none */
+  get brokers(): readonly BrokerPart[] {
+    const brokers = this.nodes().flatMap(({ broker }) => broker ?? [])
+    if (brokers.length === 0) throw new Error('no broker is running')
+    return brokers
+  }
+
+  /** The newest image of all nodes: that of an isolated or starting node is outdated. */
+  get image(): MetadataImage {
+    const images = this.nodes().map(({ loader }) => loader.image)
+    if (images.length === 0) throw new Error('no broker is running')
+    return images.reduce((newest, image) => (image.offset > newest.offset ? image : newest))
+  }
+
+  /** All topics but the internal ones. */
+  get topics(): TopicImage[] {
+    return [...this.image.topics.byName.values()].filter(({ name }) => !isInternalTopic(name))
+  }
+
+  findTopic(name: string): TopicImage | undefined {
+    return this.image.topics.byName.get(name)
+  }
+
+  /** @throws RangeError that names the existing topics */
+  topic(name: string): TopicImage {
+    const topic = this.findTopic(name)
+    if (topic !== undefined) return topic
+    throw new RangeError(`there is no topic ${name}: ${this.#topicNames.join(', ') || 'there are none'}`)
+  }
+
+  /** Says that a topic does not exist, and which one may be meant. */
+  describeMissing(name: string): string {
+    const names = this.#topicNames
+    const lowered = names.map((one) => one.toLowerCase())
+    const nearest = names[lowered.indexOf(nearestName(lowered, String(name))!)]
+    const hint = nearest === undefined ? `the topics are ${names.join(', ')}` : `did you mean ${nearest}?`
+    return `there is no topic ${name}${names.length === 0 ? '' : `; ${hint}`}`
+  }
+
+  get #topicNames(): string[] {
+    return this.topics.map(({ name }) => name)
+  }
+
+  /**
+   * Returns the leader of a partition, but not a node that has yet to learn that it leads no more. A new leader counts
+   * when it knows its high watermark, or when too few replicas are in sync for that.
+   */
+  findLeader(topic: string, index: number): Leader | undefined {
+    const known = this.findTopic(topic)
+    for (const broker of this.brokers) {
+      const partition = broker.replicas.partition(topic, index)
+      if (partition?.check(-1, true) !== ErrorCode.NONE || partition.log.topicId !== known?.id) continue
+      const isCurrent = partition.leaderEpoch === known.partitions.get(index)?.leaderEpoch
+      if (isCurrent && (partition.knowsLatest || !partition.hasEnoughInSync)) return { broker, partition }
+    }
+    return undefined
+  }
+
+  /** Resolves when a partition has a leader. */
+  leaderOf(topic: string, index: number): Promise<Leader> {
+    return this.waits.until(
+      () => this.findLeader(topic, index),
+      () => `${topic}-${index} has no leader`,
+    )
+  }
+
+  /** Resolves with the leaders of all partitions of a topic, in the order of the partitions. */
+  leadersOf({ name, partitions }: TopicImage): Promise<Leader[]> {
+    return Promise.all(Array.from({ length: partitions.size }, (_, index) => this.leaderOf(name, index)))
+  }
+
+  /** Resolves with the node of the active controller. */
+  controller(): Promise<NodeComponents> {
+    const look = () => {
+      const epoch = Math.max(...this.nodes().map(({ quorum }) => quorum.epoch))
+      return this.nodes().find(({ controller, quorum }) => controller?.role.isActive && quorum.epoch === epoch)
+    }
+    return this.waits.until(look, () => 'there is no active controller')
+  }
+
+  /** Whether a transaction is committed or aborted, and some of its partitions do not know it yet. */
+  get hasEndingTransaction(): boolean {
+    return this.brokers.some((broker) => transactionsOf(broker, ['PrepareCommit', 'PrepareAbort']).length > 0)
+  }
+
+  async transactionsEnded(): Promise<void> {
+    await this.waits.until(
+      () => (this.hasEndingTransaction ? undefined : true),
+      () => 'a transaction has not ended',
+    )
+  }
+}
+
+/** Returns the transactions that a broker coordinates. @param states none for all */
+export function transactionsOf(broker: BrokerPart, states: readonly string[] = []): readonly TransactionDescription[] {
+  const listed = broker.transactions.list({ states, producerIds: [], openForMs: -1 })
+  return typeof listed === 'number' ? [] : listed
+}
+
+export function expectNone(code: number, what: string): void {
+  if (code !== ErrorCode.NONE) throw new Error(`${what}: ${errorName(code)}`)
+}

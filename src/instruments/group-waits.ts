@@ -1,0 +1,93 @@
+import type { Partition } from '../replica/partition.ts'
+import type { ClusterView } from './cluster-view.ts'
+import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
+import { committedOffsets, findGroup, groupIdsOf } from './groups.ts'
+import { committedBatches } from './messages.ts'
+import { checkOptionNames } from './waits.ts'
+
+/** Enough to find the first batch after an offset. */
+const PEEK_BYTES = 4096
+
+/** Resolves when all members of a group have their partitions. */
+export async function waitForGroup(view: ClusterView, groupId: string, options: GroupWaitOptions = {}) {
+  checkOptionNames(options, ['timeoutMs', 'members'])
+  const { members = 1 } = options
+  let last: GroupState = { groupId, state: 'Dead', members: [] }
+  let cause: string | undefined
+  const look = async () => {
+    const { state, members: joined } = (await findGroup(view, groupId)) ?? last
+    last = { groupId, state, members: joined }
+    cause = state === 'Dead' ? await describeMissing(view, groupId) : undefined
+    return state === 'Stable' && joined.length >= members ? last : undefined
+  }
+  const state = () => `group ${groupId} is ${last.state} with ${last.members.length} of ${members} members`
+  return view.waits.until(look, () => [state(), cause], options)
+}
+
+async function describeMissing(view: ClusterView, groupId: string): Promise<string> {
+  const others = (await Promise.all(view.brokers.map(groupIdsOf))).flat().filter((id) => id !== groupId)
+  return `no consumer has joined it${others.length === 0 ? '' : `; the groups are ${others.join(', ')}`}`
+}
+
+/** Resolves with the offsets of a group when no committed record follows them in the topics of the group. */
+export async function waitForNoLag(view: ClusterView, groupId: string, options: LagWaitOptions = {}) {
+  checkOptionNames(options, ['timeoutMs', 'topics'])
+  const { topics } = options
+  if (topics !== undefined && !(Array.isArray(topics) && topics.length > 0))
+    throw new TypeError("topics must be a list of names, such as ['orders']")
+  let cause = ''
+  const look = async () => {
+    const found = await offsetsOrLag(view, groupId, topics)
+    if (typeof found !== 'string') return found
+    cause = found
+    return undefined
+  }
+  return view.waits.until(look, () => [`group ${groupId} has not caught up`, cause], options)
+}
+
+/** Returns the offsets of a group that has no lag, or else a description of its first lag. */
+async function offsetsOrLag(
+  view: ClusterView,
+  groupId: string,
+  wanted: readonly string[] | undefined,
+): Promise<CommittedOffset[] | string> {
+  if (view.hasEndingTransaction) return 'a transaction has not ended'
+  const [group, committed] = await Promise.all([findGroup(view, groupId), committedOffsets(view, groupId)])
+  // Members name their topics only after the rebalance.
+  if (wanted === undefined && group?.members.length && group.state !== 'Stable') return `it is ${group.state}`
+  const subscribed = (group?.topics ?? []).filter((name) => view.findTopic(name) !== undefined)
+  const topics = new Set(wanted ?? (subscribed.length > 0 ? subscribed : committed.map(({ topic }) => topic)))
+  if (topics.size === 0)
+    return group?.members.length ? 'it subscribes to no existing topic' : describeMissing(view, groupId)
+  const offsets = committed
+    .filter(({ topic }) => topics.has(topic))
+    .flatMap(({ topic, partitions }) =>
+      partitions.map(({ partitionIndex: partition, committedOffset: offset }) => ({ topic, partition, offset })),
+    )
+  for (const topic of topics) {
+    const lag = await lagIn(view, topic, offsets)
+    if (lag !== undefined) return lag
+  }
+  return offsets.sort((one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition)
+}
+
+async function lagIn(view: ClusterView, topic: string, offsets: readonly CommittedOffset[]) {
+  const partitions = view.findTopic(topic)?.partitions
+  if (partitions === undefined) return view.describeMissing(topic)
+  for (const index of partitions.keys()) {
+    const partition = view.findLeader(topic, index)?.partition
+    if (partition === undefined) return `${topic}-${index} has no leader`
+    const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
+    if (!(await hasRecordsFrom(partition, offset))) continue
+    const done = offset < 0 ? 'no offset' : `offset ${offset}`
+    return `it has committed ${done} in ${topic}-${index}, which ends at ${partition.lastStableOffset}`
+  }
+  return undefined
+}
+
+/** Markers and aborted records are no lag: some clients never commit the offsets after their last record. */
+async function hasRecordsFrom(partition: Partition, from: number): Promise<boolean> {
+  for await (const batch of committedBatches(partition, { from, readBytes: PEEK_BYTES }))
+    if (!batch.isControl && batch.recordCount > 0) return true
+  return false
+}

@@ -1,0 +1,91 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { DecodeError, ErrorCode } from '../../protocol/errors.ts'
+import { ConsumerProtocolSubscription } from '../../protocol/group/consumer-protocol-subscription.ts'
+import { Reader } from '../../protocol/wire/reader.ts'
+import type { Offset } from '../base/brand.ts'
+import type { BrokerPart } from '../node/broker/broker-part.ts'
+import { type ClusterView, expectNone } from './cluster-view.ts'
+import type { GroupState } from './controls.ts'
+
+// The requests with which the controls read and delete groups. Only this file knows the types of groups.
+
+export interface DescribedGroup extends GroupState {
+  /** The topics that the members subscribe to. */
+  readonly topics: readonly string[]
+}
+
+/** Committed offsets of a group in one topic. */
+export interface TopicOffsets {
+  readonly topic: string
+  readonly partitions: readonly {
+    readonly partitionIndex: number
+    readonly committedOffset: Offset
+    readonly metadata: string | null
+  }[]
+}
+
+/** Returns what the coordinator says about a group; undefined while the group has no coordinator. */
+export async function findGroup(view: ClusterView, groupId: string): Promise<DescribedGroup | undefined> {
+  const described = await Promise.all(view.brokers.map((broker) => describeGroup(broker, groupId)))
+  return described.find((group) => group !== undefined)
+}
+
+async function describeGroup(broker: BrokerPart, groupId: string): Promise<DescribedGroup | undefined> {
+  const request = { groups: [groupId], includeAuthorizedOperations: false }
+  const { errorCode, groupState, members } = (await broker.call(API_KEY.DESCRIBE_GROUPS, request)).groups[0]!
+  if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return undefined
+  return {
+    groupId,
+    state: groupState,
+    members: members.map(({ memberId, clientId }) => ({ memberId, clientId })),
+    topics: members.flatMap(({ memberMetadata }) => subscriptionOf(memberMetadata)),
+  }
+}
+
+/** Returns no topics during a rebalance, and for members that are no consumers. */
+function subscriptionOf(metadata: Buffer): readonly string[] {
+  try {
+    const reader = new Reader(metadata)
+    reader.int16()
+    return ConsumerProtocolSubscription.decode(reader, 0).topics
+  } catch (error) {
+    if (error instanceof DecodeError) return []
+    throw error
+  }
+}
+
+/** Returns the ids of the groups that a broker coordinates. */
+export async function groupIdsOf(broker: BrokerPart): Promise<string[]> {
+  const { groups } = await broker.call(API_KEY.LIST_GROUPS, { statesFilter: [], typesFilter: [] })
+  return groups.map(({ groupId }) => groupId)
+}
+
+/** Returns the committed offsets of a group in the existing topics. */
+export async function committedOffsets(view: ClusterView, groupId: string): Promise<TopicOffsets[]> {
+  const request = { groups: [{ groupId, memberId: null, memberEpoch: -1, topics: null }], requireStable: false }
+  const responses = await Promise.all(view.brokers.map((broker) => broker.call(API_KEY.OFFSET_FETCH, request)))
+  const group = responses.flatMap(({ groups }) => groups).find(({ errorCode }) => errorCode === ErrorCode.NONE)
+  return (group?.topics ?? []).flatMap(({ topicId, partitions }) => {
+    const topic = view.image.topics.byId.get(topicId)?.name
+    return topic === undefined ? [] : [{ topic, partitions }]
+  })
+}
+
+/** Deletes the groups that a broker coordinates. */
+export async function deleteGroups(broker: BrokerPart): Promise<void> {
+  const groupsNames = await groupIdsOf(broker)
+  if (groupsNames.length === 0) return
+  await Promise.all(groupsNames.map((groupId) => removeMembers(broker, groupId)))
+  const { results } = await broker.call(API_KEY.DELETE_GROUPS, { groupsNames })
+  for (const { groupId, errorCode } of results) {
+    // A group without offsets ends with its last member.
+    if (errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) expectNone(errorCode, `group ${groupId} could not be deleted`)
+  }
+}
+
+async function removeMembers(broker: BrokerPart, groupId: string): Promise<void> {
+  const { members = [] } = (await describeGroup(broker, groupId)) ?? {}
+  if (members.length === 0) return
+  const leaving = members.map(({ memberId }) => ({ memberId, groupInstanceId: null, reason: 'the broker was reset' }))
+  await broker.call(API_KEY.LEAVE_GROUP, { groupId, members: leaving })
+}

@@ -1,0 +1,149 @@
+import { InjectedFaults } from '../api/faults/faults.ts'
+import { AdjustableTime, ClockShift, REAL_TIME } from '../base/adjustable-time.ts'
+import type { Logger } from '../base/logger.ts'
+import type { System } from '../base/ports.ts'
+import type { TopicToCreate } from '../node/config/config-sources.ts'
+import type { NodeHooks } from '../node/hooks.ts'
+import type { NodeComponents } from '../node/node-components.ts'
+import { ActivityLog } from './activity.ts'
+import { moveLeader, replaceTopics } from './cluster-admin.ts'
+import { ClusterView } from './cluster-view.ts'
+import type { RunningNode, TestControls } from './controls.ts'
+import { waitForGroup, waitForNoLag } from './group-waits.ts'
+import { messagesOf, waitForMessages } from './message-waits.ts'
+import { prepareWrite, recordsToWrite, topicToWrite } from './produce.ts'
+import { writeSeeds } from './seeds.ts'
+import { Snapshots } from './snapshots.ts'
+import { testClock } from './test-clock.ts'
+import { checkOptionNames, Waits } from './waits.ts'
+
+const DEFAULT_SNAPSHOT = 'default'
+
+export interface InstrumentsOptions {
+  /** Gets the warnings about faults that no request has met, and about pending waits. */
+  readonly logger: Logger
+  /** Returns the topics of the start, which a reset creates again. */
+  topics(): readonly TopicToCreate[]
+  /** Returns the running nodes. */
+  nodes(): readonly NodeComponents[]
+  /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
+  members?(): readonly RunningNode[]
+}
+
+/** The time of a node. `alive` is false once a node of a cluster has ended. */
+type NodeTime = Pick<System, 'clock' | 'timers'> & { readonly alive?: boolean }
+
+/** The test controls of a broker or a cluster, and the hooks that connect its nodes to them. */
+export class Instruments {
+  readonly controls: TestControls
+  readonly #system: System
+  readonly #options: InstrumentsOptions
+  readonly #view: ClusterView
+  readonly #faults: InjectedFaults
+  readonly #activity: ActivityLog
+  readonly #shift = new ClockShift()
+  readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
+  #lastChange: Promise<unknown> = Promise.resolve()
+
+  constructor(system: System, options: InstrumentsOptions) {
+    const { logger, nodes } = options
+    this.#system = system
+    this.#options = options
+    const waits = new Waits(system.timers, (text) => logger.warn(`a test is still waiting: ${text}`))
+    this.#view = new ClusterView(nodes, waits)
+    this.#faults = new InjectedFaults({
+      onUnused: ({ description }) => logger.warn('no request met a fault', { fault: description }),
+      wait: (hit, progress, waitOptions) => {
+        checkOptionNames(waitOptions, ['timeoutMs'])
+        return waits.for(hit, progress, waitOptions)
+      },
+    })
+    const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
+    this.#activity = new ActivityLog(brokers, () => this.#wallMs)
+    this.controls = this.#createControls()
+  }
+
+  /** Connects one node to the controls. */
+  hooksOf(system: NodeTime): NodeHooks {
+    const time = new AdjustableTime(system, this.#shift)
+    const groupTime = new AdjustableTime(system, this.#shift, 'sessions')
+    for (const known of this.#times.keys()) if (known.alive === false) this.#times.delete(known)
+    this.#times.set(system, [time, groupTime])
+    const context = { controls: this.controls, members: this.#options.members }
+    return {
+      faults: this.#faults,
+      time,
+      groupTime,
+      requests: this.#activity.requestLog,
+      onGroupEvent: this.#activity.addGroupEvent,
+      loadControlsHandler: async (token) => {
+        const { answerControls } = await import('./http-controls.ts')
+        return (request) => answerControls(request, context, token)
+      },
+    }
+  }
+
+  /** Ends faults and waits, with a warning for each that is left over. To be called before the nodes stop. */
+  close(): void {
+    this.#endTest()
+    this.#view.waits.abort()
+  }
+
+  get #wallMs(): number {
+    return this.#system.clock.wallMs() + this.#shift.aheadMs
+  }
+
+  #endTest(): void {
+    this.#view.waits.reportPending()
+    this.#faults.clear()
+  }
+
+  #createControls(): TestControls {
+    const view = this.#view
+    const { clock } = this.#system
+    const snapshots = new Snapshots(view, this.#shift)
+    return {
+      faults: this.#faults,
+      clock: testClock(view, { wallMs: () => this.#wallMs, advance: (...args) => this.#advance(...args) }),
+      activity: this.#activity.activity,
+      produce: async (name, records) => {
+        const checked = recordsToWrite(records, 'produce')
+        const topic = await topicToWrite(view, name)
+        return (await prepareWrite(view, topic, checked, clock.wallMs(), this.#wallMs))()
+      },
+      messages: (topic) => messagesOf(view, topic),
+      waitForMessages: (...args) => waitForMessages(view, this.#activity.requestLog, ...args),
+      waitForGroup: (...args) => waitForGroup(view, ...args),
+      waitForNoLag: (...args) => waitForNoLag(view, ...args),
+      moveLeader: (...args) => moveLeader(view, ...args),
+      reset: () => this.#inTurn(() => this.#reset()),
+      snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
+      restore: (name = DEFAULT_SNAPSHOT) =>
+        this.#inTurn(() => {
+          this.#endTest()
+          return snapshots.restore(name)
+        }),
+    }
+  }
+
+  #advance(ms: number, keepSessions: boolean): void {
+    this.#shift.add(ms, this.#system.clock.wallMs(), keepSessions)
+    for (const [system, times] of this.#times) if (system.alive !== false) for (const time of times) time.runDue()
+  }
+
+  async #reset(): Promise<void> {
+    const topics = this.#options.topics()
+    this.#endTest()
+    this.#shift.steps = REAL_TIME
+    await replaceTopics(this.#view, topics)
+    await writeSeeds(this.#view, topics, this.#wallMs)
+    this.#activity.clear()
+  }
+
+  /** Runs resets, snapshots and restores one after the other. */
+  #inTurn(change: () => Promise<void>): Promise<void> {
+    const changed = this.#lastChange.then(change)
+    this.#lastChange = changed.catch(() => {})
+    return changed
+  }
+}

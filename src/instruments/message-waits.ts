@@ -1,0 +1,103 @@
+import type { RequestLog } from '../api/activity/request-log.ts'
+import type { Partition } from '../replica/partition.ts'
+import type { ClusterView } from './cluster-view.ts'
+import type { MessageTest, MessageWaitOptions, StoredMessage } from './controls.ts'
+import { committedMessages } from './messages.ts'
+import { checkOptionNames } from './waits.ts'
+
+/** Returns all committed records of a topic. */
+export async function messagesOf(view: ClusterView, topic: string): Promise<StoredMessage[]> {
+  const known = view.topic(topic)
+  await view.transactionsEnded()
+  return committedMessages((await view.leadersOf(known)).map(({ partition }) => partition))
+}
+
+/** Resolves with all records of a topic when it has `goal` of them, or with those that pass the test `goal`. */
+export async function waitForMessages(
+  view: ClusterView,
+  requests: RequestLog,
+  topic: string,
+  goal: number | MessageTest,
+  options: MessageWaitOptions = {},
+): Promise<StoredMessage[]> {
+  const isTest = typeof goal === 'function'
+  checkOptionNames(options, isTest ? ['timeoutMs', 'count'] : ['timeoutMs'])
+  const count = isTest ? (options.count ?? 1) : goal
+  if (!Number.isInteger(count))
+    throw new TypeError(`waitForMessages needs a number of records, or a function that tests a record; got ${count}`)
+  const reader = new TopicReader(view, topic)
+  let all: StoredMessage[] = []
+  let found: StoredMessage[] = []
+  const look = async () => {
+    const isEnding = view.hasEndingTransaction
+    all = await reader.read()
+    found = isTest ? all.filter((message) => passes(goal, message)) : all
+    return found.length >= count && !isEnding && reader.hasLeaders ? found : undefined
+  }
+  const state = () =>
+    `topic ${topic} has ${found.length} of ${count} records${isTest ? ` that pass the test (${all.length} in all)` : ''}`
+  const cause = () =>
+    reader.obstacle ?? refusedProduce(requests) ?? (all.length === 0 ? noProduce(requests) : undefined)
+  return view.waits.until(look, () => [state(), cause()], options)
+}
+
+function passes(test: MessageTest, message: StoredMessage): boolean {
+  const result: unknown = test(message)
+  // A promise is truthy, so that every record would pass.
+  if (typeof (result as Partial<Promise<unknown>> | undefined)?.then === 'function')
+    throw new TypeError('the function of waitForMessages must not be async')
+  return Boolean(result)
+}
+
+function refusedProduce(requests: RequestLog): string | undefined {
+  const last = requests.list({ api: 'Produce' }).at(-1)
+  return last?.error ? `the last Produce request, of client ${last.clientId}, failed with ${last.error}` : undefined
+}
+
+const noProduce = (requests: RequestLog): string | undefined =>
+  requests.list({ api: 'Produce' }).length === 0 ? 'no client has sent a Produce request' : undefined
+
+/** Reads a topic again and again, but its logs only when they have changed. */
+class TopicReader {
+  /** Why the last read may lack records that clients have sent. */
+  obstacle: string | undefined
+  hasLeaders = true
+  readonly #view: ClusterView
+  readonly #topic: string
+  #version = ''
+  #messages: StoredMessage[] = []
+
+  constructor(view: ClusterView, topic: string) {
+    this.#view = view
+    this.#topic = topic
+  }
+
+  async read(): Promise<StoredMessage[]> {
+    const [view, topic] = [this.#view, this.#topic]
+    const known = view.findTopic(topic)
+    const leaders = Array.from({ length: known?.partitions.size ?? 0 }, (_, index) => view.findLeader(topic, index))
+    const partitions = leaders.flatMap((leader) => leader?.partition ?? [])
+    this.hasLeaders = partitions.length === leaders.length
+    if (known === undefined) this.obstacle = view.describeMissing(topic)
+    else if (!this.hasLeaders) this.obstacle = `${topic}-${leaders.indexOf(undefined)} has no leader`
+    else this.obstacle = partitions.map(heldBack).find((cause) => cause !== undefined)
+    const bounds = partitions.map(({ index, log }) => [
+      index,
+      log.logStartOffset,
+      log.lastStableOffset(),
+      log.sizeBytes,
+    ])
+    const version = `${known?.id} ${bounds}`
+    if (version !== this.#version) this.#messages = await committedMessages(partitions)
+    this.#version = version
+    return this.#messages
+  }
+}
+
+function heldBack({ topic, index, log, highWatermark, lastStableOffset }: Partition): string | undefined {
+  if (lastStableOffset < highWatermark)
+    return `an open transaction holds back the records of ${topic}-${index} from offset ${lastStableOffset}`
+  if (highWatermark < log.logEndOffset)
+    return `the records of ${topic}-${index} from offset ${highWatermark} are not replicated to the ISR`
+  return undefined
+}

@@ -1,0 +1,78 @@
+import { readFileSync } from 'node:fs'
+import type { System } from '../base/ports.ts'
+import { type PlacedRecord, parseRecordFile } from '../base/record-file.ts'
+import { RecordJsonError } from '../base/record-json.ts'
+import { ConfigError, type TopicToCreate } from '../node/config/config-sources.ts'
+import type { NodeSetup } from '../node/config/options.ts'
+import { ClusterView } from './cluster-view.ts'
+import { prepareWrite, recordsToWrite, type Write } from './produce.ts'
+import { Waits } from './waits.ts'
+
+/** A topic with the records that it has at the start and after each reset. */
+interface SeededTopic extends TopicToCreate {
+  readonly seed?: readonly PlacedRecord[]
+}
+
+/**
+ * Adds a seed to a topic. A topic without a number of partitions gets at least those that the records name.
+ * @param seed a file of records in their JSON form, or the records
+ * @throws ConfigError that names the file and the line, or the record
+ */
+export function seededTopic(topic: TopicToCreate, seed: string | readonly unknown[]): SeededTopic {
+  const records = typeof seed === 'string' ? readSeedFile(seed) : givenRecords(topic.name, seed)
+  const named = records.reduce((most, { partition = 0 }) => Math.max(most, partition + 1), 1)
+  const partitions = topic.partitions === -1 && named > 1 ? named : topic.partitions
+  return { ...topic, partitions, seed: [...((topic as SeededTopic).seed ?? []), ...records] }
+}
+
+function givenRecords(topic: string, records: unknown): PlacedRecord[] {
+  try {
+    return recordsToWrite(records, `seed of topic ${topic}`)
+  } catch (cause) {
+    throw new ConfigError((cause as Error).message, { cause })
+  }
+}
+
+function readSeedFile(file: string): PlacedRecord[] {
+  try {
+    return parseRecordFile(readFileSync(file), file)
+  } catch (cause) {
+    const { message } = cause as Error
+    const text = cause instanceof RecordJsonError ? message : `the seed file ${file} cannot be read: ${message}`
+    throw new ConfigError(text, { cause })
+  }
+}
+
+/**
+ * Writes the seeds into the topics that never had a record, so that a restart on the same data adds none.
+ * @throws ConfigError, before anything is written, for a record that its topic does not accept
+ */
+export async function writeSeeds(view: ClusterView, topics: readonly SeededTopic[], nowMs: number): Promise<void> {
+  const writes: Write[] = []
+  for (const { name, seed = [] } of topics) {
+    if (seed.length === 0) continue
+    const topic = view.topic(name)
+    if ((await view.leadersOf(topic)).some(({ partition }) => partition.log.logEndOffset > 0)) continue
+    try {
+      writes.push(await prepareWrite(view, topic, seed, nowMs))
+    } catch (cause) {
+      throw cause instanceof RangeError ? new ConfigError(cause.message, { cause }) : cause
+    }
+  }
+  await Promise.all(writes.map((write) => write()))
+}
+
+/** Returns a view for seeds alone. */
+export const seedingView = ({ timers }: System, nodes: ClusterView['nodes']): ClusterView =>
+  new ClusterView(nodes, new Waits(timers, () => {}))
+
+/** Makes a node write the seeds of its topics before it serves clients. The node must lead all their partitions. */
+export const withSeeds = (setup: NodeSetup, system: System): NodeSetup => ({
+  ...setup,
+  beforeServing: (node) =>
+    writeSeeds(
+      seedingView(system, () => [node]),
+      setup.topics,
+      system.clock.wallMs(),
+    ),
+})

@@ -1,0 +1,110 @@
+import type { Timers } from '../base/time.ts'
+import type { WaitOptions } from './controls.ts'
+
+/** A wait has reached its time limit. */
+export class WaitTimeout extends Error {
+  override readonly name = 'WaitTimeout'
+}
+
+/** Refuses unknown options, so that a misspelt one is not ignored. */
+export function checkOptionNames(options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}: ${known.join(', ')}`)
+}
+
+export const DEFAULT_TIMEOUT_MS = 10_000
+/** Below the 5 seconds after which Vitest and Jest end a test. */
+const REPORT_AFTER_MS = 4000
+const LOOK_AGAIN_MS = 5
+
+/** Returns the state that a wait has found instead of its goal, and the cause if it is known. */
+type Progress = () => string | readonly [state: string, cause: string | undefined]
+
+interface PendingWait {
+  report(): void
+  abort(): void
+}
+
+/**
+ * The waits of a test. A test runner may end a test before its wait rejects, and then shows no cause. So a wait is also
+ * reported when it takes long, and when a reset or the stop finds it pending.
+ */
+export class Waits {
+  readonly #timers: Timers
+  readonly #report: (text: string) => void
+  readonly #pending = new Set<PendingWait>()
+
+  /** @param report called at most once for each wait */
+  constructor(timers: Timers, report: (text: string) => void) {
+    this.#timers = timers
+    this.#report = report
+  }
+
+  /** Calls `look` until it returns a value. Rejects with WaitTimeout, by default after 10 seconds. */
+  async until<T>(look: () => T | undefined | Promise<T | undefined>, progress: Progress, options: WaitOptions = {}) {
+    let hasEnded = false
+    const poll = async (): Promise<T> => {
+      for (;;) {
+        const found = await look()
+        if (found !== undefined || hasEnded) return found as T
+        await new Promise<void>((resolve) => this.#timers.after(LOOK_AGAIN_MS, resolve))
+      }
+    }
+    // The first look counts, however short the limit is.
+    const first = await look()
+    if (first !== undefined) return first as T
+    try {
+      return await this.for(poll(), progress, options, DEFAULT_TIMEOUT_MS)
+    } finally {
+      hasEnded = true
+    }
+  }
+
+  /** Resolves when a condition holds, or after `limitMs`: for steps that go on in either case. */
+  async atMost(limitMs: number, holds: () => boolean): Promise<void> {
+    for (let waitedMs = 0; waitedMs < limitMs && !holds(); waitedMs += LOOK_AGAIN_MS)
+      await new Promise<void>((resolve) => this.#timers.after(LOOK_AGAIN_MS, resolve))
+  }
+
+  /** Settles as `result` does, unless the time limit or the stop comes first. */
+  for<T>(result: Promise<T>, progress: Progress, options: WaitOptions, defaultMs = Infinity): Promise<T> {
+    const { timeoutMs = defaultMs } = options
+    const describe = (when: string) => {
+      const [state, cause] = [progress()].flat()
+      return `${state}${when}${cause === undefined ? '' : `: ${cause}`}`
+    }
+    return new Promise<T>((resolve, reject) => {
+      let isReported = false
+      const wait: PendingWait = {
+        report: () => {
+          if (!isReported) this.#report(describe(''))
+          isReported = true
+        },
+        abort: () => end(reject)(new Error(describe(' at the stop of the broker'))),
+      }
+      const timeOut = () => end(reject)(new WaitTimeout(describe(` after ${timeoutMs} ms`)))
+      const timers = [this.#timers.after(timeoutMs, timeOut)]
+      if (options.timeoutMs === undefined) timers.push(this.#timers.after(REPORT_AFTER_MS, wait.report))
+      const end =
+        <Outcome>(settle: (outcome: Outcome) => void) =>
+        (outcome: Outcome) => {
+          this.#pending.delete(wait)
+          for (const timer of timers) timer.cancel()
+          settle(outcome)
+        }
+      this.#pending.add(wait)
+      result.then(end(resolve), end(reject))
+      if (!(timeoutMs >= 0))
+        end(reject)(new RangeError(`timeoutMs must be a number of milliseconds, 0 or more, got ${timeoutMs}`))
+    })
+  }
+
+  reportPending(): void {
+    for (const wait of this.#pending) wait.report()
+  }
+
+  /** Rejects all pending waits. */
+  abort(): void {
+    for (const wait of this.#pending) wait.abort()
+  }
+}

@@ -1,0 +1,190 @@
+import { KillableSystem } from '../base/killable-system.ts'
+import type { Logger } from '../base/logger.ts'
+import type { System } from '../base/ports.ts'
+import type { RunningNode } from '../instruments/controls.ts'
+import { formatHostPort } from '../net/listener.ts'
+import type { TopicToCreate } from '../node/config/config-sources.ts'
+import type { NodeSetup } from '../node/config/options.ts'
+import type { NodeHooks, OpenAdmin } from '../node/hooks.ts'
+import { loopbackHost } from '../node/loopback.ts'
+import { type AdminOptions, openAdmin } from '../node/metrics/admin-server.ts'
+import { Node } from '../node/node.ts'
+import type { NodeLinks } from './node-links.ts'
+
+/** How long a start waits until a node's metadata image has the new topics. */
+const TOPICS_APPEAR_MS = 10_000
+
+export interface Ports {
+  readonly client: number
+  readonly controller: number
+}
+
+interface ClusterMemberOptions {
+  readonly system: System
+  readonly links: NodeLinks
+  readonly logger: Logger
+  setup(ports: Ports): NodeSetup
+  hooksOf(system: KillableSystem): NodeHooks | undefined
+  onFatal(error: Error): void
+}
+
+/** One run of a node, from its start to its stop or kill. */
+interface Run {
+  readonly system: KillableSystem
+  readonly broker: Node
+  /** Aborted at the stop or kill, after which a start under way would never settle. */
+  readonly ended: AbortController
+}
+
+/** One node of a cluster in this process. It can be stopped or killed, and started again. */
+export class ClusterMember {
+  readonly id: number
+  readonly #options: ClusterMemberOptions
+  #ports: Ports
+  #voters: readonly string[] = []
+  #run: Run | undefined
+  #stopping: Promise<unknown> | undefined
+  /** With test controls the HTTP server outlives a run, so that a test can start the node again over HTTP. */
+  #admin: OpenAdmin | undefined
+  #status: AdminOptions['status'] = () => 'stopping'
+
+  constructor(id: number, port: number, options: ClusterMemberOptions) {
+    this.id = id
+    this.#options = options
+    this.#ports = { client: port, controller: 0 }
+  }
+
+  get isRunning(): boolean {
+    return this.#run !== undefined
+  }
+
+  get controllerPort(): number {
+    return this.#ports.controller
+  }
+
+  get port(): number {
+    return this.#ports.client
+  }
+
+  /** Undefined while the node is stopped. */
+  get broker(): Node | undefined {
+    return this.#run?.broker
+  }
+
+  async bind(): Promise<void> {
+    const { links, logger, setup, hooksOf, onFatal } = this.#options
+    const system = new KillableSystem(this.#options.system)
+    const hooks = hooksOf(system)
+    const hooked = hooks && { hooks: { ...hooks, openAdmin: this.#openAdmin } }
+    const broker = new Node(system, { ...setup(this.#ports), ...hooked }, logger, (error) => {
+      if (system.alive) onFatal(error)
+    })
+    this.#run = { system, broker, ended: new AbortController() }
+    await this.#whileRunning(broker.bind())
+    this.#ports = { ...this.#ports, controller: broker.controllerEndpoint!.port }
+    links.register(this.#ports.controller, this.id)
+  }
+
+  /** Resolves when the node serves clients. After a stop or a kill it uses the same data and ports again. */
+  async start(voters: readonly string[] = this.#voters): Promise<void> {
+    this.#voters = voters
+    if (this.#run === undefined) await this.bind()
+    const { broker } = this.#run!
+    await this.#whileRunning(broker.start(voters))
+    this.#ports = { ...this.#ports, client: broker.listeners[0]!.advertised.port }
+    this.#options.links.register(this.#ports.client, this.id)
+  }
+
+  /** Awaits a step of the start. If the step fails, the node counts as stopped. */
+  async #whileRunning(step: Promise<void>): Promise<void> {
+    const run = this.#run!
+    const ended = new Promise<never>((_, reject) => {
+      run.ended.signal.addEventListener('abort', () =>
+        reject(new Error(`node ${this.id} was stopped during its start`)),
+      )
+    })
+    try {
+      await Promise.race([step, ended])
+    } catch (error) {
+      if (this.#run === run) await this.stop({ handOver: false })
+      throw error
+    }
+  }
+
+  readonly #openAdmin = async (options: AdminOptions): Promise<OpenAdmin | undefined> => {
+    this.#status = options.status
+    this.#admin ??= await openAdmin({
+      ...options,
+      components: () => this.broker?.components,
+      status: () => (this.isRunning ? this.#status() : 'stopping'),
+    })
+    return this.#admin && Object.assign(Object.create(this.#admin), { close: async () => {} })
+  }
+
+  /** Closes the HTTP server that outlives the runs of the node. */
+  async closeAdmin(): Promise<void> {
+    const admin = this.#admin
+    this.#admin = undefined
+    await admin?.close()
+  }
+
+  /** Resolves when this node hosts its replicas of the topics. */
+  async hasTopics(topics: readonly TopicToCreate[]): Promise<void> {
+    const { watch, broker } = this.#run!.broker.components!
+    await watch.until((image) => topics.every(({ name }) => image.topics.byName.has(name)), TOPICS_APPEAR_MS)
+    await broker!.settled()
+  }
+
+  /** Stops the node cleanly: hands over leadership and flushes the logs. Also awaits a stop under way. */
+  async stop(options: { handOver?: boolean } = {}): Promise<void> {
+    const run = this.#endRun()
+    if (run === undefined) return void (await this.#stopping)
+    const stopped = run.broker.stop(options).finally(() => {
+      run.system.kill()
+      this.#stopping = undefined
+    })
+    this.#stopping = stopped.catch(() => {})
+    await stopped
+  }
+
+  /** Stops the node as `kill -9` does: flushes nothing and hands over nothing. */
+  kill(): void {
+    const run = this.#endRun()
+    run?.system.kill()
+    void run?.broker.closeAdmin()
+  }
+
+  #endRun(): Run | undefined {
+    const run = this.#run
+    this.#run = undefined
+    run?.ended.abort()
+    return run
+  }
+
+  /** Returns the node as tests see it. */
+  forTests(): RunningNode {
+    const member = this
+    const { links } = this.#options
+    return {
+      id: this.id,
+      get port() {
+        return member.port
+      },
+      get bootstrapServers() {
+        return formatHostPort({ host: loopbackHost(), port: member.port })
+      },
+      get isRunning() {
+        return member.isRunning
+      },
+      kill: async () => this.kill(),
+      stop: () => this.stop(),
+      start: async () => {
+        if (this.#stopping !== undefined) await this.#stopping
+        if (this.isRunning) throw new Error(`node ${this.id} runs already`)
+        await this.start()
+      },
+      isolate: () => links.isolate(this.id),
+      heal: () => links.heal(this.id),
+    }
+  }
+}

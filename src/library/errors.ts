@@ -1,0 +1,32 @@
+import { DiskError as Disk } from '../base/disk.ts'
+import { NetworkError as Network } from '../base/network.ts'
+import { WaitTimeout as Timeout } from '../instruments/waits.ts'
+import { ConfigError as Config } from '../node/config/config-sources.ts'
+
+// The error classes of the package. Their types are declared here, so that users need no declarations of the broker.
+
+/** A class for `instanceof` and for the assertions of test runners. */
+// biome-ignore lint/suspicious/noExplicitAny: test runners ask for constructors of this type
+type ErrorClass<Instance> = new (...args: any[]) => Instance
+
+/** An option, a configuration or a seed is wrong. */
+export interface ConfigError extends Error {}
+export const ConfigError: ErrorClass<ConfigError> = Config
+
+/** A port cannot be used. */
+export interface NetworkError extends Error {
+  /** The code of the operating system, such as `EADDRINUSE`. */
+  readonly code: string
+}
+export const NetworkError: ErrorClass<NetworkError> = Network
+
+/** A data directory cannot be used. */
+export interface DiskError extends Error {
+  /** The code of the operating system, such as `EACCES`; `ELOCKED` if another broker uses the directory. */
+  readonly code: string
+}
+export const DiskError: ErrorClass<DiskError> = Disk
+
+/** A wait has reached its time limit. */
+export interface WaitTimeout extends Error {}
+export const WaitTimeout: ErrorClass<WaitTimeout> = Timeout
