@@ -66,6 +66,11 @@ async function bundleLibrary() {
   await build({
     ...shared,
     banner: { js: bundleUrl },
+    // The library is a guest in a test process. Jest has no `import()`, and test runners fake timers and clocks.
+    // prom-client uses timers too, and gets the real timers only as a part of the bundle.
+    supported: { 'dynamic-import': false },
+    inject: ['dist/src/base/system/real-time.js'],
+    external: shared.external.filter((name) => name !== 'prom-client'),
     entryPoints: ['dist/src/index.js'],
     outfile: 'dist/index.cjs',
   })

@@ -1,6 +1,7 @@
 // Writes the type declarations of the package to dist/types.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { isFresh } from './freshness.js'
 
@@ -26,6 +27,19 @@ function copyTypes(file, done = new Set()) {
   }
 }
 
+/** Replaces the types that are derived from the tables of the protocol by lists of their names. */
+function listNames() {
+  const require = createRequire(import.meta.url)
+  const { API_TABLE } = require('../dist/protocol/api/index.js')
+  const { NONE: _, ...errors } = require('../dist/protocol/errors.js').ErrorCode
+  const names = { ApiName: API_TABLE.map(({ name }) => name), ErrorName: Object.keys(errors) }
+  const file = join(EMITTED, 'src/api/faults/names.d.ts')
+  const listed = readFileSync(file, 'utf8')
+    .replace(/^import .*\n/gm, '')
+    .replace(/type (\w+) = .*/g, (_, type) => `type ${type} = '${names[type].join("' | '")}';`)
+  writeFileSync(file, listed)
+}
+
 /** Does nothing if the declarations are up to date. */
 export function declarations() {
   if (isFresh('dist/types/index.d.cts')) return
@@ -33,6 +47,7 @@ export function declarations() {
   const { status } = spawnSync(process.execPath, tsc, { stdio: 'inherit' })
   if (status !== 0) process.exit(status ?? 1)
   rmSync('dist/types', { recursive: true, force: true })
+  listNames()
   copyTypes('index')
   // Running brokers and clusters are AsyncDisposable, a type that the `lib` setting of most projects does not include.
   for (const index of ['dist/types/index.d.ts', 'dist/types/index.d.cts'])

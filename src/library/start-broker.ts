@@ -8,6 +8,7 @@ import { formatHostPort } from '../net/listener.ts'
 import { setUp } from '../node/config/options.ts'
 import { loopbackHost } from '../node/loopback.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
+import { refuseFakedTicks } from './faked-ticks.ts'
 import {
   asVersionSetting,
   type Config,
@@ -62,6 +63,7 @@ export interface RunningBroker extends TestControls, AsyncDisposable {
  */
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
+  refuseFakedTicks()
   const { host, dataDir, config = {}, topics = {}, nodeId, logLevel = 'error' } = options
   checkLogLevel(logLevel)
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)

@@ -7,6 +7,7 @@ import type { RunningNode, TestControls } from '../instruments/controls.ts'
 import { resolveConfig } from '../node/config/config.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
 import { Cluster } from './cluster.ts'
+import { refuseFakedTicks } from './faked-ticks.ts'
 import {
   asVersionSetting,
   type Config,
@@ -73,6 +74,7 @@ const TEST_TIMES = {
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<RunningCluster> {
   checkOptions('startCluster', options, OPTIONS)
+  refuseFakedTicks()
   const { brokers = 3, port = 0, config = {}, racks, topics = {}, logLevel = 'error' } = options
   checkLogLevel(logLevel)
   const flags = {

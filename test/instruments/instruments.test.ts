@@ -84,14 +84,18 @@ t.test('a week of retention passes in one call, and sessions end', async (t) => 
 t.test('a fault or a time that does not exist is refused with what is allowed', async (t) => {
   const { broker } = await start(t, {})
   const { faults, clock } = broker
+  // @ts-expect-error
   t.throws(() => faults.error('produce', 'NOT_ENOUGH_REPLICAS'), {
     message: 'there is no API produce; did you mean Produce?',
   })
+  // @ts-expect-error
   t.throws(() => faults.error('Produce', 'NOT_ENOUGH_REPLICA'), { message: /did you mean NOT_ENOUGH_REPLICAS\?$/ })
+  // @ts-expect-error
   t.throws(() => faults.error('Prod', 'NOT_ENOUGH_REPLICAS'), {
     message: 'there is no API Prod; did you mean Produce?',
   })
   t.throws(() => faults.error('Produce', { topic: 'x' } as never), { message: 'the name of an error must be a string' })
+  // @ts-expect-error
   t.throws(() => faults.error('Produce', 'BROKEN_CHAIR'), {
     message: /^there is no error BROKEN_CHAIR: UNKNOWN_SERVER_ERROR, OFFSET_OUT_OF_RANGE, /,
   })

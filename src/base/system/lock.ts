@@ -188,7 +188,7 @@ function hold(file: string, text: string, fd: number | undefined): Lock {
       const holder = parseHolder(content)
       // This process was suspended for so long that another one took over. Two writers would damage the logs.
       if (holder !== undefined && content !== text) throw lockedBy(file, describeHolder(holder))
-      const now = new Date()
+      const now = new Date(Date.now())
       fs.utimes(file, now, now, () => {})
     })
   }, REFRESH_MS).unref()

@@ -83,7 +83,7 @@ class LineLogger implements Logger {
  * traces.
  */
 function line(level: LogLevel, message: string, fields: LogFields): string {
-  const time = new Date().toISOString()
+  const time = new Date(Date.now()).toISOString()
   const shown = Object.entries(fields).filter(([, value]) => value !== undefined)
   const notes = shown.map(([name, value]) => `${name}=${text(value)}`).join(' ')
   const trace =

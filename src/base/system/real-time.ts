@@ -1,0 +1,107 @@
+/**
+ * The real timers and clocks, whether a test runner installs its fakes before or after the import of the package. In the
+ * bundle of the library these exports replace the globals of the same names (`inject` in scripts/bundle.js), also in
+ * bundled packages.
+ */
+import { Socket } from 'node:net'
+import { performance as realPerformance } from 'node:perf_hooks'
+import timers from 'node:timers'
+import { scheduler } from 'node:timers/promises'
+import { runInNewContext, runInThisContext } from 'node:vm'
+import { MessageChannel, type MessagePort } from 'node:worker_threads'
+
+type Task = (...args: unknown[]) => void
+
+/** Keeps the process alive while a substitute timer is referenced. */
+let keepAlive: MessagePort | undefined
+let referenced = 0
+
+/**
+ * A timer for the case that node:timers was faked before the import, as node:test and Vitest do. The idle timeout of a
+ * socket and `scheduler.yield` reach the real timers without that module.
+ */
+class SubstituteTimer {
+  #socket: Socket | undefined
+  #hasRef = false
+  #isClosed = false
+
+  /** @param delayMs undefined for an immediate */
+  constructor(task: () => void, delayMs?: number, repeats = false) {
+    const arm = () => {
+      this.#socket = new Socket().setTimeout(Math.max(delayMs || 0, 1), run)
+    }
+    const run = () => {
+      if (this.#isClosed) return
+      if (repeats) arm()
+      else this.close()
+      task()
+    }
+    this.ref()
+    if (delayMs === undefined) void scheduler.yield().then(run)
+    else arm()
+  }
+
+  ref(): this {
+    if (this.#hasRef || this.#isClosed) return this
+    this.#hasRef = true
+    keepAlive ??= new MessageChannel().port1.on('message', () => {})
+    if (referenced++ === 0) keepAlive.ref()
+    return this
+  }
+
+  unref(): this {
+    if (this.#hasRef && --referenced === 0) keepAlive!.unref()
+    this.#hasRef = false
+    return this
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#socket?.setTimeout(0)
+    this.unref()
+  }
+}
+
+const substitute =
+  (repeats: boolean) =>
+  (task: Task, delayMs = 0, ...args: unknown[]) =>
+    new SubstituteTimer(() => task(...args), delayMs, repeats)
+const clear = (timer: SubstituteTimer | undefined) => timer?.close()
+
+const SUBSTITUTES = {
+  setTimeout: substitute(false),
+  setInterval: substitute(true),
+  setImmediate: (task: Task, ...args: unknown[]) => new SubstituteTimer(() => task(...args)),
+  clearTimeout: clear,
+  clearInterval: clear,
+  clearImmediate: clear,
+}
+
+/** The fakes of node:test are bound methods, and those of Sinon, Jest and Vitest have their clock as a property. */
+const isFake = (name: string) => {
+  const current = timers[name as keyof typeof SUBSTITUTES]
+  return current.name !== name || 'clock' in current
+}
+
+export const { setTimeout, setInterval, setImmediate, clearTimeout, clearInterval, clearImmediate } = Object.keys(
+  SUBSTITUTES,
+).some(isFake)
+  ? SUBSTITUTES
+  : timers
+
+const { now } = Date
+const isNative = /^function now\(\) \{\s*\[native code\]/.test(Function.prototype.toString.call(now))
+/** A new context has its own `Date`. */
+const wallMs: () => number = isNative ? now : runInNewContext('Date.now')
+
+/** From the prototype, since a spy replaces the method of the object. */
+const monotonicMs: () => number = (Object.getPrototypeOf(realPerformance).now ?? realPerformance.now).bind(
+  realPerformance,
+)
+
+/** Jest runs a test in a context with a copy of `process`, and fakes only the copy. */
+const { nextTick } = (runInThisContext('globalThis.process') ?? process) as NodeJS.Process
+
+export const queueMicrotask = (task: () => void): void => void Promise.resolve().then(task)
+
+export { monotonicMs as 'performance.now', nextTick as 'process.nextTick', wallMs as 'Date.now' }
