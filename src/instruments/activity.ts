@@ -1,5 +1,4 @@
 import { RequestLog } from '../api/activity/request-log.ts'
-import type { RequestFilter } from '../api/activity/seen-request.ts'
 import { apiKeyOf } from '../api/faults/faults.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
 import type { TransactionDescription } from '../coordinator/transaction/ports.ts'
@@ -31,7 +30,7 @@ export class ActivityLog {
   readonly activity: Activity = {
     requests: (filter) => {
       if (filter?.api !== undefined) apiKeyOf(filter.api)
-      return this.requestLog.list(filter as RequestFilter)
+      return this.requestLog.list(filter)
     },
     clients: () => this.#brokers().flatMap(clientsOf),
     groupEvents: (groupId) =>

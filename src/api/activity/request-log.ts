@@ -1,7 +1,7 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
-import type { RequestFilter, SeenRequest } from './seen-request.ts'
+import type { SeenRequest } from './seen-request.ts'
 
 interface Entry {
   readonly number: number
@@ -37,7 +37,7 @@ export class RequestLog {
   }
 
   /** Returns the last requests, in the order of their responses. */
-  list({ clientId, api }: RequestFilter = {}): SeenRequest[] {
+  list({ clientId, api }: { readonly clientId?: string; readonly api?: string } = {}): SeenRequest[] {
     const clients = clientId === undefined ? [...this.#clients.values()] : [this.#clients.get(clientId) ?? []]
     return clients
       .flatMap((apis) => [...apis])
