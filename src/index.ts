@@ -1,11 +1,10 @@
 /** The public API of the package: starts a broker or a cluster inside the calling process. */
-export type { RequestFilter, SeenRequest } from './api/activity/seen-request.ts'
 export type { Fault, FaultOptions, Faults, HitOptions } from './api/faults/fault.ts'
 export type { ApiName, ErrorName } from './api/faults/names.ts'
 export type { LogLevel } from './base/logger.ts'
 export type * from './instruments/controls.ts'
 export { ConfigError, DiskError, NetworkError, WaitTimeout } from './library/errors.ts'
-export type { Config, TopicOptions, Topics } from './library/library-options.ts'
+export type { Config, TopicOptions, Topics } from './library/option-types.ts'
 export { type BrokerOptions, type RunningBroker, startBroker } from './library/start-broker.ts'
 export { type ClusterOptions, type RunningCluster, startCluster } from './library/start-cluster.ts'
 export { VERSION } from './node/version.ts'

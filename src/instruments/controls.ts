@@ -4,6 +4,8 @@ import type { GroupEvent } from '../coordinator/group/ports.ts'
 
 // The types that tests use. They become the declarations of the package, and so import no other parts of the broker.
 
+export type { RequestFilter, SeenRequest }
+
 export interface ConnectedClient {
   readonly clientId: string
   readonly address: string

@@ -1,34 +1,10 @@
 import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../base/logger.ts'
 import { nearestName } from '../base/nearest-name.ts'
-import type { RecordToProduce } from '../instruments/controls.ts'
 import { seededTopic } from '../instruments/seeds.ts'
 import { formatHostPort } from '../net/listener.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
-
-/** Configs by Kafka's keys. Numbers and booleans are converted to text. */
-export type Config = Readonly<Record<string, string | number | boolean>>
-
-/** Options of a topic that the broker creates at its start. */
-export interface TopicOptions {
-  /** Default: num.partitions, which is 1 unless set. */
-  partitions?: number
-  /** Default: default.replication.factor. */
-  replicationFactor?: number
-  /** Topic configs by Kafka's keys: `{ 'cleanup.policy': 'compact' }`. */
-  config?: Config
-  /**
-   * Records that the topic has at the start and after each `reset`, or the path of a file with them, such as
-   * `odradek consume --json` writes. A topic in `dataDir` that has had records gets no seed at the start.
-   */
-  seed?: string | readonly RecordToProduce[]
-}
-
-/**
- * Topics by name, each with its options or its number of partitions: `{ orders: 3 }`. Or a list in the form of
- * `--topic`: `['orders', 'payments:3']`.
- */
-export type Topics = readonly string[] | Readonly<Record<string, number | TopicOptions>>
+import type { Config, Topics } from './option-types.ts'
 
 const MAX_PORT = 65_535
 const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']

@@ -11,16 +11,15 @@ import { awaitDataDirs } from '../node/storage/data-dirs.ts'
 import { refuseFakedTicks } from './faked-ticks.ts'
 import {
   asVersionSetting,
-  type Config,
   checkLogLevel,
   checkOptions,
   configTexts,
   controlsSettings,
   controlsUrlOf,
-  type Topics,
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
+import type { Config, Topics } from './option-types.ts'
 
 export interface BrokerOptions {
   /** Default 0: the operating system chooses. */

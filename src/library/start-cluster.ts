@@ -10,16 +10,15 @@ import { Cluster } from './cluster.ts'
 import { refuseFakedTicks } from './faked-ticks.ts'
 import {
   asVersionSetting,
-  type Config,
   checkLogLevel,
   checkOptions,
   configTexts,
   controlsSettings,
   controlsUrlOf,
-  type Topics,
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
+import type { Config, Topics } from './option-types.ts'
 
 export interface ClusterOptions {
   /** Number of nodes, each a broker and a controller. Default 3. */
