@@ -81,7 +81,6 @@ Versions that clients find in the answer to ApiVersions, on the listeners of bro
 
 ${table(['API', 'Key', 'Broker', 'Controller'], rows)}
 
-The DelegationToken APIs answer with an error: there are no delegation tokens yet.
 
 ## Not served
 

@@ -2,7 +2,8 @@
  * CreateDelegationToken: v0-3
  *
  * Behavior
- * - Not supported yet; the error depends on the client (delegation-tokens.ts).
+ * - Not allowed for anonymous clients, and for clients that have logged in with a token.
+ * - A token for another owner requires CREATE_TOKENS on that user. Renewers must be of the type User.
  *
  * Version notes
  * - v2 flexible; v3 tokens for other principals (KIP-373). Apache Kafka 4 serves v1 and later.
@@ -11,17 +12,42 @@ import {
   CreateDelegationTokenRequest,
   CreateDelegationTokenResponse,
 } from '../../protocol/api/38-create-delegation-token.ts'
-import { delegationTokenHandler } from './delegation-tokens.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { principalText } from '../security/principal.ts'
+import { rightTo } from './authorize.ts'
+import { ownerFields, textOf, tokenChangeHandler } from './delegation-tokens.ts'
+import type { RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
 
-export const createDelegationToken = () =>
-  delegationTokenHandler(CreateDelegationTokenRequest, CreateDelegationTokenResponse, {
+export const createDelegationToken = (services: Services) =>
+  tokenChangeHandler(CreateDelegationTokenRequest, CreateDelegationTokenResponse, {
     versions: [0, 3],
-    refuse: (errorCode) => ({
+
+    async handle(request, context) {
+      const { owner, requester } = principalsOf(request, context)
+      if (owner !== requester && !rightTo(services, context, 'CREATE_TOKENS', 'USER')(owner))
+        throw new ProtocolError(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
+      const renewers = request.renewers.map(textOf)
+      // A token logs in as the user with the name of its owner, so the right must be that on this user.
+      if ([owner, ...renewers].some((principal) => !principal.startsWith('User:')))
+        throw new ProtocolError(ErrorCode.INVALID_PRINCIPAL_TYPE)
+      const wanted = { owner, requester, renewers, maxLifetimeMs: request.maxLifetimeMs }
+      const { token, hmac } = await services.controller.settings.createToken(wanted, services.clock.wallMs())
+      return {
+        errorCode: ErrorCode.NONE,
+        ...ownerFields(token, context.apiVersion),
+        issueTimestampMs: token.issueTimestamp,
+        expiryTimestampMs: token.expirationTimestamp,
+        maxTimestampMs: token.maxTimestamp,
+        tokenId: token.tokenId,
+        hmac,
+        throttleTimeMs: 0,
+      }
+    },
+
+    refuse: (request, errorCode, context) => ({
       errorCode,
-      principalType: '',
-      principalName: '',
-      tokenRequesterPrincipalType: '',
-      tokenRequesterPrincipalName: '',
+      ...ownerFields(principalsOf(request, context), context.apiVersion),
       issueTimestampMs: -1,
       expiryTimestampMs: -1,
       maxTimestampMs: -1,
@@ -30,3 +56,11 @@ export const createDelegationToken = () =>
       throttleTimeMs: 0,
     }),
   })
+
+function principalsOf(
+  { ownerPrincipalType, ownerPrincipalName }: CreateDelegationTokenRequest,
+  context: RequestContext,
+) {
+  const requester = principalText(context.connection.principal)
+  return { owner: ownerPrincipalName ? `${ownerPrincipalType}:${ownerPrincipalName}` : requester, requester }
+}

@@ -2,7 +2,8 @@
  * RenewDelegationToken: v0-2
  *
  * Behavior
- * - Not supported yet; the error depends on the client (delegation-tokens.ts).
+ * - Not allowed for anonymous clients, and for clients that have logged in with a token.
+ * - The owner or a renewer extends a token that has not expired, up to its maximum lifetime.
  *
  * Version notes
  * - v2 flexible. Apache Kafka 4 serves v1 and later.
@@ -11,10 +12,18 @@ import {
   RenewDelegationTokenRequest,
   RenewDelegationTokenResponse,
 } from '../../protocol/api/39-renew-delegation-token.ts'
-import { delegationTokenHandler } from './delegation-tokens.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { principalText } from '../security/principal.ts'
+import { tokenChangeHandler } from './delegation-tokens.ts'
+import type { Services } from './services.ts'
 
-export const renewDelegationToken = () =>
-  delegationTokenHandler(RenewDelegationTokenRequest, RenewDelegationTokenResponse, {
+export const renewDelegationToken = (services: Services) =>
+  tokenChangeHandler(RenewDelegationTokenRequest, RenewDelegationTokenResponse, {
     versions: [0, 2],
-    refuse: (errorCode) => ({ errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 }),
+    async handle({ hmac, renewPeriodMs }, { connection }) {
+      const change = { hmac, principal: principalText(connection.principal), periodMs: renewPeriodMs }
+      const expiryTimestampMs = await services.controller.settings.renewToken(change, services.clock.wallMs())
+      return { errorCode: ErrorCode.NONE, expiryTimestampMs, throttleTimeMs: 0 }
+    },
+    refuse: (_request, errorCode) => ({ errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 }),
   })

@@ -2,7 +2,8 @@
  * ExpireDelegationToken: v0-2
  *
  * Behavior
- * - Not supported yet; the error depends on the client (delegation-tokens.ts).
+ * - Not allowed for anonymous clients, and for clients that have logged in with a token.
+ * - The owner or a renewer sets when a token expires. A negative period removes the token at once.
  *
  * Version notes
  * - v2 flexible. Apache Kafka 4 serves v1 and later.
@@ -11,10 +12,18 @@ import {
   ExpireDelegationTokenRequest,
   ExpireDelegationTokenResponse,
 } from '../../protocol/api/40-expire-delegation-token.ts'
-import { delegationTokenHandler } from './delegation-tokens.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { principalText } from '../security/principal.ts'
+import { tokenChangeHandler } from './delegation-tokens.ts'
+import type { Services } from './services.ts'
 
-export const expireDelegationToken = () =>
-  delegationTokenHandler(ExpireDelegationTokenRequest, ExpireDelegationTokenResponse, {
+export const expireDelegationToken = (services: Services) =>
+  tokenChangeHandler(ExpireDelegationTokenRequest, ExpireDelegationTokenResponse, {
     versions: [0, 2],
-    refuse: (errorCode) => ({ errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 }),
+    async handle({ hmac, expiryTimePeriodMs }, { connection }) {
+      const change = { hmac, principal: principalText(connection.principal), periodMs: expiryTimePeriodMs }
+      const expiryTimestampMs = await services.controller.settings.expireToken(change, services.clock.wallMs())
+      return { errorCode: ErrorCode.NONE, expiryTimestampMs, throttleTimeMs: 0 }
+    },
+    refuse: (_request, errorCode) => ({ errorCode, expiryTimestampMs: -1, throttleTimeMs: 0 }),
   })

@@ -1,27 +1,56 @@
-import { ErrorCode } from '../../protocol/errors.ts'
-import { ANONYMOUS, isSamePrincipal } from '../security/principal.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { ANONYMOUS, isSamePrincipal, parsePrincipal } from '../security/principal.ts'
 import { type AnyMessage, type Handler, handlerFor, type RequestContext } from './handler.ts'
 
-interface DelegationTokenApi<Response> {
+interface TokenChangeApi<Request, Response> {
   readonly versions: readonly [oldest: number, newest: number]
-  refuse(errorCode: ErrorCode): Response
+  handle(request: Request, context: RequestContext): Promise<Response>
+  refuse(request: Request, errorCode: ErrorCode, context: RequestContext): Response
 }
 
-/** Creates the handler of a delegation token API (KIP-48), which always fails: this node has no tokens. */
-export const delegationTokenHandler = <Q extends AnyMessage, S extends AnyMessage>(
+/** Creates the handler of an API that changes a delegation token (KIP-48) on the controller. */
+export const tokenChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
   request: Q,
   response: S,
-  { versions, refuse }: DelegationTokenApi<S['Input']>,
+  { versions, handle, refuse }: TokenChangeApi<Q['T'], S['Input']>,
 ): Handler =>
   handlerFor(request, response, {
     versions,
     requiredClusterAccess: 'none',
-    handle: (_request, context) => refuse(errorFor(context)),
-    refuse: (_request, errorCode) => refuse(errorCode),
+    listeners: ['broker', 'controller'],
+    forwarded: true,
+    // A controller of Apache Kafka relies on the broker to refuse clients that have not authenticated.
+    splitRequest(wanted, context) {
+      requireOwnCredentials(context)
+      return { forController: wanted, isUnchanged: true, mergeResponse: (answer) => answer! }
+    },
+    handle(wanted, context) {
+      requireOwnCredentials(context)
+      return handle(wanted, context)
+    },
+    refuse,
   })
 
-/** As in Apache Kafka, a client that could not request a token even if tokens were enabled gets a different error. */
-function errorFor({ connection: { principal } }: RequestContext): ErrorCode {
-  const mayRequest = !isSamePrincipal(principal, ANONYMOUS) && !principal.tokenAuthenticated
-  return mayRequest ? ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED : ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+/** Refuses anonymous clients, and clients that have logged in with a token. @throws ProtocolError */
+export function requireOwnCredentials({ connection: { principal } }: RequestContext): void {
+  if (isSamePrincipal(principal, ANONYMOUS) || principal.tokenAuthenticated)
+    throw new ProtocolError(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)
+}
+
+interface PrincipalFields {
+  readonly principalType: string
+  readonly principalName: string
+}
+
+export const textOf = ({ principalType, principalName }: PrincipalFields): string => `${principalType}:${principalName}`
+
+export function fieldsOf(principal: string): PrincipalFields {
+  const { type = '', name = '' } = parsePrincipal(principal) ?? {}
+  return { principalType: type, principalName: name }
+}
+
+/** Returns the fields of a response that name the owner and, from v3 on, the requester of a token. */
+export function ownerFields({ owner, requester }: { owner: string; requester: string }, apiVersion: number) {
+  const { principalType, principalName } = fieldsOf(apiVersion >= 3 ? requester : '')
+  return { ...fieldsOf(owner), tokenRequesterPrincipalType: principalType, tokenRequesterPrincipalName: principalName }
 }

@@ -59,6 +59,8 @@ export interface Authenticator {
   readonly maxFrameBytes: number | undefined
   /** True if the next frame is a SASL token without a request header. */
   readonly takesToken: boolean
+  /** Why the client's credentials were refused, if no reply has had that as its reason to close. */
+  readonly refusal?: string | undefined
   token(token: Buffer, connection: ClientConnection): Reply | Promise<Reply>
   request(request: IncomingRequest, dispatch: Dispatch): Reply | Promise<Reply>
 }

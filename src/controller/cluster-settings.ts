@@ -10,6 +10,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { createAcls, deleteAcls } from './acls.ts'
 import { alterClientQuotas } from './client-quotas.ts'
+import { createToken, expireToken, type NewToken, renewToken, type TokenChange } from './delegation-tokens.ts'
 import type { Decision, DecisionContext } from './ports.ts'
 import { alterUserScramCredentials } from './scram-credentials.ts'
 import { kraftVersionIn, refusedKRaftVersion, type UpdateFeaturesContext, updateFeatures } from './update-features.ts'
@@ -26,7 +27,7 @@ export interface QuorumFeatures
   upgradeKRaftVersion(level: number, options: { validateOnly: boolean }): Promise<ErrorCode>
 }
 
-/** Changes features, quotas, SCRAM credentials and ACLs on the active controller. */
+/** Changes features, quotas, SCRAM credentials, delegation tokens and ACLs on the active controller. */
 export class ClusterSettings {
   readonly #run: Run
   readonly #quorum: () => QuorumFeatures
@@ -66,6 +67,19 @@ export class ClusterSettings {
     request: AlterUserScramCredentialsRequest,
   ): Promise<Input<typeof AlterUserScramCredentialsResponse>> {
     return this.#run((image) => alterUserScramCredentials(image, request))
+  }
+
+  /** Like the other operations on tokens, rejects with a ProtocolError if it fails. */
+  createToken(wanted: NewToken, nowMs: number) {
+    return this.#run((image, context) => createToken(image, wanted, { ...context, nowMs }))
+  }
+
+  renewToken(change: TokenChange, nowMs: number): Promise<number> {
+    return this.#run((image, context) => renewToken(image, change, { ...context, nowMs }))
+  }
+
+  expireToken(change: TokenChange, nowMs: number): Promise<number> {
+    return this.#run((image, context) => expireToken(image, change, { ...context, nowMs }))
   }
 
   createAcls(request: CreateAclsRequest): Promise<Input<typeof CreateAclsResponse>> {

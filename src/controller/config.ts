@@ -1,4 +1,4 @@
-import { boolean, type ConfigOf, configTable, int, long } from '../base/config.ts'
+import { boolean, type ConfigOf, configTable, int, long, password } from '../base/config.ts'
 
 /** Configuration of the controller. */
 export const controllerConfig = configTable({
@@ -47,6 +47,20 @@ export const controllerConfig = configTable({
     min: 1,
     internal: true,
     doc: 'Milliseconds between unclean elections for partitions without a leader, where the topic allows them.',
+  }),
+  'delegation.token.secret.key': password({
+    default: null,
+    doc: 'Secret from which the passwords of delegation tokens are derived; the same on all nodes. Unset: no tokens.',
+  }),
+  'delegation.token.expiry.time.ms': long({
+    default: 86400000,
+    min: 1,
+    doc: 'Milliseconds after which a delegation token expires unless it is renewed.',
+  }),
+  'delegation.token.max.lifetime.ms': long({
+    default: 604800000,
+    min: 1,
+    doc: 'Milliseconds after which a delegation token cannot be renewed any more.',
   }),
   'odradek.fast.failover.enable': boolean({
     default: true,

@@ -8,6 +8,7 @@ export const METADATA_VERSION = {
   /** 3.6-IV0: a smaller ISR no longer raises the leader epoch. */
   SHRINK_WITHIN_EPOCH: 12,
   TRANSACTIONS: 13,
+  DELEGATION_TOKENS: 14,
   CONTROLLER_REGISTRATION: 15,
   DIRECTORIES: 17,
   ELR_FIELDS: 23,

@@ -384,6 +384,8 @@ export class Connection implements ClientConnection {
   #closed(): void {
     this.#state = 'closed'
     this.#endTimer?.cancel()
+    const refusal = this.#options.authenticator?.refusal
+    if (refusal !== undefined) this.#options.onProblem(this, refusal)
     this.#forget()
     this.#outbox.clear()
     this.#countUnsent(0)

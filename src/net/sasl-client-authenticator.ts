@@ -19,7 +19,7 @@ interface SaslClientExchange {
    * Returns the token for a challenge; the first one has none. Undefined when the exchange is complete.
    * @throws Error if the server's challenge is invalid
    */
-  answer(challenge: Buffer | undefined): Buffer | undefined
+  answer(challenge: Buffer | undefined): Buffer | undefined | Promise<Buffer | undefined>
 }
 
 export type SendRequest = <Key extends ApiKey>(
@@ -34,7 +34,7 @@ export async function authenticate(send: SendRequest, login: SaslClientAuthentic
   if (handshake.errorCode !== ErrorCode.NONE) throw new Error(refusal(login, handshake))
   const exchange = login.begin()
   let lifetimeMs = 0
-  let token = exchange.answer(undefined)
+  let token = await exchange.answer(undefined)
   for (let tokens = 1; token !== undefined; tokens++) {
     if (tokens > MAX_TOKENS) throw new Error(`${mechanism} did not complete within ${MAX_TOKENS} tokens`)
     const { errorCode, errorMessage, authBytes, sessionLifetimeMs } = await send(API_KEY.SASL_AUTHENTICATE, {
@@ -42,7 +42,7 @@ export async function authenticate(send: SendRequest, login: SaslClientAuthentic
     })
     if (errorCode !== ErrorCode.NONE) throw new Error(errorMessage ?? errorName(errorCode))
     lifetimeMs = sessionLifetimeMs
-    token = exchange.answer(authBytes)
+    token = await exchange.answer(authBytes)
   }
   return lifetimeMs
 }

@@ -1,6 +1,10 @@
-import type { Logger } from '../base/logger.ts'
+import { type Logger, silentLogger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { Random } from '../base/random.ts'
+import { readUrl } from '../base/system/read-url.ts'
+import { systemClock } from '../base/system/time.ts'
+import type { Clock } from '../base/time.ts'
+import { tokensOf } from '../metadata/delegation-tokens.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { RecordValue } from '../metadata/record.ts'
 import { SCRAM_NUMBER } from '../metadata/scram.ts'
@@ -8,6 +12,9 @@ import { scramKey } from '../metadata/security-delta.ts'
 import { Connector } from '../net/connector.ts'
 import { SECURITY_PROTOCOLS, securityProtocolOf } from '../net/listener.ts'
 import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
+import { OAuthBearerClient } from '../security/oauth/client.ts'
+import { judgeOf } from '../security/oauth/judges.ts'
+import type { TokenJudge } from '../security/oauth/token-judge.ts'
 import { saslClient } from '../security/sasl-client.ts'
 import { SaslServer } from '../security/sasl-server.ts'
 import {
@@ -21,6 +28,7 @@ import {
   saslSettings,
   settingKey,
 } from '../security/sasl-settings.ts'
+import { tokenLogins } from '../security/token-logins.ts'
 import { ConfigError, type ResolvedConfig } from './config/config.ts'
 import type { NodeListeners } from './config/listeners.ts'
 
@@ -34,6 +42,8 @@ export interface NodeSasl {
   /** Credentials for the inter-broker listener; undefined if it does not use SASL. */
   readonly toBrokers: OwnCredentials | undefined
   readonly toControllers: OwnCredentials | undefined
+  /** delegation.token.secret.key */
+  readonly tokenSecret?: string | null
 }
 
 /** Open this node's connections to the inter-broker listener and to the controller listener of other nodes. */
@@ -50,8 +60,9 @@ export function nodeSasl(
   { values, given, ofListeners }: ResolvedConfig,
   listeners: NodeListeners,
   alone: boolean,
+  judgeToken?: TokenJudge,
 ): NodeSasl {
-  const source: SaslSource = { values, given: ofListeners }
+  const source: SaslSource = { values, given: ofListeners, judgeToken }
   const usesSasl = (name: string) =>
     name !== '' && securityProtocolOf(values['listener.security.protocol.map'], name) === 'SASL_PLAINTEXT'
   const credentialsFor = (listener: string | undefined, key: MechanismKey, isNeeded: boolean) => {
@@ -74,6 +85,7 @@ export function nodeSasl(
       if (securityProtocol === 'SASL_PLAINTEXT') settings.set(name, saslSettings(source, name))
     return {
       listeners: settings,
+      tokenSecret: values['delegation.token.secret.key'],
       toBrokers: credentialsFor(interBroker, 'sasl.mechanism.inter.broker.protocol', isChosen || !alone),
       toControllers: credentialsFor(controller, 'sasl.mechanism.controller.protocol', !alone),
     }
@@ -105,13 +117,21 @@ function requireEnabled(
  */
 export function saslServer(
   system: System,
-  { listeners }: NodeSasl,
+  { listeners, tokenSecret }: NodeSasl,
   image: () => MetadataImage | undefined,
+  logger: Logger = silentLogger,
 ): SaslServer | undefined {
   if (listeners.size === 0) return undefined
+  const ports = { clock: system.clock, timers: system.timers, logger, readUrl }
+  const tokenWith = (id: string) => {
+    const current = image()
+    return current && tokensOf(current).get(id)
+  }
   return new SaslServer({
     system,
     listeners,
+    judges: new Map([...listeners].flatMap(([name, { tokens }]) => (tokens ? [[name, judgeOf(tokens, ports)]] : []))),
+    tokenLogin: tokenSecret ? tokenLogins(tokenSecret, tokenWith) : undefined,
     credential: (mechanism, name) =>
       image()?.security.scram.get(scramKey({ name, mechanism: SCRAM_NUMBER[mechanism] })) as
         | RecordValue<'UserScramCredentialRecord'>
@@ -122,7 +142,7 @@ export function saslServer(
 export function nodeConnectors(system: System, { toBrokers, toControllers }: NodeSasl, logger: Logger): NodeConnectors {
   const login = (credentials: OwnCredentials | undefined): SaslClientAuthenticator | undefined => {
     if (credentials === undefined) return undefined
-    const authenticator = saslClient(credentials, system.random)
+    const authenticator = clientOf(credentials, system.random, system.clock)
     return {
       mechanism: authenticator.mechanism,
       adviceWithoutSasl: 'check listener.security.protocol.map on both nodes',
@@ -135,6 +155,9 @@ export function nodeConnectors(system: System, { toBrokers, toControllers }: Nod
     toControllers: new Connector(system, { login: login(toControllers) }),
   }
 }
+
+const clientOf = (credentials: OwnCredentials, random: Random, clock: Clock): SaslClientAuthenticator =>
+  'origin' in credentials ? new OAuthBearerClient(credentials, clock, readUrl) : saslClient(credentials, random)
 
 /** Limits how often a warning is logged: connections to other nodes are retried many times a second. */
 function warnOccasionally({ clock }: System, logger: Logger): (reason: string) => void {
@@ -164,7 +187,7 @@ export function clientLogin(
     )
   }
   try {
-    return saslClient(clientCredentials(properties), random)
+    return clientOf(clientCredentials(properties), random, systemClock)
   } catch (cause) {
     if (!(cause instanceof SaslConfigError)) throw cause
     throw new ConfigError(cause.message, { cause })

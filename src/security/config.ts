@@ -1,4 +1,5 @@
 import { boolean, type ConfigOf, className, configTable, int, list, long, password, string } from '../base/config.ts'
+import { oauthConfig } from './oauth/config.ts'
 import { parsePrincipal } from './principal.ts'
 
 /** The only supported authorizer. */
@@ -11,11 +12,12 @@ const DEFAULT_PRINCIPALS = 'org.apache.kafka.common.security.authenticator.Defau
  * `listener.name.<listener>.`, and connections.max.reauth.ms also `listener.name.<listener>.<mechanism>.`.
  */
 export const securityConfig = configTable({
+  ...oauthConfig,
   'sasl.enabled.mechanisms': list({
     default: ['GSSAPI'],
     update: 'per-broker',
     needsRestart: true,
-    doc: 'SASL mechanisms of SASL_PLAINTEXT listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.',
+    doc: 'SASL mechanisms of SASL_PLAINTEXT listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER.',
   }),
   'sasl.mechanism.inter.broker.protocol': string({
     default: 'GSSAPI',

@@ -1,11 +1,11 @@
-import { failed, type SaslExchange, type SaslStep } from './sasl-exchange.ts'
+import { failed, OTHER_AUTHORIZATION_ID, type SaslExchange, type SaslStep } from './sasl-exchange.ts'
 import { isSameSecret } from './secrets.ts'
 
 /**
  * Creates the server side of PLAIN (RFC 4616): one token, `[authzid] NUL authcid NUL passwd`. The check takes the same
  * time for unknown users and wrong passwords.
  */
-export const plainExchange = (passwords: ReadonlyMap<string, string>): SaslExchange => ({
+export const plainExchange = (passwords: ReadonlyMap<string, string>): SaslExchange<SaslStep> => ({
   step: (token) => check(token.toString('utf8').split('\0'), passwords),
 })
 
@@ -18,7 +18,6 @@ function check(parts: readonly string[], passwords: ReadonlyMap<string, string>)
   const expected = passwords.get(user)
   const isCorrect = isSameSecret(password, expected ?? '')
   if (!isCorrect || expected === undefined) return failed('Authentication failed: Invalid username or password')
-  if (authorizationId !== '' && authorizationId !== user)
-    return failed('Authentication failed: Client requested an authorization id that is different from username')
+  if (authorizationId !== '' && authorizationId !== user) return failed(OTHER_AUTHORIZATION_ID)
   return { kind: 'done', token: Buffer.alloc(0), user }
 }

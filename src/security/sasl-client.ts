@@ -8,7 +8,7 @@ import {
   type ScramMechanism,
   serverKey,
 } from '../metadata/scram.ts'
-import type { OwnCredentials } from './sasl-settings.ts'
+import type { PasswordCredentials } from './sasl-settings.ts'
 import { randomText, saltedPassword, saslName, xor } from './scram.ts'
 import { isSameSecret } from './secrets.ts'
 
@@ -17,16 +17,16 @@ const MIN_ITERATIONS = SCRAM_ITERATIONS.min
 /** Limits the CPU time that a malicious server can cause. */
 const MAX_ITERATIONS = 1_000_000
 
-/** Client side of SASL. */
+/** Client side of the mechanisms with a password. */
 export interface SaslClient {
   readonly mechanism: string
   /** Starts an exchange. `answer` returns the token for a challenge, the first without one; undefined at the end. */
   begin(): { answer(challenge: Buffer | undefined): Buffer | undefined }
 }
 
-export function saslClient(credentials: OwnCredentials, random: Random): SaslClient {
+export function saslClient(credentials: PasswordCredentials, random: Random): SaslClient {
   const { mechanism, user, password } = credentials
-  if (isScram(mechanism)) return new ScramClient(mechanism, user, password, random)
+  if (isScram(mechanism)) return new ScramClient(mechanism, credentials, random)
   const answer = (challenge: Buffer | undefined) =>
     challenge === undefined ? Buffer.from(`\0${user}\0${password}`) : undefined
   return { mechanism, begin: () => ({ answer }) }
@@ -37,19 +37,21 @@ class ScramClient implements SaslClient {
   readonly mechanism: ScramMechanism
   readonly #user: string
   readonly #password: string
+  readonly #extensions: string
   readonly #random: Random
   #salted: { readonly of: string; readonly bytes: Buffer } | undefined
 
-  constructor(mechanism: ScramMechanism, user: string, password: string, random: Random) {
+  constructor(mechanism: ScramMechanism, { user, password, isDelegationToken }: PasswordCredentials, random: Random) {
     this.mechanism = mechanism
     this.#user = user
     this.#password = password
+    this.#extensions = isDelegationToken ? ',tokenauth=true' : ''
     this.#random = random
   }
 
   begin() {
     const nonce = randomText(this.#random)
-    const bare = `n=${saslName(this.#user)},r=${nonce}`
+    const bare = `n=${saslName(this.#user)},r=${nonce}${this.#extensions}`
     let proof: { readonly signature: string } | undefined
     const answer = (challenge: Buffer | undefined): Buffer | undefined => {
       if (challenge === undefined) return Buffer.from(`n,,${bare}`)

@@ -1,14 +1,26 @@
+/** The user of a successful exchange. */
+export interface Authenticated {
+  readonly user: string
+  /** Wall-clock time at which the credential expires, and with it the session. */
+  readonly expiresMs?: number | undefined
+  readonly isDelegationToken?: boolean
+}
+
 /** Result of a client's token. */
 export type SaslStep =
-  | { readonly kind: 'challenge'; readonly token: Buffer }
-  | { readonly kind: 'done'; readonly token: Buffer; readonly user: string }
+  /** With `refusal`, which is for the log, the challenge tells the client that the exchange has failed. */
+  | { readonly kind: 'challenge'; readonly token: Buffer; readonly refusal?: string }
+  | ({ readonly kind: 'done'; readonly token: Buffer } & Authenticated)
   /** `message` is sent to the client; undefined for the general one about invalid credentials. */
   | { readonly kind: 'failed'; readonly message?: string }
 
 /** Server side of one SASL exchange. `step` handles the client's tokens in order. */
-export interface SaslExchange {
-  step(token: Buffer): SaslStep
+export interface SaslExchange<Step = SaslStep | Promise<SaslStep>> {
+  step(token: Buffer): Step
 }
+
+export const OTHER_AUTHORIZATION_ID =
+  'Authentication failed: Client requested an authorization id that is different from username'
 
 export const failed = (message?: string): SaslStep =>
   message === undefined ? { kind: 'failed' } : { kind: 'failed', message }

@@ -47,6 +47,10 @@ export class SaslServerAuthenticator implements Authenticator {
   #wrongMechanism: string | undefined
   /** Principal before the client started to authenticate again. */
   #previous: Principal | undefined
+  /** Why a token was refused, until the connection fails with this reason. */
+  refusal: string | undefined
+  /** Session lifetime for the client; 0 if the session does not expire, or has expired already. */
+  #lifetimeMs = 0
   #expiresMs = Number.POSITIVE_INFINITY
   #reauthenticatedMs = Number.NEGATIVE_INFINITY
 
@@ -63,7 +67,7 @@ export class SaslServerAuthenticator implements Authenticator {
   }
 
   async token(token: Buffer, connection: ClientConnection): Promise<Reply> {
-    const step = this.#step(token, connection)
+    const step = await this.#step(token, connection)
     // This old format has no error field.
     if (step.kind === 'failed') return this.#fail(this.#messageOf(step))
     return { kind: 'reply', chunks: [step.token] }
@@ -127,7 +131,7 @@ export class SaslServerAuthenticator implements Authenticator {
   async #authenticate(request: IncomingRequest): Promise<Reply> {
     const body = decoded(SaslAuthenticateRequest, request)
     if (body === undefined) return this.#fail('invalid SaslAuthenticate request')
-    const step = this.#step(body.authBytes, request.connection)
+    const step = await this.#step(body.authBytes, request.connection)
     if (step.kind === 'failed') {
       const errorMessage = this.#messageOf(step)
       const refusal = { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: Buffer.alloc(0) }
@@ -138,10 +142,11 @@ export class SaslServerAuthenticator implements Authenticator {
     return { kind: 'reply', chunks: encoded(SaslAuthenticateResponse, request, answer) }
   }
 
-  #step(token: Buffer, connection: ClientConnection): SaslStep {
-    const step = this.#exchange!.step(token)
+  async #step(token: Buffer, connection: ClientConnection): Promise<SaslStep> {
+    const step = await this.#exchange!.step(token)
+    if (step.kind === 'challenge') this.refusal = step.refusal
     if (step.kind !== 'done') return step
-    const principal = userPrincipal(step.user)
+    const principal = { ...userPrincipal(step.user), tokenAuthenticated: step.isDelegationToken === true }
     const previous = this.#previous
     if (previous !== undefined && !isSamePrincipal(previous, principal)) {
       const names = [previous, principal].map(({ type, name }) => `${type}.${name}`)
@@ -151,14 +156,17 @@ export class SaslServerAuthenticator implements Authenticator {
     connection.principal = principal
     this.#exchange = undefined
     this.#state = 'complete'
-    const lifetimeMs = this.#lifetimeMs
-    this.#expiresMs = lifetimeMs > 0 ? this.#options.clock.monotonicMs() + lifetimeMs : Number.POSITIVE_INFINITY
+    this.#beginSession(step.expiresMs)
     return step
   }
 
-  /** Session lifetime; 0 if it does not expire. */
-  get #lifetimeMs(): number {
-    return Math.max(0, this.#options.maxReauthMs.get(this.#mechanism) ?? 0)
+  /** A session ends with its credential, or after connections.max.reauth.ms if that is earlier (KIP-368). */
+  #beginSession(credentialExpiresMs = Number.POSITIVE_INFINITY): void {
+    const { clock, maxReauthMs } = this.#options
+    const limitMs = Math.max(0, maxReauthMs.get(this.#mechanism) ?? 0) || Number.POSITIVE_INFINITY
+    const leftMs = Math.min(limitMs, Math.floor(credentialExpiresMs - clock.wallMs()))
+    this.#lifetimeMs = leftMs > 0 && Number.isSafeInteger(leftMs) ? leftMs : 0
+    this.#expiresMs = leftMs > 0 ? clock.monotonicMs() + leftMs : Number.NEGATIVE_INFINITY
   }
 
   #messageOf({ message }: { readonly message?: string }): string {
@@ -170,7 +178,9 @@ export class SaslServerAuthenticator implements Authenticator {
   }
 
   /** Closes the connection after a delay, which slows down guessing. */
-  #fail(reason: string, chunks: readonly Uint8Array[] = []): Promise<Reply> {
+  #fail(problem: string, chunks: readonly Uint8Array[] = []): Promise<Reply> {
+    const reason = this.refusal ?? problem
+    this.refusal = undefined
     return new Promise((resolve) => {
       this.#options.timers.after(this.#options.failureDelayMs, () => {
         resolve(chunks.length === 0 ? { kind: 'close', reason } : { kind: 'close', reason, chunks })

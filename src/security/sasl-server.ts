@@ -1,11 +1,14 @@
 import type { System } from '../base/ports.ts'
 import { isScram, type ScramCredential, type ScramMechanism } from '../metadata/scram.ts'
+import { OAuthBearerServer } from './oauth/exchange.ts'
+import { OAUTHBEARER } from './oauth/settings.ts'
+import type { TokenJudge } from './oauth/token-judge.ts'
 import { plainExchange } from './plain.ts'
 import type { SaslExchange } from './sasl-exchange.ts'
 import { SaslServerAuthenticator } from './sasl-server-authenticator.ts'
 import type { SaslSettings } from './sasl-settings.ts'
 import { randomText } from './scram.ts'
-import { ScramServer } from './scram-server.ts'
+import { type ScramLogin, ScramServer } from './scram-server.ts'
 
 const SALT_SECRET_BYTES = 32
 
@@ -15,6 +18,12 @@ export interface SaslServerOptions {
   readonly listeners: ReadonlyMap<string, SaslSettings>
   /** Returns a SCRAM credential from the current metadata image. */
   credential(mechanism: ScramMechanism, user: string): ScramCredential | undefined
+  /** Undefined if delegation tokens are disabled. */
+  readonly tokenLogin?:
+    | ((mechanism: ScramMechanism, tokenId: string, salt: Buffer) => ScramLogin | undefined)
+    | undefined
+  /** Judges of the listeners with OAUTHBEARER, by name. */
+  readonly judges?: ReadonlyMap<string, TokenJudge>
 }
 
 /** Creates the authenticators for clients of this node's listeners. */
@@ -37,18 +46,20 @@ export class SaslServer {
       ...settings,
       clock,
       timers,
-      exchange: (mechanism) => this.#exchange(settings, mechanism),
+      exchange: (mechanism) => this.#exchange(listener, settings, mechanism),
     })
   }
 
-  #exchange({ passwords }: SaslSettings, mechanism: string): SaslExchange {
+  #exchange(listener: string, { passwords }: SaslSettings, mechanism: string): SaslExchange {
+    const { system, credential, tokenLogin, judges } = this.#options
+    if (mechanism === OAUTHBEARER) return new OAuthBearerServer(judges!.get(listener)!)
     if (!isScram(mechanism)) return plainExchange(passwords)
-    const { system, credential } = this.#options
     return new ScramServer({
       mechanism,
       nonce: () => randomText(system.random),
       saltSecret: this.#saltSecret,
       credential: (user) => credential(mechanism, user),
+      tokenLogin: (tokenId, salt) => tokenLogin?.(mechanism, tokenId, salt),
     })
   }
 }

@@ -2,20 +2,27 @@ import { type ConfigTable, parseValue } from '../base/config.ts'
 import { isScram } from '../metadata/scram.ts'
 import { type SecurityConfig, securityConfig } from './config.ts'
 import { type JaasEntry, JaasError, parseJaas } from './jaas.ts'
+import {
+  type AcceptedTokens,
+  acceptedTokens,
+  OAUTHBEARER,
+  OAUTHBEARER_MODULE,
+  type TokenCredentials,
+  tokenCredentials,
+} from './oauth/settings.ts'
+import type { TokenJudge } from './oauth/token-judge.ts'
+import { SaslConfigError } from './sasl-config-error.ts'
+
+export { SaslConfigError }
 
 /** Login modules of the mechanisms; their options contain users and passwords. */
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule'
 const JAAS_CONFIG = 'sasl.jaas.config'
 const CALLBACK_HANDLER = 'sasl.server.callback.handler.class'
-const SUPPORTED = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
+const SUPPORTED = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', OAUTHBEARER]
 /** Prefix of PlainLoginModule options that define users: user_alice="password". */
 const USER_PREFIX = 'user_'
-
-/** Invalid SASL configuration. The message is a sentence for the user. */
-export class SaslConfigError extends Error {
-  override name = 'SaslConfigError'
-}
 
 /** SASL settings of a listener. */
 export interface SaslSettings {
@@ -23,6 +30,8 @@ export interface SaslSettings {
   readonly mechanisms: readonly string[]
   /** Passwords of PLAIN, by user. */
   readonly passwords: ReadonlyMap<string, string>
+  /** Set if OAUTHBEARER is enabled. */
+  readonly tokens?: AcceptedTokens
   readonly maxTokenBytes: number
   /** Session lifetime by mechanism. */
   readonly maxReauthMs: ReadonlyMap<string, number>
@@ -30,10 +39,14 @@ export interface SaslSettings {
 }
 
 /** Credentials with which a node or client authenticates. */
-export interface OwnCredentials {
+export type OwnCredentials = PasswordCredentials | TokenCredentials
+
+export interface PasswordCredentials {
   readonly mechanism: string
   readonly user: string
   readonly password: string
+  /** The user and password are the id and HMAC of a delegation token. */
+  readonly isDelegationToken?: boolean
 }
 
 export type MechanismKey = 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol'
@@ -43,6 +56,8 @@ export interface SaslSource {
   readonly values: SecurityConfig
   /** Texts of the keys with the prefix `listener.name.<listener>.`. */
   readonly given: ReadonlyMap<string, string>
+  /** Judges the tokens of OAUTHBEARER instead of the configuration. */
+  readonly judgeToken?: TokenJudge | undefined
 }
 
 /** Returns the settings of a listener. @throws SaslConfigError */
@@ -50,23 +65,45 @@ export function saslSettings(source: SaslSource, listener: string): SaslSettings
   const enabled = settingOf(source, listener, 'sasl.enabled.mechanisms')
   if (enabled.length === 0) throw new SaslConfigError(`Listener ${listener}: sasl.enabled.mechanisms is empty.`)
   for (const mechanism of enabled) requireSupported(mechanism, 'sasl.enabled.mechanisms', listener)
-  for (const mechanism of enabled) refuseCallbackHandler(source, listener, mechanism)
+  for (const mechanism of enabled) if (mechanism !== OAUTHBEARER) refuseCallbackHandler(source, listener, mechanism)
   // Validates the value, although there is only one principal builder.
   settingOf(source, listener, 'principal.builder.class')
   const passwords = enabled.includes('PLAIN') ? passwordsOf(jaasOf(source, listener, 'PLAIN')) : new Map()
   return {
     mechanisms: orderForClients(enabled),
     passwords,
+    ...(enabled.includes(OAUTHBEARER) ? { tokens: tokensOf(source, listener) } : {}),
     maxTokenBytes: settingOf(source, listener, 'sasl.server.max.receive.size'),
     maxReauthMs: new Map(enabled.map((name) => [name, settingOf(source, listener, 'connections.max.reauth.ms', name)])),
     failureDelayMs: source.values['connection.failed.authentication.delay.ms'],
   }
 }
 
+function tokensOf(source: SaslSource, listener: string): AcceptedTokens {
+  if (source.judgeToken !== undefined) return { kind: 'judged', judge: source.judgeToken }
+  const key = settingKey(CALLBACK_HANDLER, listener, OAUTHBEARER)
+  const validator = { key, name: source.given.get(key)?.trim() }
+  return acceptedTokens(
+    (name) => settingOf(source, listener, name, OAUTHBEARER),
+    validator,
+    oauthOptions(source, listener),
+  )
+}
+
+/** OAUTHBEARER needs no login module, since it has keys of its own. A sasl.jaas.config may be for another mechanism. */
+function oauthOptions(source: SaslSource, listener: string): JaasEntry['options'] {
+  const isGiven =
+    source.given.has(settingKey(JAAS_CONFIG, listener, OAUTHBEARER)) ||
+    source.values[JAAS_CONFIG]?.includes(OAUTHBEARER_MODULE)
+  return isGiven ? jaasOf(source, listener, OAUTHBEARER).options : new Map()
+}
+
 /** Returns the credentials of this node for a listener of other nodes. @throws SaslConfigError */
 export function ownCredentials(source: SaslSource, listener: string, key: MechanismKey): OwnCredentials {
   const mechanism = settingOf(source, listener, key)
   requireSupported(mechanism, key, listener)
+  if (mechanism === OAUTHBEARER)
+    return tokenCredentials((name) => settingOf(source, listener, name, mechanism), oauthOptions(source, listener))
   return credentialsIn(jaasOf(source, listener, mechanism), mechanism, settingKey(JAAS_CONFIG, listener, mechanism))
 }
 
@@ -80,6 +117,10 @@ export function clientCredentials(properties: Readonly<Record<string, string>>):
   if (!SUPPORTED.includes(mechanism))
     throw new SaslConfigError(`sasl.mechanism=${mechanism} is not supported; use one of ${SUPPORTED.join(', ')}.`)
   const text = properties[JAAS_CONFIG]
+  if (mechanism === OAUTHBEARER) {
+    const options = text === undefined ? new Map() : entryFor(mechanism, JAAS_CONFIG, text).options
+    return tokenCredentials((name) => properties[name]?.trim(), options)
+  }
   if (text === undefined) throw new SaslConfigError(`${JAAS_CONFIG} is missing; it contains the username and password.`)
   return credentialsIn(entryFor(mechanism, JAAS_CONFIG, text), mechanism, JAAS_CONFIG)
 }
@@ -87,7 +128,8 @@ export function clientCredentials(properties: Readonly<Record<string, string>>):
 function credentialsIn({ options }: JaasEntry, mechanism: string, key: string): OwnCredentials {
   const user = options.get('username')
   const password = options.get('password')
-  if (user && password) return { mechanism, user, password }
+  const isToken = options.get('tokenauth')?.toLowerCase() === 'true'
+  if (user && password) return { mechanism, user, password, ...(isToken ? { isDelegationToken: true } : {}) }
   throw new SaslConfigError(`${key} needs the options username and password.`)
 }
 
@@ -106,7 +148,7 @@ function jaasOf({ values, given }: SaslSource, listener: string, mechanism: stri
 
 function entryFor(mechanism: string, key: string, text: string): JaasEntry {
   const entry = read(key, text)
-  const wanted = isScram(mechanism) ? SCRAM_MODULE : PLAIN_MODULE
+  const wanted = isScram(mechanism) ? SCRAM_MODULE : mechanism === OAUTHBEARER ? OAUTHBEARER_MODULE : PLAIN_MODULE
   if (entry.module !== wanted)
     throw new SaslConfigError(`${key}: mechanism ${mechanism} needs ${wanted}, not ${entry.module}.`)
   return entry

@@ -1,5 +1,11 @@
 import { digest, keyed, SCRAM_ITERATIONS, type ScramCredential, type ScramMechanism } from '../metadata/scram.ts'
-import { failed, type SaslExchange, type SaslStep } from './sasl-exchange.ts'
+import {
+  type Authenticated,
+  failed,
+  OTHER_AUTHORIZATION_ID,
+  type SaslExchange,
+  type SaslStep,
+} from './sasl-exchange.ts'
 import { digestBytes, nameOf, printable, xor } from './scram.ts'
 import { isSameSecret } from './secrets.ts'
 
@@ -22,6 +28,13 @@ export interface ScramServerOptions {
   /** Returns the server's part of the nonce. */
   nonce(): string
   credential(user: string): ScramCredential | undefined
+  /** Returns the login of a delegation token (KIP-48), whose id is the user name. Default: there are no tokens. */
+  tokenLogin?(tokenId: string, salt: Buffer): ScramLogin | undefined
+}
+
+export interface ScramLogin {
+  readonly credential: ScramCredential
+  readonly as: Authenticated
 }
 
 /**
@@ -33,8 +46,8 @@ export class ScramServer implements SaslExchange {
   /** State after the client's first message. */
   #started:
     | {
-        readonly user: string
-        readonly exists: boolean
+        /** Undefined for an unknown user. */
+        readonly as: Authenticated | undefined
         readonly credential: ScramCredential
         readonly nonce: string
         /** First messages of client and server, which the proofs cover. */
@@ -55,22 +68,19 @@ export class ScramServer implements SaslExchange {
   }
 
   #first(message: string): SaslStep {
-    const { credential } = this.#options
     const [, authorizationName, bare, name, clientNonce, extensions = ''] = CLIENT_FIRST.exec(message) ?? []
     const user = name === undefined ? undefined : nameOf(name)
     const authorizationId = nameOf(authorizationName ?? '')
     if (user === undefined || authorizationId === undefined) return failed()
-    if (authorizationId !== '' && authorizationId !== user)
-      return failed('Authentication failed: Client requested an authorization id that is different from username')
-    // Delegation tokens (KIP-48) are not supported.
+    if (authorizationId !== '' && authorizationId !== user) return failed(OTHER_AUTHORIZATION_ID)
     const isToken = /(?:^|,)tokenauth=true(?:,|$)/i.test(extensions)
-    const found = isToken ? undefined : credential(user)
-    const used = found ?? this.#fakeCredential(user)
+    const fake = this.#fakeCredential(user)
+    const found = isToken ? this.#options.tokenLogin?.(user, fake.salt) : this.#userLogin(user)
+    const used = found?.credential ?? fake
     const nonce = `${clientNonce}${this.#options.nonce()}`
     const answer = `r=${nonce},s=${used.salt.toString('base64')},i=${used.iterations}`
     this.#started = {
-      user,
-      exists: found !== undefined,
+      as: found?.as,
       credential: used,
       nonce,
       messages: `${bare},${answer}`,
@@ -80,7 +90,7 @@ export class ScramServer implements SaslExchange {
 
   #final(message: string): SaslStep {
     const { mechanism } = this.#options
-    const { user, exists, credential, nonce, messages } = this.#started!
+    const { as, credential, nonce, messages } = this.#started!
     const [, withoutProof, echoed, proof] = CLIENT_FINAL.exec(message) ?? []
     // librdkafka before 2.6.1 repeats its own part of the nonce, which Apache Kafka 4 rejects. Only the server's part
     // prevents replays, so checking the end of the nonce is sufficient.
@@ -90,9 +100,14 @@ export class ScramServer implements SaslExchange {
     const exchanged = `${messages},${withoutProof}`
     const key = xor(keyed(mechanism, credential.storedKey, exchanged), bytes)
     const isCorrect = isSameSecret(digest(mechanism, key), credential.storedKey)
-    if (!isCorrect || !exists) return failed()
+    if (!isCorrect || as === undefined) return failed()
     const signature = keyed(mechanism, credential.serverKey, exchanged).toString('base64')
-    return { kind: 'done', token: Buffer.from(`v=${signature}`), user }
+    return { kind: 'done', token: Buffer.from(`v=${signature}`), ...as }
+  }
+
+  #userLogin(user: string): ScramLogin | undefined {
+    const credential = this.#options.credential(user)
+    return credential && { credential, as: { user } }
   }
 
   /** Returns a credential with a salt that is always the same for this name. */

@@ -82,8 +82,8 @@ t.test('a cluster whose nodes would reject each other does not start', async (t)
 t.test('a sole broker with SASL needs no credentials for other nodes', async (t) => {
   const { 'inter.broker.listener.name': _, ...alone } = config
   await t.rejects(
-    startBroker({ port: 0, config: { ...alone, 'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER' } }),
-    /Listener PLAINTEXT: sasl.enabled.mechanisms=OAUTHBEARER is not supported/,
+    startBroker({ port: 0, config: { ...alone, 'sasl.enabled.mechanisms': 'PLAIN,GSSAPI' } }),
+    /Listener PLAINTEXT: sasl.enabled.mechanisms=GSSAPI is not supported/,
   )
   const broker = await startBroker({ port: 0, config: { ...alone, 'sasl.mechanism.inter.broker.protocol': 'GSSAPI' } })
   t.teardown(() => broker.stop())

@@ -56,7 +56,7 @@ t.test('errors name the missing or invalid key', (t) => {
   const jaas = `${PREFIX}plain.sasl.jaas.config`
   for (const [mechanisms, given, message] of [
     [['GSSAPI'], {}, /OUTSIDE: sasl.enabled.mechanisms=GSSAPI is not supported; use one of PLAIN, SCRAM-SHA-256/],
-    [['PLAIN', 'OAUTHBEARER'], {}, /OAUTHBEARER is not supported/],
+    [['PLAIN', 'NTLM'], {}, /NTLM is not supported/],
     [[], {}, /sasl.enabled.mechanisms is empty/],
     [['PLAIN'], {}, /mechanism PLAIN needs listener.name.outside.plain.sasl.jaas.config/],
     [['PLAIN'], { [jaas]: `${SCRAM};` }, /needs org.apache.kafka.common.security.plain.PlainLoginModule, not/],

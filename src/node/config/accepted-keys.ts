@@ -18,7 +18,7 @@ import {
 const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${why}.` }) as const
 const THREADS = inert('one event loop does the work of those threads')
 const TLS = inert('TLS is not served')
-const LOGINS = inert('Kerberos and OAuth are not served')
+const LOGINS = inert('Kerberos, assertions for OAuth and login classes are not supported')
 const DELEGATION_TOKENS = inert('delegation tokens are not served')
 const SHARE_GROUPS = inert('share groups are not served')
 const NEW_GROUPS = inert('consumer groups of KIP-848 and streams groups are not served')
@@ -87,8 +87,6 @@ export function acceptedKeys(): ConfigTable {
     'sasl.login.refresh.window.jitter': double({ default: 0.05, update: 'per-broker', ...LOGINS }),
     'sasl.login.retry.backoff.max.ms': long({ default: 10000, ...LOGINS }),
     'sasl.login.retry.backoff.ms': long({ default: 100, ...LOGINS }),
-    'sasl.oauthbearer.allow.unverified.audience': boolean({ default: false, ...LOGINS }),
-    'sasl.oauthbearer.allow.unverified.issuer': boolean({ default: false, ...LOGINS }),
     'sasl.oauthbearer.assertion.algorithm': string({ default: 'RS256', validate: isAssertionAlgorithm, ...LOGINS }),
     'sasl.oauthbearer.assertion.claim.aud': string({ default: null, ...LOGINS }),
     'sasl.oauthbearer.assertion.claim.exp.seconds': int({ default: 300, min: 0, max: 86400, ...LOGINS }),
@@ -100,15 +98,6 @@ export function acceptedKeys(): ConfigTable {
     'sasl.oauthbearer.assertion.private.key.file': string({ default: null, ...LOGINS }),
     'sasl.oauthbearer.assertion.private.key.passphrase': password({ default: null, ...LOGINS }),
     'sasl.oauthbearer.assertion.template.file': string({ default: null, ...LOGINS }),
-    'sasl.oauthbearer.client.credentials.client.id': string({ default: null, ...LOGINS }),
-    'sasl.oauthbearer.client.credentials.client.secret': password({ default: null, ...LOGINS }),
-    'sasl.oauthbearer.clock.skew.seconds': int({ default: 30, ...LOGINS }),
-    'sasl.oauthbearer.expected.audience': list({ default: [], ...LOGINS }),
-    'sasl.oauthbearer.expected.issuer': string({ default: null, ...LOGINS }),
-    'sasl.oauthbearer.jwks.endpoint.refresh.ms': long({ default: 3600000, ...LOGINS }),
-    'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': long({ default: 10000, ...LOGINS }),
-    'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms': long({ default: 100, ...LOGINS }),
-    'sasl.oauthbearer.jwks.endpoint.url': string({ default: null, ...LOGINS }),
     'sasl.oauthbearer.jwt.retriever.class': className({
       default: 'org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever',
       ...LOGINS,
@@ -117,16 +106,10 @@ export function acceptedKeys(): ConfigTable {
       default: 'org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator',
       ...LOGINS,
     }),
-    'sasl.oauthbearer.scope': string({ default: null, ...LOGINS }),
     'sasl.oauthbearer.scope.claim.name': string({ default: 'scope', ...LOGINS }),
-    'sasl.oauthbearer.sub.claim.name': string({ default: 'sub', ...LOGINS }),
-    'sasl.oauthbearer.token.endpoint.url': string({ default: null, ...LOGINS }),
     'sasl.server.callback.handler.class': className({ default: null, ...LOGINS }),
 
     'delegation.token.expiry.check.interval.ms': long({ default: 3600000, min: 1, ...DELEGATION_TOKENS }),
-    'delegation.token.expiry.time.ms': long({ default: 86400000, min: 1, ...DELEGATION_TOKENS }),
-    'delegation.token.max.lifetime.ms': long({ default: 604800000, min: 1, ...DELEGATION_TOKENS }),
-    'delegation.token.secret.key': password({ default: null, ...DELEGATION_TOKENS }),
 
     'errors.deadletterqueue.auto.create.topics.enable': boolean({
       default: false,

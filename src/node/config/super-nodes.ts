@@ -13,7 +13,9 @@ export function warnUnlessSuper(config: BrokerConfig, { toBrokers, toControllers
   if (config['authorizer.class.name'] === '') return
   const superUsers = superUsersOf(config['super.users'])
   const logins = isBroker(config) ? [toBrokers, toControllers] : [toControllers]
-  const own = logins.map((login) => principalText(login === undefined ? ANONYMOUS : userPrincipal(login.user)))
+  // With OAUTHBEARER the user is not known before the first token.
+  const users = logins.flatMap((login) => (login === undefined ? ANONYMOUS.name : (login.user ?? [])))
+  const own = users.map((user) => principalText(userPrincipal(user)))
   const missing = [...new Set(own)].filter((principal) => !superUsers.includes(principal))
   if (missing.length === 0) return
   logger.warn(

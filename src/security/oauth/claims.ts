@@ -1,0 +1,18 @@
+export type Claims = Readonly<Record<string, unknown>>
+
+/** Decodes the header (0) or the claims (1) of a JWT without verifying them. Undefined if that is not a JSON object. */
+export function partOf(token: string, index: 0 | 1): Claims | undefined {
+  try {
+    const part: unknown = JSON.parse(Buffer.from(token.split('.')[index] ?? '', 'base64url').toString('utf8'))
+    return typeof part === 'object' && part !== null ? (part as Claims) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** @throws Error if the claim is not a name */
+export function userIn(claims: Claims, claim: string): string {
+  const user = claims[claim]
+  if (typeof user !== 'string' || user.trim() === '') throw new Error(`its claim "${claim}" names no user`)
+  return user.trim()
+}

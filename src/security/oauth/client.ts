@@ -1,0 +1,83 @@
+import { type ReadUrl, urlForLog } from '../../base/read-url.ts'
+import { decodeTextFile } from '../../base/text-file.ts'
+import type { Clock } from '../../base/time.ts'
+import { partOf } from './claims.ts'
+import { SEPARATOR } from './exchange.ts'
+import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings.ts'
+import { unsecuredToken } from './unsecured.ts'
+
+/** Part of its lifetime for which a token is used for new logins. It is below that after which a client logs in again. */
+const REUSED_PART = 0.5
+/** How long the result of the token endpoint is kept if it is a failure, or a token without a known expiry. */
+const MIN_REUSE_MS = 1000
+
+/** Client side of OAUTHBEARER. All connections share one token. */
+export class OAuthBearerClient {
+  readonly mechanism = OAUTHBEARER
+  readonly #credentials: TokenCredentials
+  readonly #clock: Clock
+  readonly #readUrl: ReadUrl
+  #token: Promise<string> | undefined
+  #reusedUntilMs = Number.NEGATIVE_INFINITY
+
+  constructor(credentials: TokenCredentials, clock: Clock, readUrl: ReadUrl) {
+    this.#credentials = credentials
+    this.#clock = clock
+    this.#readUrl = readUrl
+  }
+
+  begin() {
+    const answer = async (challenge: Buffer | undefined): Promise<Buffer | undefined> => {
+      if (challenge === undefined) {
+        const parts = ['n,,', `auth=Bearer ${await this.#currentToken()}`, ...this.#credentials.extensions, '', '']
+        return Buffer.from(parts.join(SEPARATOR))
+      }
+      // A challenge is an error, which the server repeats when the client has acknowledged it.
+      return challenge.length === 0 ? undefined : Buffer.from(SEPARATOR)
+    }
+    return { answer }
+  }
+
+  #currentToken(): Promise<string> {
+    const { origin } = this.#credentials
+    if (origin.kind === 'unsecured') return Promise.resolve(unsecuredToken(origin.options, this.#clock.wallMs()))
+    if (this.#clock.monotonicMs() >= this.#reusedUntilMs) this.#token = this.#retrieve(origin)
+    return this.#token!
+  }
+
+  async #retrieve(origin: Exclude<TokenOrigin, { kind: 'unsecured' }>): Promise<string> {
+    this.#reusedUntilMs = Number.POSITIVE_INFINITY
+    let lifetimeMs = 0
+    try {
+      if (origin.kind === 'file') return decodeTextFile(await this.#readUrl(origin.url)).trim()
+      const token = await this.#request(origin)
+      lifetimeMs = Number(partOf(token, 1)?.exp) * 1000 - this.#clock.wallMs() || 0
+      return token
+    } catch (cause) {
+      throw new Error(`no token from ${urlForLog(origin.url)}: ${(cause as Error).message}`, { cause })
+    } finally {
+      this.#reusedUntilMs = this.#clock.monotonicMs() + Math.max(MIN_REUSE_MS, lifetimeMs * REUSED_PART)
+    }
+  }
+
+  /** The client credentials grant of RFC 6749. */
+  async #request({ url, id, secret, scope }: Extract<TokenOrigin, { kind: 'endpoint' }>): Promise<string> {
+    const headers = {
+      authorization: `Basic ${Buffer.from(`${id}:${secret}`).toString('base64')}`,
+      'content-type': 'application/x-www-form-urlencoded',
+    }
+    const body = new URLSearchParams({ grant_type: 'client_credentials', ...(scope ? { scope } : {}) }).toString()
+    const token = accessTokenIn(await this.#readUrl(url, { headers, body }))
+    if (typeof token !== 'string') throw new Error('the answer is not JSON with an access_token')
+    return token
+  }
+}
+
+/** Hides the error of JSON.parse, which quotes the text. */
+function accessTokenIn(answer: Buffer): unknown {
+  try {
+    return JSON.parse(answer.toString('utf8')).access_token
+  } catch {
+    return undefined
+  }
+}

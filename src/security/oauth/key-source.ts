@@ -1,0 +1,102 @@
+import type { Logger } from '../../base/logger.ts'
+import { type ReadUrl, urlForLog } from '../../base/read-url.ts'
+import { decodeTextFile } from '../../base/text-file.ts'
+import type { Clock, Timers } from '../../base/time.ts'
+
+export interface KeySourceSettings {
+  readonly url: URL
+  readonly refreshMs: number
+  readonly backoffMs: number
+  readonly maxBackoffMs: number
+}
+
+export interface KeySourcePorts {
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  readonly readUrl: ReadUrl
+}
+
+/** How long a login waits for newer keys before it uses the old ones. */
+const MAX_REFRESH_WAIT_MS = 1000
+/** Least time between two reads for unknown key ids, which any client can send. */
+const UNKNOWN_KEY_INTERVAL_MS = 5000
+const FILE_REFRESH_MS = 1000
+
+/** Reads a JSON Web Key Set when logins need it, one read at a time. After a failed read the old keys stay valid. */
+export class KeySource<Keys> {
+  readonly #settings: KeySourceSettings
+  readonly #ports: KeySourcePorts
+  readonly #parse: (json: unknown) => Keys
+  #keys: Keys | undefined
+  #reading: Promise<void> | undefined
+  #nextReadMs = Number.NEGATIVE_INFINITY
+  #unknownKeyMs = Number.NEGATIVE_INFINITY
+  #failures = 0
+  #problem = ''
+
+  /** @param parse throws if the JSON is not a key set */
+  constructor(settings: KeySourceSettings, ports: KeySourcePorts, parse: (json: unknown) => Keys) {
+    this.#settings = settings
+    this.#ports = ports
+    this.#parse = parse
+  }
+
+  /** @throws Error if no keys could be read so far */
+  async current(): Promise<Keys> {
+    const { clock, timers } = this.#ports
+    if (clock.monotonicMs() >= this.#nextReadMs) {
+      const reading = this.#read()
+      await new Promise<void>((resolve) => {
+        // While the server fails, logins with the old keys do not wait for it.
+        const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
+        const timer = this.#keys === undefined ? undefined : timers.after(waitMs, resolve)
+        void reading.then(resolve).then(() => timer?.cancel())
+      })
+    }
+    if (this.#keys === undefined) throw new Error(this.#problem)
+    return this.#keys
+  }
+
+  /** Returns the keys after the issuer had the chance to publish a new one. */
+  async afterUnknownKey(): Promise<Keys> {
+    const nowMs = this.#ports.clock.monotonicMs()
+    if (nowMs - this.#unknownKeyMs >= UNKNOWN_KEY_INTERVAL_MS) {
+      this.#unknownKeyMs = nowMs
+      void this.#read()
+    }
+    await this.#reading
+    return this.#keys!
+  }
+
+  #read(): Promise<void> {
+    this.#reading ??= this.#load().finally(() => {
+      this.#reading = undefined
+    })
+    return this.#reading
+  }
+
+  async #load(): Promise<void> {
+    const { url, refreshMs, backoffMs, maxBackoffMs } = this.#settings
+    const { clock, logger, readUrl } = this.#ports
+    try {
+      this.#keys = this.#keysIn(decodeTextFile(await readUrl(url)))
+      this.#failures = 0
+      this.#nextReadMs = clock.monotonicMs() + (url.protocol === 'file:' ? FILE_REFRESH_MS : refreshMs)
+    } catch (error) {
+      this.#problem = `the keys at ${urlForLog(url)} cannot be read: ${(error as Error).message}`
+      // Without keys, each refused login has the problem in its own line.
+      if (this.#keys !== undefined && this.#failures === 0) logger.warn(`${this.#problem}; the old keys stay in use`)
+      this.#nextReadMs = clock.monotonicMs() + Math.min(maxBackoffMs, backoffMs * 2 ** Math.min(this.#failures++, 30))
+    }
+  }
+
+  #keysIn(text: string): Keys {
+    try {
+      return this.#parse(JSON.parse(text))
+    } catch (cause) {
+      // The message of JSON.parse quotes the text, which may be a private key.
+      throw new Error('it is not a JSON Web Key Set such as {"keys":[...]}', { cause })
+    }
+  }
+}

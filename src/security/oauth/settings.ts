@@ -1,0 +1,132 @@
+import type { ConfigOf } from '../../base/config.ts'
+import { SaslConfigError } from '../sasl-config-error.ts'
+import type { oauthConfig } from './config.ts'
+import type { KeySourceSettings } from './key-source.ts'
+import type { TokenJudge } from './token-judge.ts'
+import { unsecuredClaims } from './unsecured.ts'
+
+export const OAUTHBEARER = 'OAUTHBEARER'
+const PACKAGE = 'org.apache.kafka.common.security.oauthbearer'
+export const OAUTHBEARER_MODULE = `${PACKAGE}.OAuthBearerLoginModule`
+const UNSECURED_VALIDATOR = `${PACKAGE}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`
+/** Apache Kafka 3 has the class in a second package. */
+const SIGNED_VALIDATORS = ['', '.secured'].map((part) => `${PACKAGE}${part}.OAuthBearerValidatorCallbackHandler`)
+const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url'
+const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url'
+
+type Config = ConfigOf<typeof oauthConfig>
+type JaasOptions = ReadonlyMap<string, string>
+/** Returns the value of a key for one listener. */
+type Setting = <Key extends keyof Config>(key: Key) => Config[Key]
+
+export interface SignedTokens {
+  readonly kind: 'signed'
+  readonly keys: KeySourceSettings
+  /** Empty if any audience passes. */
+  readonly audience: readonly string[]
+  readonly issuer: string | null
+  readonly skewSeconds: number
+  readonly userClaim: string
+}
+
+/** Which tokens a listener accepts. */
+export type AcceptedTokens =
+  | SignedTokens
+  | { readonly kind: 'unsecured'; readonly options: JaasOptions }
+  | { readonly kind: 'judged'; readonly judge: TokenJudge }
+
+/**
+ * Without a validator class Apache Kafka accepts unsigned tokens, even if it has the URL of a key set. Here those must be
+ * asked for by name. @throws SaslConfigError
+ */
+export function acceptedTokens(
+  setting: Setting,
+  validator: { readonly key: string; readonly name: string | undefined },
+  options: JaasOptions,
+): AcceptedTokens {
+  if (validator.name === UNSECURED_VALIDATOR) return { kind: 'unsecured', options }
+  if (validator.name !== undefined && !SIGNED_VALIDATORS.includes(validator.name))
+    throw new SaslConfigError(`${validator.key}=${validator.name} is not supported; use ${SIGNED_VALIDATORS[0]}.`)
+  const url = setting(JWKS_URL)
+  if (!url)
+    throw new SaslConfigError(
+      `OAUTHBEARER needs ${JWKS_URL}. To accept unsigned tokens, with which any client can claim any name, set ` +
+        `${validator.key}=${UNSECURED_VALIDATOR}.`,
+    )
+  const audience = setting('sasl.oauthbearer.expected.audience')
+  const issuer = setting('sasl.oauthbearer.expected.issuer') || null
+  for (const [claim, isSet] of [
+    ['audience', audience.length > 0],
+    ['issuer', issuer !== null],
+  ] as const) {
+    if (isSet || setting(`sasl.oauthbearer.allow.unverified.${claim}`)) continue
+    throw new SaslConfigError(
+      `OAUTHBEARER needs sasl.oauthbearer.expected.${claim}, or sasl.oauthbearer.allow.unverified.${claim}=true.`,
+    )
+  }
+  const keys = {
+    url: urlIn(JWKS_URL, url),
+    refreshMs: setting('sasl.oauthbearer.jwks.endpoint.refresh.ms'),
+    backoffMs: setting('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'),
+    maxBackoffMs: setting('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'),
+  }
+  const skewSeconds = setting('sasl.oauthbearer.clock.skew.seconds')
+  return { kind: 'signed', keys, audience, issuer, skewSeconds, userClaim: setting('sasl.oauthbearer.sub.claim.name') }
+}
+
+/** Where a node or a command gets its own token. */
+export type TokenOrigin =
+  | { readonly kind: 'unsecured'; readonly options: JaasOptions }
+  | { readonly kind: 'file'; readonly url: URL }
+  | {
+      readonly kind: 'endpoint'
+      readonly url: URL
+      readonly id: string
+      readonly secret: string
+      readonly scope: string
+    }
+
+export interface TokenCredentials {
+  readonly mechanism: typeof OAUTHBEARER
+  /** The user is in the token, and not known before. */
+  readonly user?: undefined
+  readonly origin: TokenOrigin
+  readonly extensions: readonly string[]
+}
+
+type ClientKey = Extract<keyof Config, `${string}.${'token.endpoint.url' | 'client.id' | 'client.secret' | 'scope'}`>
+
+/** @param options of OAuthBearerLoginModule @throws SaslConfigError */
+export function tokenCredentials(
+  setting: (key: ClientKey) => string | null | undefined,
+  options: JaasOptions,
+): TokenCredentials {
+  const extensions = [...options].flatMap(([option, value]) => {
+    const name = /^(?:extension|unsecuredLoginExtension)_(.+)$/.exec(option)?.[1]
+    return name === undefined ? [] : `${name}=${value}`
+  })
+  return { mechanism: OAUTHBEARER, origin: originOf(setting, options), extensions }
+}
+
+function originOf(setting: (key: ClientKey) => string | null | undefined, options: JaasOptions): TokenOrigin {
+  const text = setting(TOKEN_URL)
+  if (!text) {
+    if (Object.keys(unsecuredClaims(options)).length > 0) return { kind: 'unsecured', options }
+    throw new SaslConfigError(
+      `A login with OAUTHBEARER needs ${TOKEN_URL}, or the option unsecuredLoginStringClaim_sub in sasl.jaas.config.`,
+    )
+  }
+  const url = urlIn(TOKEN_URL, text)
+  if (url.protocol === 'file:') return { kind: 'file', url }
+  const id = setting('sasl.oauthbearer.client.credentials.client.id') || options.get('clientId')
+  const secret = setting('sasl.oauthbearer.client.credentials.client.secret') || options.get('clientSecret')
+  const scope = setting('sasl.oauthbearer.scope') || options.get('scope') || ''
+  if (id && secret) return { kind: 'endpoint', url, id, secret, scope }
+  throw new SaslConfigError(`${TOKEN_URL} needs sasl.oauthbearer.client.credentials.client.id and .client.secret.`)
+}
+
+function urlIn(key: string, text: string): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url !== undefined && ['https:', 'http:', 'file:'].includes(url.protocol)) return url
+  throw new SaslConfigError(`${key} must be a URL that begins with https:, http: or file:.`)
+}

@@ -1,0 +1,27 @@
+import { type DelegationToken, hmacOf } from '../metadata/delegation-tokens.ts'
+import { credentialOf, SCRAM_ITERATIONS, type ScramMechanism } from '../metadata/scram.ts'
+import { parsePrincipal } from './principal.ts'
+import { saltedPassword } from './scram.ts'
+import type { ScramLogin } from './scram-server.ts'
+
+/**
+ * Returns a function that finds the SCRAM login of a delegation token (KIP-48): the password is the token's HMAC in
+ * base64, and the user is its owner. Each credential is derived once, since that is slow by design.
+ */
+export function tokenLogins(secret: string, tokenWith: (id: string) => DelegationToken | undefined) {
+  const known = new WeakMap<DelegationToken, Partial<Record<ScramMechanism, ScramLogin>>>()
+  return (mechanism: ScramMechanism, tokenId: string, salt: Buffer): ScramLogin | undefined => {
+    const token = tokenWith(tokenId)
+    const owner = token && parsePrincipal(token.owner)
+    if (token === undefined || owner === undefined) return undefined
+    const logins = known.get(token) ?? {}
+    known.set(token, logins)
+    if (logins[mechanism] === undefined) {
+      const iterations = SCRAM_ITERATIONS.min
+      const salted = saltedPassword(mechanism, hmacOf(token, secret).toString('base64'), salt, iterations)
+      const as = { user: owner.name, expiresMs: token.expirationTimestamp, isDelegationToken: true }
+      logins[mechanism] = { credential: credentialOf(mechanism, salted, salt, iterations), as }
+    }
+    return logins[mechanism]
+  }
+}

@@ -1,0 +1,159 @@
+import { once } from 'node:events'
+import { createServer, type RequestListener } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { exportJWK, generateKeyPair, SignJWT } from 'jose'
+import t, { type Test } from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { silentLogger } from '../../src/base/logger.ts'
+import { readUrl } from '../../src/base/system/read-url.ts'
+import { startBroker } from '../../src/library/start-broker.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
+import { OAuthBearerServer } from '../../src/security/oauth/exchange.ts'
+import { KeySource } from '../../src/security/oauth/key-source.ts'
+import { unsecuredToken } from '../../src/security/oauth/unsecured.ts'
+import { ManualTime } from '../../src/testing/manual-time.ts'
+import { Wire } from '../api/harness.ts'
+import { logIn } from './logins.ts'
+
+const PACKAGE = 'org.apache.kafka.common.security.oauthbearer'
+const LISTENERS = {
+  'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+  'inter.broker.listener.name': 'PLAINTEXT',
+  'sasl.enabled.mechanisms': 'OAUTHBEARER',
+  'sasl.mechanism.inter.broker.protocol': 'OAUTHBEARER',
+  'connection.failed.authentication.delay.ms': 0,
+}
+const firstMessage = (token: string, id = '') => Buffer.from(`n,${id},\x01auth=Bearer ${token}\x01\x01`)
+
+async function serve(t: Test, listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => void server.close())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+async function signingKey(kid: string) {
+  const { publicKey, privateKey } = await generateKeyPair('ES256')
+  const sign = (claims = {}) => {
+    const iat = Math.floor(Date.now() / 1000)
+    const all = { sub: 'alice', aud: 'kafka', iss: 'issuer', iat, exp: iat + 600, ...claims }
+    return new SignJWT(all).setProtectedHeader({ alg: 'ES256', kid }).sign(privateKey)
+  }
+  return { jwk: { ...(await exportJWK(publicKey)), kid }, sign }
+}
+
+t.test('nodes and clients log in with tokens that the issuer has signed', async (t) => {
+  const keys = [await signingKey('first')]
+  const issuer = await serve(t, async ({ url, headers }, response) => {
+    if (url === '/keys') return response.end(JSON.stringify({ keys: keys.map(({ jwk }) => jwk) }))
+    if (headers.authorization !== `Basic ${btoa('node:secret')}`) return response.writeHead(401).end()
+    return response.end(JSON.stringify({ access_token: await keys[0]!.sign({ sub: 'node' }) }))
+  })
+  const own = {
+    'sasl.oauthbearer.token.endpoint.url': `${issuer}/token`,
+    'sasl.oauthbearer.client.credentials.client.id': 'node',
+    'sasl.oauthbearer.client.credentials.client.secret': 'secret',
+  }
+  const expected = { 'sasl.oauthbearer.expected.audience': 'kafka', 'sasl.oauthbearer.expected.issuer': 'issuer' }
+  const cluster = await startCluster({
+    brokers: 2,
+    config: {
+      ...{ ...LISTENERS, ...own, ...expected, 'sasl.oauthbearer.jwks.endpoint.url': `${issuer}/keys` },
+      'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT',
+      'sasl.mechanism.controller.protocol': 'OAUTHBEARER',
+    },
+  })
+  t.teardown(() => cluster.stop())
+  const port = Number(cluster.bootstrapServers.split(':').at(-1))
+  const present = async (token: string, id = '') => {
+    const wire = await Wire.open(port)
+    t.teardown(() => wire.close())
+    await wire.send(API_KEY.SASL_HANDSHAKE, 1, { mechanism: 'OAUTHBEARER' })
+    return { wire, ...(await wire.send(API_KEY.SASL_AUTHENTICATE, 2, { authBytes: firstMessage(token, id) })) }
+  }
+  const { sign } = keys[0]!
+  const { sessionLifetimeMs } = await present(await sign())
+  t.ok(sessionLifetimeMs > 500_000 && sessionLifetimeMs <= 600_000, 'the session ends with the token')
+  t.equal((await present(await sign(), 'a=bob')).errorCode, 58)
+  keys.push(await signingKey('second'))
+  t.ok((await present(await keys[1]!.sign())).sessionLifetimeMs > 0, 'a new key is valid at once')
+
+  const claims = [{ aud: 'other' }, { iss: 'other' }, { exp: 1 }, { exp: undefined }, { iat: undefined }, { sub: ' ' }]
+  const unsigned = unsecuredToken(new Map([['unsecuredLoginStringClaim_sub', 'alice']]), Date.now())
+  const forged = await (await signingKey('first')).sign()
+  for (const token of [...(await Promise.all(claims.map(sign))), forged, unsigned, 'rubbish']) {
+    const { wire, errorCode, authBytes } = await present(token)
+    t.same([errorCode, String(authBytes)], [0, '{"status":"invalid_token"}'])
+    const last = await wire.send(API_KEY.SASL_AUTHENTICATE, 2, { authBytes: Buffer.of(1) })
+    t.match(last, { errorCode: 58, errorMessage: '{"status":"invalid_token"}' })
+  }
+  const wrong = { ...own, 'sasl.mechanism': 'OAUTHBEARER', 'sasl.oauthbearer.client.credentials.client.secret': 'x' }
+  await t.rejects(logIn(t, port, wrong), /no token from http:.*\/token: the server answered with HTTP status 401/)
+})
+
+t.test('unsigned tokens pass only if their validator is named', async (t) => {
+  const jaas = (more: string) => `${PACKAGE}.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="a" ${more};`
+  const prefix = 'listener.name.plaintext.oauthbearer.'
+  const config = { ...LISTENERS, [`${prefix}sasl.jaas.config`]: jaas('unsecuredValidatorRequiredScope="kafka"') }
+  await t.rejects(startBroker({ config }), /OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url. To accept unsigned/)
+  const validator = `${PACKAGE}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`
+  const broker = await startBroker({
+    config: { ...config, [`${prefix}sasl.server.callback.handler.class`]: validator },
+  })
+  t.teardown(() => broker.stop())
+  const as = (more: string) =>
+    logIn(t, broker.port, { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': jaas(more) })
+  await t.resolves((await as('unsecuredLoginListClaim_scope=",other,kafka"')).send(API_KEY.METADATA, { topics: [] }))
+  await t.rejects(as(''), /insufficient_scope/)
+})
+
+t.test('the reason of a refusal does not contain the token', async (t) => {
+  const server = new OAuthBearerServer((token) => Promise.reject(new Error(`${token} is wrong`)))
+  t.match(await server.step(firstMessage('s3cret')), { refusal: 'OAUTHBEARER token refused: <token> is wrong' })
+})
+
+t.test('while the server of the keys is slow, down or answers rubbish, the old keys stay valid', async (t) => {
+  const time = new ManualTime()
+  const warnings: string[] = []
+  let answer = async (): Promise<Buffer> => Buffer.from('<html>private')
+  const source = new KeySource(
+    { url: new URL('https://user:password@issuer/keys?secret'), refreshMs: 60_000, backoffMs: 100, maxBackoffMs: 1000 },
+    {
+      clock: time,
+      timers: time,
+      logger: { ...silentLogger, warn: (line) => warnings.push(line) },
+      readUrl: () => answer(),
+    },
+    (json) => json,
+  )
+  const problem = 'the keys at https://issuer/keys cannot be read: it is not a JSON Web Key Set such as {"keys":[...]}'
+  await t.rejects(source.current(), { message: problem })
+  answer = async () => Buffer.from('\ufeff"old"')
+  await t.rejects(source.current(), 'until the back-off has passed')
+  time.advance(100)
+  t.equal(await source.current(), 'old')
+  let fail = (_: Error) => {}
+  answer = () =>
+    new Promise((_, reject) => {
+      fail = reject
+    })
+  time.advance(60_000)
+  const waiting = source.current()
+  time.advance(1000)
+  t.equal(await waiting, 'old')
+  fail(new Error('ECONNREFUSED'))
+  await time.settle()
+  t.equal(await source.current(), 'old')
+  t.same(warnings, ['the keys at https://issuer/keys cannot be read: ECONNREFUSED; the old keys stay in use'])
+})
+
+t.test('an answer that is too large, an error or cut off is not read as keys', async (t) => {
+  const url = await serve(t, (request, response) => {
+    if (request.url === '/large') response.end(Buffer.alloc(2 << 20))
+    else if (request.url === '/cut') response.write('{', () => response.destroy())
+    else response.writeHead(503).end()
+  })
+  await t.rejects(readUrl(new URL(`${url}/large`)), /more than 1048576 bytes/)
+  await t.rejects(readUrl(new URL(`${url}/cut`)), /aborted|hang up|ECONNRESET/)
+  await t.rejects(readUrl(new URL(url)), /HTTP status 503/)
+})
