@@ -1,72 +1,71 @@
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { startCluster } from '../../src/library/start-cluster.ts'
+import { clientOf, QUICK, valuesOf } from './setup.ts'
 
-t.test('faults, clock and state are those of all nodes, also of one that starts later', async (t) => {
-  const cluster = await startCluster({ topics: { orders: 3 } })
-  t.teardown(() => cluster.stop())
-  const kafka = new Kafka({
-    brokers: cluster.bootstrapServers.split(','),
-    logLevel: logLevel.NOTHING,
-    retry: { initialRetryTime: 10, retries: 20 },
-  })
-  const [producer, admin, consumer] = [
-    kafka.producer(),
-    kafka.admin(),
-    kafka.consumer({ groupId: 'readers', maxWaitTimeInMs: 100 }),
-  ]
-  await Promise.all([producer.connect(), admin.connect(), consumer.connect()])
-  const send = async () => {
+t.test('the controls of a cluster', async (t) => {
+  const seed = [0, 1, 2].map((partition) => ({ partition, value: `to ${partition}` }))
+  // A busy machine must not get a broker fenced.
+  const config = { 'broker.session.timeout.ms': 60_000 }
+  const cluster = await startCluster({ topics: { orders: { seed } }, config, controls: 0 })
+  const kafka = clientOf(cluster)
+  const admin = kafka.admin()
+  await admin.connect()
+  t.teardown(() => admin.disconnect().then(cluster.stop))
+  const values = async () => valuesOf(await cluster.messages('orders'))
+
+  await t.test('faults hold on all nodes, and spare followers unless they name one', async (t) => {
+    const forClients = cluster.faults.disconnect('Fetch')
+    const ofFollower = cluster.faults.delay('Fetch', 1, { clientId: 'broker-2-fetcher' })
+    const fault = cluster.faults.error('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 3 })
+    const producer = kafka.producer()
+    await producer.connect()
     // With several partitions in one request, kafkajs loses a record whose leader has moved.
-    for (const partition of [0, 1, 2]) {
-      await producer.send({ topic: 'orders', messages: [{ partition, value: `to ${partition}` }] })
-    }
-  }
+    for (const message of seed) await producer.send({ topic: 'orders', messages: [message] })
+    await Promise.all([producer.disconnect(), ofFollower.hit()])
+    t.same([fault.hits, forClients.hits], [3, 0])
+    forClients.remove()
+    t.equal((await values()).length, 6)
+  })
 
-  const forClients = cluster.faults.disconnect('Fetch')
-  const ofFollower = cluster.faults.delay('Fetch', 1, { clientId: 'broker-2-fetcher' })
-  const fault = cluster.faults.error('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 3 })
-  await send()
-  t.equal(fault.hits, 3)
-  t.equal(forClients.hits, 0, 'followers are not concerned')
-  await ofFollower.hit()
-  cluster.faults.clear()
-  t.same((await cluster.waitForMessages('orders', 3)).map(({ value }) => value).sort(), ['to 0', 'to 1', 'to 2'])
+  await t.test('a reset deletes groups and brings back the seed', async (t) => {
+    const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    await consumer.run({ eachMessage: async () => {} })
+    t.equal((await cluster.waitForNoLag('readers')).length, 3)
+    await consumer.disconnect()
+    await cluster.reset()
+    t.same(await values(), valuesOf(seed))
+    t.same((await admin.listGroups()).groups, [])
+  })
 
-  await consumer.subscribe({ topic: 'orders' })
-  await consumer.run({ eachMessage: async () => {} })
-  t.match(await cluster.waitForGroup('readers'), { state: 'Stable', members: [{ clientId: 'kafkajs' }] })
-  await consumer.disconnect()
+  await t.test('a snapshot is restored', async (t) => {
+    await cluster.snapshot()
+    await cluster.produce('orders', seed)
+    await cluster.restore()
+    t.same(await values(), valuesOf(seed))
+  })
 
-  await cluster.node(3).stop()
-  await cluster.clock.advance('8d')
-  await cluster.node(3).start()
-  t.same(await cluster.messages('orders'), [], 'a week of retention has passed on every leader')
-  await send()
-  await cluster.clock.advance('1h')
-  t.equal((await cluster.waitForMessages('orders', 3)).length, 3, 'new records are not a week old')
+  await t.test('the clock holds for a node that starts later, which can lead at once', async (t) => {
+    await cluster.node(3).stop()
+    await cluster.clock.advance('8d')
+    await cluster.node(3).start()
+    t.same(await values(), [], 'a week of retention has passed on every leader')
+    await cluster.moveLeader('orders', 0, 3)
+    await cluster.produce('orders', seed)
+    await cluster.clock.advance('1h')
+    t.equal((await values()).length, 3, 'new records are not a week old')
+  })
 
-  await cluster.reset()
-  t.same(await cluster.messages('orders'), [])
-  t.same((await admin.listGroups()).groups, [])
-  await send()
-  t.same(
-    (await cluster.waitForMessages('orders', 3)).map(({ offset }) => offset),
-    [0, 0, 0],
-  )
-
-  await cluster.snapshot()
-  await send()
-  await cluster.restore()
-  t.equal((await cluster.messages('orders')).length, 3)
-  for (const leader of [3, 1]) {
-    await cluster.moveLeader('orders', 0, leader)
-    const { topics } = await admin.fetchTopicMetadata({ topics: ['orders'] })
-    t.equal(topics[0]!.partitions.find(({ partitionId }) => partitionId === 0)!.leader, leader)
-  }
-  await send()
-  t.equal((await cluster.waitForMessages('orders', 6)).length, 6)
-  await Promise.all([producer.disconnect(), admin.disconnect()])
+  await t.test('the node that answers over HTTP is killed and started over HTTP', async (t) => {
+    const post = async (path: string) => (await fetch(cluster.controlsUrl + path, { method: 'POST' })).json()
+    t.match(await post('/nodes/1/kill'), { id: 1, isRunning: false })
+    t.equal((await fetch(`${cluster.controlsUrl}/health`)).status, 503)
+    t.match(await post('/nodes/1/start'), { isRunning: true })
+    t.equal((await fetch(`${cluster.controlsUrl}/health`)).status, 200)
+    for (const action of ['isolate', 'heal']) t.match(await post(`/nodes/2/${action}`), { id: 2 })
+    t.same(await post('/nodes/4/stop'), { error: 'there is no node 4; ids are 1 to 3' })
+  })
 })
 
 t.test('a follower whose fetches fail leaves the ISR, and returns', async (t) => {

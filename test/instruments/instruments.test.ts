@@ -1,20 +1,5 @@
-import { Kafka, logLevel } from 'kafkajs'
-import t, { type Test } from 'tap'
-import { type RunningBroker, startBroker } from '../../src/library/start-broker.ts'
-
-/** A consumer that notices changes at once. */
-const QUICK = { heartbeatInterval: 100, maxWaitTimeInMs: 100 }
-
-async function start(t: Test, topics: Record<string, number>): Promise<{ broker: RunningBroker; kafka: Kafka }> {
-  const broker = await startBroker({ topics })
-  t.teardown(() => broker.stop())
-  const kafka = new Kafka({
-    brokers: [broker.bootstrapServers],
-    logLevel: logLevel.NOTHING,
-    retry: { initialRetryTime: 10, retries: 5 },
-  })
-  return { broker, kafka }
-}
+import t from 'tap'
+import { QUICK, start } from './setup.ts'
 
 t.test('a producer retries over errors of one topic, while others get their records', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1, other: 1 })
@@ -108,8 +93,7 @@ t.test('a fault or a time that does not exist is refused with what is allowed', 
 })
 
 t.test('a test in another process controls the broker', async (t) => {
-  const broker = await startBroker({ topics: ['orders'], controls: 0 })
-  t.teardown(() => broker.stop())
+  const { broker } = await start(t, ['orders'], { controls: 0 })
   broker.faults.delay('Produce', 1)
   const response = await fetch(`${broker.controlsUrl}/reset`, { method: 'POST' })
   t.equal(response.status, 200)

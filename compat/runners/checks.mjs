@@ -1,0 +1,67 @@
+// Runs the checks in the current folder, a project that has the package and the runners. Prints TAP.
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+
+const page = readFileSync(new URL('../../docs/testing.md', import.meta.url), 'utf8').split(
+  '\n## From other languages',
+)[0]
+/** The code blocks of the page that begin with a file name, by that name. */
+const recipes = new Map(
+  [...page.matchAll(/```[jt]s\n(\/\/ ([\w.-]+\.[mc]?[jt]s)\b[\s\S]*?)```/g)].map((m) => [m[2], m[1]]),
+)
+const unused = new Set(recipes.keys())
+
+const VITEST = [resolve('node_modules/vitest/vitest.mjs'), 'run']
+const MOCHA = [resolve('node_modules/mocha/bin/mocha.js')]
+const JESTS = { 29: resolve('jest-29/node_modules/jest/bin/jest.js'), 30: resolve('node_modules/jest/bin/jest.js') }
+
+/** Name, recipes and arguments of node. A check without recipes gets the files of `suite`. */
+const CHECKS = [
+  ['Vitest: a broker for a file', ['orders.test.ts'], [...VITEST, 'orders']],
+  ['Vitest: a shared broker', ['vitest.config.ts', 'global-setup.ts', 'shared.test.ts'], [...VITEST, 'shared']],
+  ['Vitest: fake timers', [], [...VITEST, 'vitest.test']],
+  ['Vitest: fake timers, in a thread', [], [...VITEST, '--pool=threads', 'vitest.test']],
+  ...Object.entries(JESTS).flatMap(([release, jest]) => [
+    [`Jest ${release}: a broker for a file`, ['orders.test.js'], [jest, 'orders']],
+    [
+      `Jest ${release}: a shared broker`,
+      ['jest.config.js', 'global-setup.js', 'global-teardown.js', 'reset.js', 'shared.test.js'],
+      [jest, 'shared'],
+    ],
+    [`Jest ${release}: fake timers`, [], [jest, 'jest.test']],
+  ]),
+  ['Mocha: a shared broker', ['hooks.js', 'orders.spec.js'], [...MOCHA, '--require', './hooks.js', 'orders.spec.js']],
+  ['Mocha: fake timers', [], [...MOCHA, 'mocha.spec.js']],
+  ['node:test: a broker for a file', ['orders.test.mjs'], ['--test', 'orders.test.mjs']],
+  ['node:test: a shared broker', ['run-tests.mjs', 'shared.test.mjs'], ['run-tests.mjs']],
+  ['node:test: a cluster', ['cluster.test.mjs'], ['--test', 'cluster.test.mjs']],
+  ['node:test: fake timers', [], ['--test', 'node.test.mjs']],
+]
+
+const wanted = process.argv.slice(2)
+const results = []
+
+function report(name, isOk, output) {
+  results.push(isOk)
+  console.log(isOk ? `ok - ${name}` : `not ok - ${name}\n${output}`)
+}
+
+for (const [index, [name, files, args]] of CHECKS.entries()) {
+  for (const file of files) unused.delete(file)
+  if (wanted.length > 0 && !wanted.some((part) => name.includes(part))) continue
+  const cwd = resolve(`check-${index}`)
+  mkdirSync(cwd)
+  writeFileSync(join(cwd, 'package.json'), '{}')
+  if (files.length === 0) cpSync(new URL('suite', import.meta.url), cwd, { recursive: true })
+  for (const file of files) writeFileSync(join(cwd, file), recipes.get(file) ?? `throw new Error('no recipe ${file}')`)
+  // A runner that does not end by itself shows that the broker has left something open.
+  const env = { ...process.env, KAFKAJS_NO_PARTITIONER_WARNING: '1' }
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, env, encoding: 'utf8', timeout: 120_000 })
+  report(name, status === 0, stdout + stderr)
+}
+report('every recipe with a file name is run', unused.size === 0, [...unused].join(', '))
+
+const failed = results.filter((isOk) => !isOk).length
+console.log(`${results.length - failed} passed, ${failed} failed`)
+process.exitCode = failed === 0 ? 0 : 1

@@ -1,0 +1,17 @@
+#!/bin/bash
+# Runs the packed package in an empty project under Vitest, Jest 29 and 30, Mocha and node:test: the recipes of
+# docs/testing.md, and a broker with every option under fake timers. Arguments choose the checks by a part of their name.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+project=$(mktemp -d)
+trap 'rm -rf "$project"' EXIT
+export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_update_notifier=false
+export npm_config_ignore_scripts=true npm_config_prefer_offline=true
+
+(cd "$here/../.." && npm pack --pack-destination "$project" >/dev/null)
+cd "$project"
+cp "$here/package.json" .
+npm install ./odradek-*.tgz
+# Jest 29 gets a folder of its own: the two releases mix up their packages in one.
+npm install --prefix jest-29 jest@29.7.0
+node "$here/checks.mjs" "$@"

@@ -1,0 +1,25 @@
+const assert = require('node:assert')
+const FakeTimers = require('@sinonjs/fake-timers')
+const scenarios = require('./scenarios.cjs')
+
+// If Node first loads its HTTP server under fakes, each server of the process gets a fake interval for good.
+require('node:http')
+
+const toFake = Object.keys(FakeTimers.timers).filter((name) => name !== 'nextTick')
+let clock
+const fakes = {
+  install(now) {
+    clock = FakeTimers.install({ now, toFake })
+  },
+  runAll: () => clock.runAllAsync(),
+  restore: () => clock.uninstall(),
+}
+scenarios((title, run) => it(title, run).timeout(60_000), fakes, scenarios.loadAnew)
+
+it('a start with a faked process.nextTick is refused', async () => {
+  const { startBroker } = require('odradek')
+  const ticks = FakeTimers.install({ toFake: ['nextTick'] })
+  const starting = startBroker()
+  ticks.uninstall()
+  await assert.rejects(starting, /process.nextTick is faked/)
+})

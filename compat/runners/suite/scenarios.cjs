@@ -1,0 +1,85 @@
+// What each runner tests with its own fake timers.
+const assert = require('node:assert')
+const { execFile } = require('node:child_process')
+const { mkdtempSync } = require('node:fs')
+const { dirname, join } = require('node:path')
+const { promisify } = require('node:util')
+
+/** The time that the fakes show. */
+const FAKE_NOW = Date.UTC(2020, 0, 1)
+const PROGRAM = join(dirname(require.resolve('odradek/package.json')), 'bin/odradek.js')
+
+/** Together they must have every option of `startBroker`. Clients connect to the first, which has no TLS or SASL. */
+const EVERY_OPTION = [
+  {
+    port: 0,
+    host: '127.0.0.1',
+    config: { 'num.partitions': 2 },
+    topics: { orders: { seed: ['seeded'] } },
+    nodeId: 7,
+    asVersion: '4.0',
+    controls: 0,
+    logLevel: 'error',
+  },
+  { dataDir: mkdtempSync(join(__dirname, 'data-')) },
+]
+
+/** Runs a client in another process, which has the real time. */
+function node(args, input = '') {
+  const running = promisify(execFile)(process.execPath, args)
+  running.child.stdin.end(input)
+  return running
+}
+
+async function serves({ WaitTimeout }, broker) {
+  await node([PROGRAM, 'produce', 'orders', '-b', broker.bootstrapServers], 'sent\n')
+  const messages = await broker.waitForMessages('orders', 2)
+  assert.equal(messages.map(({ value }) => value).join(), 'seeded,sent')
+  assert.ok(messages[0].timestamp.getTime() > FAKE_NOW + 1e11, 'a seed has the real time')
+  await assert.rejects(broker.waitForMessages('orders', 3, { timeoutMs: 20 }), WaitTimeout)
+  const get = 'fetch(process.argv[1]).then((response) => process.exit(response.ok ? 0 : 1))'
+  await Promise.all(['metrics', 'openapi.json'].map((path) => node(['-e', get, `${broker.controlsUrl}/${path}`])))
+  await broker.reset()
+  assert.equal((await broker.messages('orders')).length, 1)
+}
+
+/**
+ * Declares the tests.
+ * @param fakes `install(now)`, `runAll()`, which must find no timer of the broker, and `restore()`
+ * @param load returns a copy of the package that is loaded anew
+ */
+module.exports = (test, fakes, load) => {
+  const withFakes = (when) => async () => {
+    const installAt = (moment) => moment === when && fakes.install(FAKE_NOW)
+    const brokers = []
+    try {
+      installAt('import')
+      const odradek = load()
+      installAt('start')
+      for (const options of EVERY_OPTION) brokers.push(await odradek.startBroker(options))
+      installAt('use')
+      assert.equal(Date.now(), FAKE_NOW)
+      await serves(odradek, brokers[0])
+      await fakes.runAll()
+      assert.equal(Date.now(), FAKE_NOW, 'the fakes had no timer to run')
+    } finally {
+      await Promise.all(brokers.map((broker) => broker.stop()))
+      fakes.restore()
+    }
+  }
+  for (const when of ['import', 'start', 'use']) test(`fake timers are installed before the ${when}`, withFakes(when))
+
+  test('every option of startBroker is tested', async () => {
+    const { message } = await load()
+      .startBroker({ 'an option that does not exist': true })
+      .catch((error) => error)
+    const options = /its options are (.*)/.exec(message)[1].split(', ')
+    const missing = options.filter((name) => !EVERY_OPTION.some((given) => name in given))
+    assert.equal(missing.join(), '', 'add these options to EVERY_OPTION')
+  })
+}
+
+module.exports.loadAnew = () => {
+  delete require.cache[require.resolve('odradek')]
+  return require('odradek')
+}

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { ConfigError, startBroker } from '../../src/index.ts'
+import { start, valuesOf } from './setup.ts'
+
+const BYTES = Buffer.from([0, 0xff, 0xfe])
+
+t.test('bytes, repeated headers, timestamps and tombstones are read back, also through HTTP', async (t) => {
+  const { broker } = await start(t, { a: 1 }, { controls: 0 })
+  await broker.produce('a', [
+    { key: BYTES, value: { n: 1 }, headers: { h: ['x', BYTES] }, timestamp: new Date(2000) },
+    { key: 'k', value: null, timestamp: 1000 },
+  ])
+  const [first, second] = await broker.messages('a')
+  const headers = [Buffer.from('x'), BYTES].map((value) => ({ key: 'h', value }))
+  t.strictSame(first!.bytes, { key: BYTES, value: Buffer.from('{"n":1}'), headers })
+  // The older timestamp does not change the order, and a whole message compares without its bytes.
+  const plain = { topic: 'a', partition: 0, offset: 1, timestamp: new Date(1000), key: 'k', value: null, headers: {} }
+  assert.deepEqual(second, plain)
+
+  const url = (topic: string) => `${broker.controlsUrl}/topics/${topic}/messages`
+  const records = await (await fetch(`${url('a')}?format=records`)).json()
+  t.match(records, [{ key: 'AP/+', keyEncoding: 'base64' }])
+  const response = await fetch(url('created'), { method: 'POST', body: JSON.stringify({ records }) })
+  t.same(
+    await response.json(),
+    [0, 1].map((offset) => ({ partition: 0, offset })),
+  )
+  t.strictSame((await broker.messages('created'))[0]!.bytes, first!.bytes)
+})
+
+t.test('a key chooses the partition that clients choose', async (t) => {
+  const { broker, kafka } = await start(t, { a: 7 })
+  const records = ['a', 'bb', 'order-17', 'ü'].map((key) => ({ key, value: 'x' }))
+  const produced = await broker.produce('a', records)
+  const producer = kafka.producer()
+  await producer.connect()
+  for (const [i, record] of records.entries())
+    t.match(await producer.send({ topic: 'a', messages: [record] }), [{ partition: produced[i]!.partition }])
+  await producer.disconnect()
+})
+
+t.test('one wrong record keeps all from being written', async (t) => {
+  const config = { 'cleanup.policy': 'compact', 'max.message.bytes': 1000 }
+  const { broker } = await start(t, { a: { config } })
+  const good = { key: 'k', value: 'x'.repeat(600) }
+  for (const [wrong, message] of [
+    [{ ...good, partition: 1 }, /^produce, record 2: topic a has no partition 1/],
+    [{ value: 'x' }, /needs a key$/],
+    [{ key: 'k', value: 'x'.repeat(1000) }, /raise max.message.bytes/],
+    [{ ...good, timestamp: Date.now() + 1e9 }, /raise message.timestamp.after.max.ms/],
+    [{ ...good, kye: 'k' }, /did you mean "key"/],
+  ] as const)
+    await t.rejects(broker.produce('a', [good, wrong]), { message })
+  t.match(await broker.produce('a', [good, good]), [{ offset: 0 }, { offset: 1 }], 'large lists take several batches')
+})
+
+t.test('a seed file is written once, and again after a reset', async (t) => {
+  const dir = t.testdir()
+  const seed = join(dir, 'seed.jsonl')
+  const options = { dataDir: join(dir, 'data'), topics: { a: { seed } } }
+  writeFileSync(seed, '\ufeff{"value":"a"}\r\n\r\n{"value":"b","partition":2}\r\n', 'utf16le')
+  await (await startBroker(options)).stop()
+  await using broker = await startBroker(options)
+  t.same(valuesOf(await broker.messages('a')), ['a', 'b'])
+  await broker.produce('a', ['c'])
+  await broker.reset()
+  t.same(valuesOf(await broker.messages('a')), ['a', 'b'])
+  writeFileSync(seed, '{"value":"a"}\n{"value":')
+  const error = await startBroker({ topics: options.topics }).catch((cause) => cause)
+  t.ok(error instanceof ConfigError)
+  t.match(error.message, /seed\.jsonl, line 2 is not JSON/)
+})

@@ -1,0 +1,34 @@
+import { existsSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { startBroker, startCluster } from '../../src/index.ts'
+
+const DESCRIPTORS = '/proc/self/fd'
+
+const openFilesIn = (dir: string) =>
+  readdirSync(DESCRIPTORS)
+    .flatMap((fd) => (existsSync(join(DESCRIPTORS, fd)) ? readlinkSync(join(DESCRIPTORS, fd)) : []))
+    .filter((path) => path.startsWith(dir))
+
+t.test('a failed start leaves no file open', { skip: !existsSync(DESCRIPTORS) && 'needs /proc' }, async (t) => {
+  const dataDir = t.testdir()
+  await t.rejects(startBroker({ dataDir, topics: { a: { partitions: 1, seed: [{ value: 'x', partition: 1 }] } } }))
+  t.same(openFilesIn(dataDir), [], 'after a wrong seed')
+  writeFileSync(join(dataDir, '__cluster_metadata-0', 'quorum-state'), '{"lead')
+  await t.rejects(startBroker({ dataDir }), { message: /quorum-state/ })
+  t.same(openFilesIn(dataDir), [], 'after a damaged quorum-state')
+})
+
+t.test('a healthy cluster stops without a line in the log', async (t) => {
+  const cluster = await startCluster({ topics: { a: { partitions: 3, seed: ['x'] } }, logLevel: 'warn' })
+  const written = t.capture(process.stderr, 'write', () => true)
+  await cluster.stop()
+  t.same(written(), [])
+})
+
+t.test('the bundle of the library uses nothing that test runners fake or lack', async (t) => {
+  const bundle = readFileSync('dist/index.cjs', 'utf8')
+  t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
+  t.notOk(/[^.\w]import\(/.test(bundle), 'Jest has no import()')
+  t.equal(bundle.match(/require\("(?:node:)?timers/g)?.length, 2, 'only real-time.ts imports timers')
+})
