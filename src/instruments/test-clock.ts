@@ -64,10 +64,11 @@ async function cleanLogs({ logs, broker }: NodeComponents): Promise<void> {
       // Compaction leaves out the active segment, and only an append closes that. A test often sends no more records.
       const active = log.segments.at(-1)!
       const limitMs = Math.min(log.config['segment.ms'], log.config['max.compaction.lag.ms'])
-      if (log.isClosed || active.sizeBytes === 0) return
-      if (ageMs(logs.environment.clock, active.firstTimestamp()) > limitMs) log.roll()
+      if (log.isClosed) return
+      if (active.sizeBytes > 0 && ageMs(logs.environment.clock, active.firstTimestamp()) > limitMs) log.roll()
       await log.flush(log.segments.at(-1)!.baseOffset)
     }),
   )
+  await logs.cleaner.compactNow()
   await logs.cleaner.removeOldSegments()
 }

@@ -53,7 +53,7 @@ t.test('one wrong record keeps all from being written', async (t) => {
     [{ ...good, timestamp: Date.now() + 1e9 }, /raise message.timestamp.after.max.ms/],
     [{ ...good, kye: 'k' }, /did you mean "key"/],
   ] as const)
-    await t.rejects(broker.produce('a', [good, wrong]), { message })
+    await t.rejects(broker.produce('a', [good, wrong as typeof good]), { message })
   t.match(await broker.produce('a', [good, good]), [{ offset: 0 }, { offset: 1 }], 'large lists take several batches')
 })
 

@@ -36,6 +36,8 @@ export class LogCleaner {
   readonly #options: LogCleanerOptions
   /** Logs with damaged records, which are not compacted until the next start. */
   readonly #damaged = new WeakSet<Log>()
+  /** Undefined while no compaction runs or waits. */
+  #lastTurn: Promise<void> | undefined
 
   constructor(options: LogCleanerOptions) {
     this.#options = options
@@ -64,7 +66,32 @@ export class LogCleaner {
    *
    * @returns whether a log was compacted
    */
-  async compactDirtiest(): Promise<boolean> {
+  compactDirtiest(): Promise<boolean> {
+    return this.#inTurn(() => this.#compactDirtiest())
+  }
+
+  /** Compacts all logs with new records in closed segments now, however small their share is. */
+  compactNow(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!this.#options.config['log.cleaner.enable']) return
+      for (const log of [...this.#options.logs()])
+        if (isCompacted(log.config) && !this.#damaged.has(log)) await this.#compact(log)
+    })
+  }
+
+  /** Keeps two compactions from running at the same time. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#lastTurn?.then(work) ?? work()
+    const turn = done
+      .catch(() => {})
+      .then(() => {
+        if (this.#lastTurn === turn) this.#lastTurn = undefined
+      })
+    this.#lastTurn = turn
+    return done
+  }
+
+  async #compactDirtiest(): Promise<boolean> {
     let isDone = false
     for (const log of await this.#dirtyLogs()) {
       isDone = await this.#compact(log)
