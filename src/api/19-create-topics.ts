@@ -9,12 +9,14 @@
  *
  * Version notes
  * - v1 validate_only, v4 -1 for the default partition count and replication factor (KIP-464), v5 effective
- *   configuration in the response (KIP-525), v7 topic ids (KIP-516). Apache Kafka 4 serves v2 and later.
+ *   configuration in the response (KIP-525), v6 THROTTLING_QUOTA_EXCEEDED (KIP-599),
+ *   v7 topic ids (KIP-516). Apache Kafka 4 serves v2 and later.
  */
 import { CreateTopicsRequest, CreateTopicsResponse } from '../../protocol/api/19-create-topics.ts'
-import { errorMessage } from '../../protocol/errors.ts'
+import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { topicAccess } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
 export const createTopics = (services: Services) =>
@@ -25,11 +27,22 @@ export const createTopics = (services: Services) =>
     forwarded: true,
     async handle(request, context) {
       const access = topicAccess(services, context)
-      const response = await services.controller.createTopics(request, access)
+      const { controller, config } = services
+      const [topics, throttled] = withinMutationQuota(
+        request.topics,
+        context,
+        6,
+        ({ name, assignments, numPartitions }) => {
+          if (controller.image.topics.byName.has(name) || !access.mayCreate(name)) return 0
+          return assignments.length || (numPartitions === -1 ? config['num.partitions'] : numPartitions)
+        },
+      )
+      const response = await controller.createTopics({ ...request, topics }, access)
       await services.settled()
-      return response
+      return { ...response, topics: [...response.topics, ...failed(throttled, ErrorCode.THROTTLING_QUOTA_EXCEEDED)] }
     },
-    refuse: (request, errorCode) => ({
-      topics: request.topics.map(({ name }) => ({ name, errorCode, errorMessage: errorMessage(errorCode) })),
-    }),
+    refuse: (request, errorCode) => ({ topics: failed(request.topics, errorCode) }),
   })
+
+const failed = (topics: readonly { name: string }[], errorCode: ErrorCode) =>
+  topics.map(({ name }) => ({ name, errorCode, errorMessage: errorMessage(errorCode) }))

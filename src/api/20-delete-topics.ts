@@ -7,13 +7,20 @@
  * - The controller deletes each topic by itself, and responds when its own node has removed the replicas.
  *
  * Version notes
- * - v3 TOPIC_DELETION_DISABLED, v5 messages (KIP-599), v6 topic ids (KIP-516). Apache Kafka 4 serves v1 and later.
+ * - v3 TOPIC_DELETION_DISABLED, v5 THROTTLING_QUOTA_EXCEEDED and messages (KIP-599), v6 topic ids (KIP-516).
+ *   Apache Kafka 4 serves v1 and later.
  */
 import { DeleteTopicsRequest, DeleteTopicsResponse } from '../../protocol/api/20-delete-topics.ts'
-import { errorMessage } from '../../protocol/errors.ts'
+import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { topicAccess } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
+
+type Topics = DeleteTopicsRequest['topics']
+
+const IDS_SINCE = 6
 
 export const deleteTopics = (services: Services) =>
   handlerFor(DeleteTopicsRequest, DeleteTopicsResponse, {
@@ -23,15 +30,31 @@ export const deleteTopics = (services: Services) =>
     forwarded: true,
     async handle(request, context) {
       const access = topicAccess(services, context)
-      const response = await services.controller.deleteTopics(request, context.apiVersion, access)
+      const { controller } = services
+      const { apiVersion } = context
+      const [topics, throttled] = withinMutationQuota(
+        topicsIn(request, apiVersion),
+        context,
+        5,
+        ({ name, topicId }) => {
+          const { byName, byId } = controller.image.topics
+          const topic = name === null ? byId.get(topicId) : byName.get(name)
+          return topic !== undefined && access.mayDelete(topic.name) ? topic.partitions.size : 0
+        },
+      )
+      const admitted = apiVersion >= IDS_SINCE ? { topics } : { topicNames: topics.map(({ name }) => name!) }
+      const response = await controller.deleteTopics({ ...request, ...admitted }, apiVersion, access)
       await services.settled()
-      return response
+      return {
+        ...response,
+        responses: [...response.responses, ...failed(throttled, ErrorCode.THROTTLING_QUOTA_EXCEEDED)],
+      }
     },
-    refuse: (request, errorCode, { apiVersion }) => ({
-      responses: (apiVersion >= 6 ? request.topics : request.topicNames.map((name) => ({ name }))).map((topic) => ({
-        ...topic,
-        errorCode,
-        errorMessage: errorMessage(errorCode),
-      })),
-    }),
+    refuse: (request, errorCode, { apiVersion }) => ({ responses: failed(topicsIn(request, apiVersion), errorCode) }),
   })
+
+const topicsIn = ({ topics, topicNames }: DeleteTopicsRequest, apiVersion: number): Topics =>
+  apiVersion >= IDS_SINCE ? topics : topicNames.map((name) => ({ name, topicId: ZERO_UUID }))
+
+const failed = (topics: Topics, errorCode: ErrorCode) =>
+  topics.map((topic) => ({ ...topic, errorCode, errorMessage: errorMessage(errorCode) }))

@@ -13,6 +13,7 @@ import { CreatePartitionsRequest, CreatePartitionsResponse } from '../../protoco
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { rightTo, split } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { withinMutationQuota } from './mutation-quota.ts'
 import type { Services } from './services.ts'
 
 export const createPartitions = (services: Services) =>
@@ -23,10 +24,22 @@ export const createPartitions = (services: Services) =>
     forwarded: true,
     async handle(request, context) {
       const mayAlter = rightTo(services, context, 'ALTER', 'TOPIC')
-      const [topics, refused] = split(request.topics, mayAlter, ({ name }) => name)
-      const decided = await services.controller.createPartitions({ ...request, topics })
+      const [allowed, refused] = split(request.topics, mayAlter, ({ name }) => name)
+      const { controller } = services
+      const [topics, throttled] = withinMutationQuota(allowed, context, 3, ({ name, count }) => {
+        const topic = controller.image.topics.byName.get(name)
+        return topic === undefined ? 0 : count - topic.partitions.size
+      })
+      const decided = await controller.createPartitions({ ...request, topics })
       await services.settled()
-      return { ...decided, results: [...decided.results, ...failed(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED)] }
+      return {
+        ...decided,
+        results: [
+          ...decided.results,
+          ...failed(throttled, ErrorCode.THROTTLING_QUOTA_EXCEEDED),
+          ...failed(refused, ErrorCode.TOPIC_AUTHORIZATION_FAILED),
+        ],
+      }
     },
     refuse: ({ topics }, errorCode) => ({ throttleTimeMs: 0, results: failed(topics, errorCode) }),
   })

@@ -13,12 +13,14 @@ import { healthcheckCommand } from './healthcheck.ts'
 import { readBootstrap } from './options.ts'
 import { produceCommand } from './produce.ts'
 import { quorumCommand } from './quorum.ts'
+import { quotasCommand } from './quotas.ts'
 import { reassignCommand } from './reassign.ts'
 import { startCommand } from './start.ts'
 import { storageCommand } from './storage.ts'
 import { topicsCommand } from './topics.ts'
 import { transactionsCommand } from './transactions.ts'
 import { usageError } from './usage-error.ts'
+import { usersCommand } from './users.ts'
 
 const NAME = 'odradek'
 
@@ -36,6 +38,8 @@ export function createProgram(args: readonly string[]): Argv {
     .command(transactionsCommand)
     .command(configsCommand)
     .command(aclsCommand)
+    .command(usersCommand)
+    .command(quotasCommand)
     .command(produceCommand)
     .command(consumeCommand)
     .command(clusterCommand)

@@ -348,14 +348,11 @@ export const CASES: readonly Case[] = [
     cluster('ALTER'),
   ),
   of(API_KEY.DESCRIBE_LOG_DIRS, 4, { topics: null }, cluster('DESCRIBE')),
-  of(API_KEY.CREATE_DELEGATION_TOKEN, 3, {
-    ownerPrincipalType: null,
-    ownerPrincipalName: null,
-    renewers: [],
-    maxLifetimeMs: -1,
-  }),
-  of(API_KEY.RENEW_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), renewPeriodMs: -1 }),
-  of(API_KEY.EXPIRE_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), expiryTimePeriodMs: -1 }),
+  ...(['broker', 'controller'] as const).flatMap((on) => [
+    of(API_KEY.CREATE_DELEGATION_TOKEN, 2, { renewers: [], maxLifetimeMs: -1 }, { on }),
+    of(API_KEY.RENEW_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), renewPeriodMs: -1 }, { on }),
+    of(API_KEY.EXPIRE_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), expiryTimePeriodMs: -1 }, { on }),
+  ]),
   of(API_KEY.DESCRIBE_DELEGATION_TOKEN, 3, { owners: null }),
   // Must come before DeleteGroups: topics are not checked for a group that does not exist.
   of(

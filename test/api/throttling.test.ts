@@ -1,10 +1,12 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
 import { memoryServer, replyTo, smallRequest } from '../net/harness.ts'
-import { batchOf, TestBroker, versionsOf } from './harness.ts'
+import { batchOf, TestBroker, versionsOf, Wire } from './harness.ts'
 
-const setQuota = (broker: TestBroker, key: string, value: number) =>
-  broker.send(API_KEY.ALTER_CLIENT_QUOTAS, 1, {
+const setQuota = (wire: Wire, key: string, value: number) =>
+  wire.send(API_KEY.ALTER_CLIENT_QUOTAS, 1, {
     entries: [{ entity: [{ entityType: 'client-id', entityName: null }], ops: [{ key, value, remove: false }] }],
     validateOnly: false,
   })
@@ -16,7 +18,7 @@ t.test('clients above their quotas get throttle times', async (t) => {
   for (let i = 0; i < 2; i++) await broker.produce('orders', 0, records)
 
   t.test('Produce stores the records, in each version', async (t) => {
-    await setQuota(broker, 'producer_byte_rate', 100)
+    await setQuota(broker.wire, 'producer_byte_rate', 100)
     for (const version of versionsOf(API_KEY.PRODUCE).slice(3, -1)) {
       const body = { acks: 1, timeoutMs: 5000, topicData: [{ name: 'orders', partitionData: [{ index: 0, records }] }] }
       const answer = await (await broker.connect()).send(API_KEY.PRODUCE, version, body, { clientId: `v${version}` })
@@ -26,7 +28,7 @@ t.test('clients above their quotas get throttle times', async (t) => {
   })
 
   t.test('Fetch returns no records', async (t) => {
-    await setQuota(broker, 'consumer_byte_rate', 700)
+    await setQuota(broker.wire, 'consumer_byte_rate', 700)
     const wire = await broker.connect()
     const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 << 20 }] }]
     const body = { maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, topics, forgottenTopicsData: [] }
@@ -40,12 +42,54 @@ t.test('clients above their quotas get throttle times', async (t) => {
   })
 
   t.test('other requests count as time, also in versions without a throttle time', async (t) => {
-    await setQuota(broker, 'request_percentage', 1e-9)
+    await setQuota(broker.wire, 'request_percentage', 1e-9)
     for (const version of [1, 12]) {
       const answer = await (await broker.connect()).send(API_KEY.METADATA, version, { topics: null })
       t.match(answer, { throttleTimeMs: version === 1 ? 0 : 1000, topics: [{ name: 'orders' }] })
     }
   })
+})
+
+t.test('the controller throttles changes of topics, whichever broker gets the request', async (t) => {
+  const cluster = await startCluster({ brokers: 2 })
+  t.teardown(() => cluster.stop())
+  for (const address of cluster.bootstrapServers.split(',')) {
+    const port = Number(address.split(':').at(-1))
+    const connect = async () => {
+      const wire = await Wire.open(port)
+      t.teardown(() => wire.close())
+      return wire
+    }
+    await setQuota(await connect(), 'controller_mutation_rate', 0.01)
+    const client = { clientId: address }
+    const create = async (version: number, ...names: string[]) => {
+      const topics = names.map((name) => ({
+        name: name + port,
+        numPartitions: 2,
+        replicationFactor: 1,
+        assignments: [],
+        configs: [],
+      }))
+      return (await connect()).send(API_KEY.CREATE_TOPICS, version, { topics, timeoutMs: 10_000 }, client)
+    }
+    const exceeded = { errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED }
+    const strict = await create(7, 'a', 'b')
+    t.match(strict.topics, [{ errorCode: 0 }, exceeded])
+    t.equal(strict.throttleTimeMs > 180_000 && strict.throttleTimeMs <= 189_000, true, `${strict.throttleTimeMs}`)
+    const name = `a${port}`
+    const topics = [{ name, count: 3, assignments: null }]
+    const more = await (await connect()).send(
+      API_KEY.CREATE_PARTITIONS,
+      3,
+      { topics, timeoutMs: 0, validateOnly: false },
+      client,
+    )
+    t.match(more.results, [exceeded])
+    const deleted = await (await connect()).send(API_KEY.DELETE_TOPICS, 5, { topicNames: [name], timeoutMs: 0 }, client)
+    t.match(deleted.responses, [exceeded])
+    const old = await create(5, 'b')
+    t.same([old.topics[0]!.errorCode, old.throttleTimeMs > 300_000], [0, true], 'old versions are only throttled')
+  }
 })
 
 t.test('a muted connection responds at once, and starts its next request after the throttle time', async (t) => {

@@ -1,0 +1,129 @@
+import type { Argv, CommandModule } from 'yargs'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { check, withClient } from './client.ts'
+import { CommandError } from './command-error.ts'
+import { type BootstrapArguments, bootstrapServer, keyValue, table } from './options.ts'
+
+const TYPES = ['user', 'client-id', 'ip'] as const
+const QUOTAS = [
+  'producer_byte_rate',
+  'consumer_byte_rate',
+  'request_percentage',
+  'controller_mutation_rate',
+  'connection_creation_rate',
+]
+const DEFAULT = '<default>'
+const MATCH = { EXACT: 0, DEFAULT: 1 } as const
+
+type Arguments = BootstrapArguments & Record<string, unknown> & { quotas: string[]; json: boolean }
+type Entity = readonly { entityType: string; entityName: string | null }[]
+
+/** `odradek quotas list|set|remove`. */
+export const quotasCommand: CommandModule = {
+  command: 'quotas',
+  describe: 'list, set and remove quotas of clients',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .command('list', 'list all quotas, or those of an entity', listOptions, (args) => list(args as never))
+      .command('set <quotas..>', 'set quotas of an entity', changeOptions('key=value'), (args) => set(args as never))
+      .command('remove [quotas..]', 'remove these or all quotas of an entity', changeOptions('key'), (args) =>
+        remove(args as never),
+      )
+      .demandCommand(1, 'Missing command: quotas list, set or remove.'),
+  handler: () => {},
+}
+
+const entityOptions = (yargs: Argv) =>
+  yargs
+    .option('user', { type: 'string', nargs: 1, describe: 'a user, such as alice' })
+    .option('client-id', { type: 'string', nargs: 1, describe: 'a client id; may be combined with a user' })
+    .option('ip', { type: 'string', nargs: 1, describe: 'an IP address' })
+    .option('user-defaults', { type: 'boolean', conflicts: 'user', describe: 'each user without own quota' })
+    .option('client-defaults', {
+      type: 'boolean',
+      conflicts: 'client-id',
+      describe: 'each client id without own quota',
+    })
+    .option('ip-defaults', { type: 'boolean', conflicts: 'ip', describe: 'each address without own quota' })
+
+const listOptions = (yargs: Argv) => entityOptions(yargs).option('json', { type: 'boolean', describe: 'print JSON' })
+
+const changeOptions = (form: string) => (yargs: Argv) =>
+  entityOptions(yargs).positional('quotas', {
+    type: 'string',
+    array: true,
+    describe: `${form}; keys: ${QUOTAS.join(', ')}`,
+  })
+
+function entityIn(args: Arguments): Entity {
+  return TYPES.flatMap((entityType) => {
+    const name = args[`${entityType.replace('-id', '')}-defaults`] ? null : args[entityType]
+    if (Array.isArray(name)) throw new CommandError(`--${entityType} can be given only once.`)
+    return name === undefined ? [] : { entityType, entityName: name as string | null }
+  })
+}
+
+const textOf = (entity: Entity): string =>
+  entity.map(({ entityType, entityName }) => `${entityType} ${entityName ?? DEFAULT}`).join(', ')
+
+async function list(args: Arguments): Promise<void> {
+  const components = entityIn(args).map(({ entityType, entityName: match }) => ({
+    entityType,
+    matchType: match === null ? MATCH.DEFAULT : MATCH.EXACT,
+    match,
+  }))
+  const { errorCode, errorMessage, entries } = await withClient(args.bootstrapServer, (client) =>
+    client.send(API_KEY.DESCRIBE_CLIENT_QUOTAS, { components, strict: false }),
+  )
+  check(errorCode, 'Quotas', errorMessage)
+  const found = (entries ?? [])
+    .toSorted((one, other) => textOf(one.entity).localeCompare(textOf(other.entity)))
+    .map(({ entity, values }) => ({
+      entity: Object.fromEntries(entity.map(({ entityType, entityName }) => [entityType, entityName])),
+      quotas: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+    }))
+  const rows = found.flatMap(({ entity, quotas }) => {
+    const names = TYPES.map((type) => (type in entity ? (entity[type] ?? DEFAULT) : '-'))
+    return Object.entries(quotas).map((quota) => [...names, ...quota])
+  })
+  const header = ['USER', 'CLIENT-ID', 'IP', 'QUOTA', 'VALUE']
+  process.stdout.write(args.json ? `${JSON.stringify(found, null, 2)}\n` : table(header, rows))
+}
+
+async function set(args: Arguments): Promise<void> {
+  const ops = args.quotas.map((pair) => {
+    if (!pair.includes('=')) throw new CommandError(`${pair}: write a quota as key=value.`)
+    const [key, text] = keyValue('quotas', pair)
+    const value = Number(text)
+    if (!(value > 0 && Number.isFinite(value))) throw new CommandError(`${pair}: the value must be a number above 0.`)
+    return { key, value, remove: false }
+  })
+  await alter(args, ops, 'set')
+}
+
+async function remove(args: Arguments): Promise<void> {
+  const isAddress = entityIn(args).some(({ entityType }) => entityType === 'ip')
+  const all = QUOTAS.filter((key) => key.startsWith('connection') === isAddress)
+  const keys = args.quotas?.length > 0 ? args.quotas : all
+  await alter(
+    args,
+    keys.map((key) => ({ key, value: 0, remove: true })),
+    'removed',
+  )
+}
+
+async function alter(args: Arguments, ops: { key: string; value: number; remove: boolean }[], done: string) {
+  const entity = entityIn(args)
+  if (entity.length === 0)
+    throw new CommandError(
+      'Missing: --user, --client-id or --ip, or --user-defaults, --client-defaults or --ip-defaults.',
+    )
+  const unknown = ops.find(({ key }) => !QUOTAS.includes(key))
+  if (unknown !== undefined) throw new CommandError(`There is no quota ${unknown.key}: use ${QUOTAS.join(', ')}.`)
+  const { entries } = await withClient(args.bootstrapServer, (client) =>
+    client.send(API_KEY.ALTER_CLIENT_QUOTAS, { entries: [{ entity, ops }], validateOnly: false }),
+  )
+  for (const { errorCode, errorMessage } of entries) check(errorCode, `Quotas of ${textOf(entity)}`, errorMessage)
+  process.stdout.write(`Quotas of ${textOf(entity)} are ${done}.\n`)
+}

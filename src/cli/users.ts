@@ -1,0 +1,112 @@
+import { buffer } from 'node:stream/consumers'
+import type { Argv, CommandModule } from 'yargs'
+import type { AlterUserScramCredentialsRequest } from '../../protocol/api/51-alter-user-scram-credentials.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { systemRandom } from '../base/system/random.ts'
+import { decodeTextFile } from '../base/text-file.ts'
+import { SCRAM_ITERATIONS, SCRAM_NUMBER, type ScramMechanism, scramMechanism } from '../metadata/scram.ts'
+import { randomText, saltedPassword } from '../security/scram.ts'
+import { type Client, check, withClient } from './client.ts'
+import { CommandError } from './command-error.ts'
+import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
+
+const MECHANISMS = Object.keys(SCRAM_NUMBER) as ScramMechanism[]
+
+type UserArguments = BootstrapArguments & { name: string; mechanism?: ScramMechanism }
+
+/** `odradek users list|set|remove`: the users of SCRAM, which are in the cluster's metadata (KIP-554). */
+export const usersCommand: CommandModule = {
+  command: 'users',
+  describe: 'list, set and remove users with SCRAM passwords',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .command('list', 'list the users and their mechanisms', listOptions, (args) => list(args as never))
+      .command('set <name>', 'create a user, or change its password', setOptions, (args) => set(args as never))
+      .command('remove <name>', 'remove a user', userOptions, (args) => remove(args as never))
+      .demandCommand(1, 'Missing command: users list, set or remove.'),
+  handler: () => {},
+}
+
+const listOptions = (yargs: Argv) => yargs.option('json', { type: 'boolean', describe: 'print JSON' })
+
+const userOptions = (yargs: Argv) =>
+  yargs.positional('name', { type: 'string', describe: 'name of the user' }).option('mechanism', {
+    choices: MECHANISMS,
+    coerce: (name) => String(name).toUpperCase(),
+    describe: 'only this mechanism [default: both]',
+  })
+
+const setOptions = (yargs: Argv) =>
+  userOptions(yargs)
+    .option('password', {
+      type: 'string',
+      nargs: 1,
+      describe: 'the password [default: the first line of standard input]',
+    })
+    .option('iterations', { type: 'number', default: SCRAM_ITERATIONS.min, describe: 'rounds of the password hash' })
+
+async function credentialsOf(client: Client) {
+  const { errorCode, errorMessage, results } = await client.send(API_KEY.DESCRIBE_USER_SCRAM_CREDENTIALS, {
+    users: null,
+  })
+  check(errorCode, 'Users', errorMessage)
+  return results
+    .toSorted((one, other) => one.user.localeCompare(other.user))
+    .flatMap(({ user, credentialInfos }) =>
+      credentialInfos.map(({ mechanism, iterations }) => ({ user, mechanism: scramMechanism(mechanism)!, iterations })),
+    )
+}
+
+async function list({ bootstrapServer, json }: BootstrapArguments & { json?: boolean }): Promise<void> {
+  const found = await withClient(bootstrapServer, credentialsOf)
+  const rows = found.map(({ user, mechanism, iterations }) => [user, mechanism, iterations])
+  process.stdout.write(json ? `${JSON.stringify(found, null, 2)}\n` : table(['USER', 'MECHANISM', 'ITERATIONS'], rows))
+}
+
+async function set(args: UserArguments & { password?: string; iterations: number }): Promise<void> {
+  const { name, iterations } = args
+  const { min, max } = SCRAM_ITERATIONS
+  if (iterations < min || iterations > max)
+    throw new CommandError(`--iterations ${iterations}: expected ${min} to ${max}.`)
+  const password = args.password ?? (await passwordFromInput())
+  if (password === '') throw new CommandError('Missing: --password, or a password on standard input.')
+  const upsertions = (args.mechanism === undefined ? MECHANISMS : [args.mechanism]).map((mechanism) => {
+    const salt = Buffer.from(randomText(systemRandom))
+    const salted = saltedPassword(mechanism, password, salt, iterations)
+    return { name, mechanism: SCRAM_NUMBER[mechanism], iterations, salt, saltedPassword: salted }
+  })
+  // Apache Kafka refuses a request that names a user twice.
+  await withClient(args.bootstrapServer, async (client) => {
+    for (const upsertion of upsertions) await alter(client, name, { upsertions: [upsertion], deletions: [] })
+  })
+  process.stdout.write(`The password of ${name} is set.\n`)
+}
+
+async function passwordFromInput(): Promise<string> {
+  if (process.stdin.isTTY) return ''
+  const bytes = await buffer(process.stdin)
+  try {
+    return decodeTextFile(bytes).split(/\r?\n/, 1)[0]!
+  } catch (error) {
+    throw new CommandError(`Standard input cannot be read: ${(error as Error).message}.`)
+  }
+}
+
+async function remove({ bootstrapServer, name, mechanism: only }: UserArguments): Promise<void> {
+  const what = only === undefined ? `User ${name}` : `The ${only} password of ${name}`
+  await withClient(bootstrapServer, async (client) => {
+    const found = (await credentialsOf(client)).filter(
+      (one) => one.user === name && one.mechanism === (only ?? one.mechanism),
+    )
+    if (found.length === 0) throw new CommandError(`${what} does not exist.`)
+    for (const { mechanism } of found)
+      await alter(client, name, { upsertions: [], deletions: [{ name, mechanism: SCRAM_NUMBER[mechanism] }] })
+  })
+  process.stdout.write(`${what} is removed.\n`)
+}
+
+async function alter(client: Client, name: string, request: AlterUserScramCredentialsRequest): Promise<void> {
+  const { results } = await client.send(API_KEY.ALTER_USER_SCRAM_CREDENTIALS, request)
+  for (const { errorCode, errorMessage } of results) check(errorCode, `User ${name}`, errorMessage)
+}
