@@ -81,6 +81,14 @@ export class DiskError extends ExpectedError {
   }
 }
 
+/**
+ * Returns whether a rename or removal failed because a file is open, and may succeed later. Windows neither renames a
+ * directory with an open file nor replaces an open file.
+ */
+export function isBusy(error: unknown): error is DiskError {
+  return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')
+}
+
 /** Returns whether the disk is full; reads and other operations still work then. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT')

@@ -1,6 +1,12 @@
 import type { Disk } from './disk.ts'
 
 /**
+ * Differs from that of `Disk.replaceFile`, which may overtake the sync here: the file that it puts in place would still
+ * be open, and on Windows could not be replaced again.
+ */
+const TEMPORARY_SUFFIX = '.next.tmp'
+
+/**
  * `Disk.replaceFile` with `sync`, but asynchronous. The caller must sync the directory.
  *
  * @param file returns the path; called again before the rename, since the directory may have been renamed
@@ -12,7 +18,7 @@ export async function replaceFileAsync(
   data: string,
   isWanted: () => boolean = () => true,
 ): Promise<void> {
-  const temporary = disk.open(`${file()}.tmp`, { create: true })
+  const temporary = disk.open(file() + TEMPORARY_SUFFIX, { create: true })
   try {
     const bytes = Buffer.from(data)
     temporary.truncate(bytes.length)
@@ -21,7 +27,7 @@ export async function replaceFileAsync(
   } finally {
     temporary.close()
   }
-  if (isWanted()) disk.rename(`${file()}.tmp`, file())
+  if (isWanted()) disk.rename(file() + TEMPORARY_SUFFIX, file())
 }
 
 /** Writes a file that has no older version to lose in a crash. The caller must sync it. */

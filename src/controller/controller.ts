@@ -75,6 +75,8 @@ export interface ControllerOptions {
   readonly image: MetadataImage
   readonly log: RecordLog
   readonly rules: ConfigRules
+  /** True if this node keeps logs on a disk that ignores case. */
+  readonly ignoresCase?: boolean | undefined
   readonly config: DecisionConfig
   readonly system: Pick<System, 'clock' | 'timers' | 'random'>
   readonly logger: Logger

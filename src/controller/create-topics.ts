@@ -12,7 +12,7 @@ import {
 import { partitionRecord } from '../metadata/image-records.ts'
 import type { PersistentMap } from '../metadata/persistent-map.ts'
 import { record } from '../metadata/record.ts'
-import { collidingTopic, METADATA_TOPIC, problemOfTopicName } from '../metadata/topic-names.ts'
+import { collidingTopic, METADATA_TOPIC, problemOfTopicName, topicInOtherCase } from '../metadata/topic-names.ts'
 import { automaticPartitions, manualPartitions } from './new-partitions.ts'
 import { type Decision, type DecisionContext, MAX_RECORDS } from './ports.ts'
 import { Refusal } from './refusal.ts'
@@ -89,12 +89,21 @@ function createTopic(image: MetadataImage, topic: NewTopic, context: DecisionCon
   }
 }
 
-function problemOfName(image: MetadataImage, name: string, { access }: DecisionContext): Refusal | undefined {
+function problemOfName(
+  image: MetadataImage,
+  name: string,
+  { access, ignoresCase }: DecisionContext,
+): Refusal | undefined {
   if (name === METADATA_TOPIC) return new Refusal(ErrorCode.INVALID_REQUEST, `${name} cannot be created`)
   if (!access.mayCreate(name)) return new Refusal(ErrorCode.TOPIC_AUTHORIZATION_FAILED, `not allowed to create ${name}`)
   if (image.topics.byName.has(name)) return new Refusal(ErrorCode.TOPIC_ALREADY_EXISTS, `topic ${name} already exists`)
   const illegal = problemOfTopicName(name)
   if (illegal !== undefined) return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, illegal)
+  const twin = ignoresCase ? topicInOtherCase(image, name) : undefined
+  if (twin !== undefined) {
+    const message = `topic name ${name} collides with the existing topic ${twin}: the disk of the broker ignores case`
+    return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, message)
+  }
   const other = collidingTopic(image, name)
   if (other === undefined) return undefined
   return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, `topic name ${name} collides with the existing topic ${other}`)

@@ -23,6 +23,8 @@ export interface DecisionLogOptions {
   readonly image: MetadataImage
   readonly log: RecordLog
   readonly rules: ConfigRules
+  /** True if this node keeps logs on a disk that ignores case. */
+  readonly ignoresCase?: boolean | undefined
   readonly config: DecisionConfig
   readonly system: Pick<System, 'timers' | 'random'>
   readonly logger: Logger
@@ -91,9 +93,9 @@ export class DecisionLog {
 
   /** Calls `decide`. After an unexpected error this controller resigns: its state may be wrong. */
   #decide<Response>(decide: (context: DecisionContext) => Decision<Response>, access: Access): Decision<Response> {
-    const { log, rules, config, system, logger, onUnexpectedError } = this.#options
+    const { log, rules, ignoresCase, config, system, logger, onUnexpectedError } = this.#options
     try {
-      return decide({ random: system.random, config, rules, access, nextOffset: log.nextOffset })
+      return decide({ random: system.random, config, rules, ignoresCase, access, nextOffset: log.nextOffset })
     } catch (error) {
       if (error instanceof ProtocolError || error instanceof AssertionFailure) throw error
       logger.error('unexpected error in the controller; resigning leadership', { error })

@@ -59,6 +59,8 @@ export interface DecisionContext {
   readonly random: Random
   readonly config: DecisionConfig
   readonly rules: ConfigRules
+  /** True if this node keeps logs on a disk that ignores case. */
+  readonly ignoresCase?: boolean | undefined
   readonly access: Access
   /** Offset of the first record of this decision. */
   readonly nextOffset: Offset

@@ -105,11 +105,11 @@ export class Flusher {
 
   flush(upTo: number): Promise<void> {
     if (this.#log.failure !== undefined) return Promise.reject(this.#log.failure)
-    if (this.#running === undefined) return this.#start(upTo)
     if (this.#next !== undefined) {
       this.#next.upTo = Math.max(this.#next.upTo, upTo)
       return this.#next.promise
     }
+    if (this.#running === undefined) return this.#start(upTo)
     const next = { upTo, promise: Promise.resolve() }
     next.promise = this.#running.then(() => {
       this.#next = undefined

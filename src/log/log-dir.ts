@@ -39,6 +39,9 @@ export class LogDir {
   /** Content of each checkpoint file; an unchanged one is not written again. */
   readonly #written = new Map<Checkpoint, string>()
   #writing: Promise<void> = Promise.resolve()
+  /** Writes of checkpoints that have not begun. */
+  readonly #waiting = new Map<Checkpoint, Promise<void>>()
+  #isReleased = false
   meta: MetaProperties | undefined
   /** True if the last run shut down cleanly. */
   readonly clean: boolean
@@ -83,6 +86,11 @@ export class LogDir {
 
   get isOnline(): boolean {
     return this.failure === undefined
+  }
+
+  /** True if the disk takes names that differ only in case for the same. Known once there is a meta.properties. */
+  get ignoresCase(): boolean {
+    return this.#disk.exists(path.join(this.path, META_FILE.toUpperCase()))
   }
 
   #readBrokerEpoch(marker: string): bigint | undefined {
@@ -152,11 +160,19 @@ export class LogDir {
     return offsets
   }
 
-  /** Replaces a checkpoint file if its content changes, and syncs file and directory. */
-  writeCheckpoint(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): Promise<void> {
-    const text = encodeOffsetCheckpoint(entries)
-    const write = () => this.#replaceCheckpoint(checkpoint, text)
+  /**
+   * Replaces a checkpoint file if its content changes, and syncs file and directory. Calls made while another file is
+   * written share one write, which asks for the entries when it begins.
+   */
+  writeCheckpoint(checkpoint: Checkpoint, entries: () => readonly CheckpointEntry[]): Promise<void> {
+    const waiting = this.#waiting.get(checkpoint)
+    if (waiting !== undefined) return waiting
+    const write = async () => {
+      this.#waiting.delete(checkpoint)
+      if (!this.#isReleased) await this.#replaceCheckpoint(checkpoint, encodeOffsetCheckpoint(entries()))
+    }
     this.#writing = this.#writing.then(write, write)
+    this.#waiting.set(checkpoint, this.#writing)
     return this.#writing
   }
 
@@ -174,6 +190,7 @@ export class LogDir {
   }
 
   release(): void {
+    this.#isReleased = true
     try {
       this.#lock.release()
     } catch (error) {

@@ -1,18 +1,20 @@
 import path from 'node:path'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { defaultsFromSynonyms } from '../base/config.ts'
-import { DiskError, isDiskFull } from '../base/disk.ts'
+import { DiskError } from '../base/disk.ts'
 import type { Logger } from '../base/logger.ts'
 import { PeriodicTasks } from '../base/periodic-tasks.ts'
 import type { System } from '../base/ports.ts'
-import { Slices } from '../base/slices.ts'
+import { Checkpoints } from './checkpoints.ts'
 import { LogCleaner } from './cleaner/log-cleaner.ts'
 import { createLogEnvironment, type LogEnvironment } from './environment.ts'
-import { futureDirName, parseDirName, partitionDirName, suffixedDirName } from './file-names.ts'
+import { futureDirName, partitionDirName } from './file-names.ts'
 import { Log, type LogOptions } from './log.ts'
 import type { LogConfig } from './log-config.ts'
-import type { Checkpoint, LogDir } from './log-dir.ts'
+import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
+import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
+import { loadStoredLogs } from './stored-logs.ts'
 import { TAIL_IDLE_MS } from './tail.ts'
 import { type TopicConfig, topicConfig } from './topic-config.ts'
 
@@ -31,8 +33,8 @@ export interface LogManagerOptions {
   topicConfig?: (topic: string) => TopicConfig
 }
 
-/** Directories that hold no partition log. The metadata log belongs to the quorum. */
-const FOREIGN_DIRS = new Set(['__cluster_metadata-0', 'remote-log-index-cache', 'lost+found'])
+/** Error codes with which a file system refuses a name. */
+const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
 /** Limit of directories remembered for future replicas; beyond it the oldest is forgotten. */
 const MAX_REQUESTED_DIRS = 100_000
@@ -58,6 +60,8 @@ export class LogManager {
   readonly #requestedDirs = new Map<string, string>()
   readonly #dirFailureListeners: ((dir: string, error: DiskError) => void)[] = []
   readonly #tasks: PeriodicTasks
+  readonly #retired: RetiredLogs
+  readonly checkpoints: Checkpoints
   readonly cleaner: LogCleaner
   /** Number of logs by directory path; undefined after a log was deleted or moved. */
   #counts: Map<string, number> | undefined
@@ -65,40 +69,19 @@ export class LogManager {
   #flushed: number | undefined
   /** Whether the checkpoints still have logs that were deleted in this turn of the event loop. */
   #hasRemovals = false
-  /** Directories renamed for deletion but not yet deleted, with the log if it may still be read. */
-  readonly #deleting = new Map<string, Log | undefined>()
-  /** Those of them whose delay is over. */
-  readonly #removable: string[] = []
 
   /**
    * Locks the directories and loads all logs.
    *
    * @throws DiskError (ELOCKED if another process uses a directory), LogDirError if no directory can be used
    */
-  static open(options: LogManagerOptions): LogManager {
-    const manager = new LogManager(options)
-    try {
-      manager.#openDirs()
-      for (const dir of manager.#dirs.online) {
-        for (const log of manager.#storedLogs(dir)) {
-          if (dir.isOnline) manager.#guardDir(dir.path, () => manager.#loaded(Log.open(log)))
-        }
-      }
-      manager.#ready()
-    } catch (error) {
-      manager.abandon()
-      throw error
-    }
-    return manager
-  }
-
-  /** Like `open`, but loads several logs side by side, and tells how far it is if that takes long. */
   static async start(options: LogManagerOptions): Promise<LogManager> {
     const manager = new LogManager(options)
     try {
       manager.#openDirs()
       await manager.#loadAll()
-      manager.#ready()
+      manager.#dirs.ensureOnline()
+      manager.#schedule()
     } catch (error) {
       manager.abandon()
       throw error
@@ -112,13 +95,25 @@ export class LogManager {
     this.environment = createLogEnvironment(options.system, options.logger)
     this.#dirs = new LogDirs(this.environment, options)
     this.#tasks = new PeriodicTasks(this.environment.timers)
+    this.#retired = new RetiredLogs({
+      environment: this.environment,
+      tasks: this.#tasks,
+      deleteDelayMs: () => options.config['log.segment.delete.delay.ms'],
+      onFailure: (dir, error) => this.failDir(dir, error),
+    })
+    this.checkpoints = new Checkpoints({
+      logger: options.logger,
+      dirs: () => this.#dirs.online,
+      logs: () => this.#everyLog(),
+      onFailure: (dir, error) => this.failDir(dir.path, error),
+    })
     this.cleaner = new LogCleaner({
       environment: this.environment,
       config: options.config,
       logger: options.logger,
       logs: () => this.#everyLog(),
       isMoving: (log) => this.#futures.has(partitionDirName(log)),
-      onCompacted: () => this.#checkpointIfRoom('compaction'),
+      onCompacted: () => this.checkpoints.writeIfRoom('compaction'),
     })
   }
 
@@ -129,6 +124,11 @@ export class LogManager {
 
   get dirs(): DirInfo[] {
     return this.#dirs.infos
+  }
+
+  /** True if a directory is on a disk that takes `Orders` for `orders`, as those of macOS and Windows do. */
+  get ignoresCase(): boolean {
+    return this.#dirs.online.some((dir) => dir.ignoresCase)
   }
 
   usage(): DirUsage[] {
@@ -186,80 +186,15 @@ export class LogManager {
     this.#dirs.removeCleanShutdownMarkers(failed)
   }
 
-  #ready(): void {
-    this.#dirs.ensureOnline()
-    this.#schedule()
-  }
-
-  async #loadAll(): Promise<void> {
-    const { timers } = this.environment
-    const stored = this.#dirs.online.map((dir) => ({ dir, logs: this.#storedLogs(dir) }))
-    const count = stored.reduce((sum, { logs }) => sum + logs.length, 0)
-    let loaded = 0
-    const loadSome = async (dir: LogDir, logs: LogOptions[]): Promise<void> => {
-      for (let next = logs.shift(); next !== undefined && dir.isOnline; next = logs.shift()) {
-        const log = await Log.openAsync(next).catch((error: unknown) => {
-          if (!(error instanceof DiskError)) throw error
-          this.failDir(dir.path, error)
-        })
-        if (log && dir.isOnline) this.#loaded(log)
-        else log?.abandon()
-        loaded++
-      }
-    }
-    const tell = () => {
-      this.#logger.info('still loading logs', { loaded, of: count })
-      waiting = timers.after(STILL_LOADING_MS, tell)
-    }
-    let waiting = timers.after(STILL_LOADING_MS, tell)
-    const threads = this.#options.config['num.recovery.threads.per.data.dir']
-    try {
-      await Promise.all(stored.flatMap(({ dir, logs }) => Array.from({ length: threads }, () => loadSome(dir, logs))))
-    } finally {
-      waiting.cancel()
-    }
-  }
-
-  /** Returns the options with which the logs in a directory are opened. Plans the removal of deleted ones. */
-  #storedLogs(dir: LogDir): LogOptions[] {
-    const found: LogOptions[] = []
-    this.#guardDir(dir.path, () => {
-      const checkpoints = {
-        recoveryPoint: dir.readCheckpoint('recoveryPoint'),
-        logStart: dir.readCheckpoint('logStart'),
-        highWatermark: dir.readCheckpoint('highWatermark'),
-        compaction: dir.readCheckpoint('compaction'),
-      }
-      for (const name of dir.partitionDirs()) {
-        const options = this.#storedLog(dir, name, checkpoints)
-        if (options !== undefined) found.push(options)
-      }
+  #loadAll(): Promise<void> {
+    return loadStoredLogs(this.#dirs.online, {
+      environment: this.environment,
+      logsAtATime: this.#options.config['num.recovery.threads.per.data.dir'],
+      optionsOf: (dir, topic) => ({ ...this.#logOptions(dir), ...this.#configOf(topic) }),
+      onLoaded: (log) => this.#loaded(log),
+      onDeleted: (dir) => this.#retired.removeLater(dir),
+      onFailure: (dir, error) => this.failDir(dir.path, error),
     })
-    return found
-  }
-
-  #storedLog(dir: LogDir, name: string, checkpoints: Record<Checkpoint, Map<string, number>>): LogOptions | undefined {
-    if (FOREIGN_DIRS.has(name)) return undefined
-    const parsed = parseDirName(name)
-    const full = path.join(dir.path, name)
-    if (parsed === undefined) {
-      throw new LogDirError(`${full} is not a partition directory; move it out of the log directory`)
-    }
-    if (parsed.kind === 'delete') this.#removeLater(full)
-    if (parsed.kind === 'delete' || parsed.kind === 'stray') return undefined
-    const key = partitionDirName(parsed)
-    return {
-      ...this.#logOptions(full),
-      topic: parsed.topic,
-      partition: parsed.partition,
-      topicId: ZERO_UUID,
-      ...this.#configOf(parsed.topic),
-      clean: dir.clean,
-      recoveryPoint: checkpoints.recoveryPoint.get(key) ?? 0,
-      logStartOffset: checkpoints.logStart.get(key) ?? 0,
-      ...(checkpoints.compaction.has(key) ? { compactedTo: checkpoints.compaction.get(key)! } : {}),
-      ...(checkpoints.highWatermark.has(key) ? { highWatermark: checkpoints.highWatermark.get(key)! } : {}),
-    }
   }
 
   #loaded(log: Log): void {
@@ -284,9 +219,10 @@ export class LogManager {
       dir,
       producerIdExpirationMs: this.#options.config['producer.id.expiration.ms'],
       onFailure: (log: Log, error: DiskError) => this.failDir(log.dir, error),
+      onLogStart: () => this.checkpoints.writeIfRoom('logStart'),
       onTruncation: () => {
-        void this.checkpoint('recoveryPoint')
-        void this.checkpoint('compaction')
+        void this.checkpoints.write('recoveryPoint')
+        void this.checkpoints.write('compaction')
       },
     }
   }
@@ -335,13 +271,24 @@ export class LogManager {
     return counts
   }
 
+  /** A name that is taken, or that the file system refuses, is a failure of this partition only. */
   #make(dir: string, what: Pick<LogOptions, 'topic' | 'partition' | 'topicId' | 'config'>): Log {
+    this.#ensureNameFree(dir)
     try {
       return Log.open({ ...this.#logOptions(dir), ...what })
     } catch (error) {
-      if (error instanceof DiskError) this.failDir(dir, error)
+      if (error instanceof DiskError && !NAME_PROBLEMS.has(error.code)) this.failDir(dir, error)
       throw error
     }
+  }
+
+  /** @throws DiskError EEXIST */
+  #ensureNameFree(dir: string): void {
+    if (!this.environment.disk.exists(dir)) return
+    const reason = this.ignoresCase
+      ? 'the disk ignores case, and has a directory of that name; delete one of two topics whose names differ only in case'
+      : 'a file or directory of that name is in the way'
+    throw new DiskError('EEXIST', `cannot create a log in ${path.dirname(dir)}: ${reason}`)
   }
 
   /** Remembers the directory in which a future replica is to be created (AlterReplicaLogDirs). */
@@ -364,8 +311,15 @@ export class LogManager {
     from.delete(name)
     // A replica in an offline directory is marked as stray when the directory is back.
     if (log === undefined || log.failure !== undefined) return
-    this.#moveAway(log, 'delete')
-    this.#removeLater(log.dir)
+    this.#retire(log, 'delete')
+  }
+
+  /**
+   * Undefined if a log can be created under the name of a deleted one. Otherwise resolves when it can, or when that is
+   * no longer waited for.
+   */
+  get renaming(): Promise<unknown> | undefined {
+    return this.#retired.renaming
   }
 
   // Moving logs to other directories
@@ -377,7 +331,7 @@ export class LogManager {
    */
   createFuture(current: Log, dir: string): Log {
     const { topic, partition, topicId, config } = current
-    const name = futureDirName(current, this.#hex())
+    const name = futureDirName(current, this.environment.random.bytes(16).toString('hex'))
     const log = this.#make(path.join(dir, name), { topic, partition, topicId, config })
     this.#futures.set(partitionDirName(log), log)
     current.compaction.cancel()
@@ -387,10 +341,7 @@ export class LogManager {
 
   /** Cancels the move to another directory. */
   deleteFuture(topic: string, partition: number): void {
-    const name = partitionDirName({ topic, partition })
-    const log = this.#futures.get(name)
-    if (log === undefined) return
-    this.#guardDir(log.dir, () => this.#delete(this.#futures, name))
+    this.#delete(this.#futures, partitionDirName({ topic, partition }))
   }
 
   /**
@@ -398,27 +349,30 @@ export class LogManager {
    * in between leaves one copy whose directory the cluster knows, instead of two indistinguishable ones. It can be read
    * until its directory is removed. If the new directory fails, the current log stays.
    *
-   * @throws DiskError, ProtocolError KAFKA_STORAGE_ERROR if either directory has failed
+   * @throws DiskError, after which it may be called again if `isBusy`; ProtocolError KAFKA_STORAGE_ERROR if either
+   *   directory has failed
    */
   replaceWithFuture(topic: string, partition: number): Log {
     const name = partitionDirName({ topic, partition })
     const [current, future] = [this.#logs.get(name)!, this.#futures.get(name)!]
     const home = current.dir
+    const target = path.join(path.dirname(future.dir), name)
+    this.#ensureNameFree(target)
     future.inherit(current)
-    current.relocate(path.join(path.dirname(home), suffixedDirName(current, this.#hex(), 'delete')))
+    current.relocate(this.#retired.pathFor(current, 'delete'))
     try {
-      future.relocate(path.join(path.dirname(future.dir), name))
+      future.relocate(target)
     } catch (error) {
-      current.relocate(home)
+      this.#guardDir(home, () => current.relocate(home))
       throw error
     }
     this.#futures.delete(name)
     this.#logs.set(name, future)
     this.#counts = undefined
-    this.#removeLater(current.dir, current)
-    void this.checkpoint('recoveryPoint')
-    void this.checkpoint('logStart')
-    void this.checkpoint('compaction')
+    this.#retired.removeLater(current.dir, current)
+    void this.checkpoints.write('recoveryPoint')
+    void this.checkpoints.write('logStart')
+    void this.checkpoints.write('compaction')
     return future
   }
 
@@ -426,21 +380,24 @@ export class LogManager {
    * After a start, completes a `replaceWithFuture` that a crash interrupted: a future log without a current one becomes
    * the log of its partition, if `isAssignedDirectory` confirms that the cluster has the replica in that directory.
    */
-  promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): void {
+  async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
     for (const [name, future] of [...this.#futures]) {
       if (this.#logs.has(name) || !isAssignedDirectory(future, this.dirOf(future)?.id)) continue
       this.#logger.info('completing an interrupted move to another log directory', { dir: future.dir })
-      this.#guardDir(future.dir, () => {
-        future.relocate(path.join(path.dirname(future.dir), name))
+      try {
+        await whenNotBusy(this.environment, () => future.relocate(path.join(path.dirname(future.dir), name)))
         this.#futures.delete(name)
         this.#logs.set(name, future)
-      })
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        this.failDir(future.dir, error)
+      }
     }
   }
 
-  #moveAway(log: Log, kind: 'delete' | 'stray'): void {
+  #retire(log: Log, kind: 'delete' | 'stray'): void {
     this.#counts = undefined
-    log.moveTo(path.join(path.dirname(log.dir), suffixedDirName(log, this.#hex(), kind)))
+    this.#retired.retire(log, kind)
     this.#checkpointRemovals()
   }
 
@@ -454,32 +411,8 @@ export class LogManager {
     this.environment.timers.soon(() => {
       this.#hasRemovals = false
       if (this.#tasks.isStopped) return
-      for (const name of ['recoveryPoint', 'logStart', 'compaction'] as const) void this.#checkpointIfRoom(name)
+      for (const name of ['recoveryPoint', 'logStart', 'compaction'] as const) void this.checkpoints.writeIfRoom(name)
     })
-  }
-
-  #hex(): string {
-    return this.environment.random.bytes(16).toString('hex')
-  }
-
-  #removeLater(dir: string, log?: Log): void {
-    this.#deleting.set(dir, log)
-    this.#tasks.after(this.#options.config['log.segment.delete.delay.ms'], () => {
-      if (this.#removable.push(dir) === 1) void this.#removeDirs()
-    })
-  }
-
-  /** Removes directories with pauses: each takes milliseconds, and a topic can have thousands. */
-  async #removeDirs(): Promise<void> {
-    const slices = new Slices(this.environment)
-    while (this.#removable.length > 0 && !this.#tasks.isStopped) {
-      const dir = this.#removable[0]!
-      this.#deleting.get(dir)?.abandon()
-      this.#deleting.delete(dir)
-      this.#guardDir(dir, () => this.environment.disk.removeTree(dir))
-      if (slices.isOver) await slices.pause()
-      this.#removable.shift()
-    }
   }
 
   /**
@@ -523,7 +456,7 @@ export class LogManager {
       count: working.length,
       dirs: names.join(', ') + (working.length > MAX_NAMED ? ', ...' : ''),
     })
-    for (const log of working) this.#guardDir(log.dir, () => this.#moveAway(log, 'stray'))
+    for (const log of working) this.#retire(log, 'stray')
   }
 
   // Failed directories
@@ -555,12 +488,16 @@ export class LogManager {
 
   #schedule(): void {
     const { config } = this.#options
-    this.#tasks.every(config['log.flush.offset.checkpoint.interval.ms'], () => this.#checkpointIfRoom('recoveryPoint'))
-    this.#tasks.every(config['log.flush.start.offset.checkpoint.interval.ms'], () => this.#checkpointIfRoom('logStart'))
+    this.#tasks.every(config['log.flush.offset.checkpoint.interval.ms'], () =>
+      this.checkpoints.writeIfRoom('recoveryPoint'),
+    )
+    this.#tasks.every(config['log.flush.start.offset.checkpoint.interval.ms'], () =>
+      this.checkpoints.writeIfRoom('logStart'),
+    )
     const highWatermarkMs = config['replica.high.watermark.checkpoint.interval.ms']
     this.#tasks.every(
       typeof highWatermarkMs === 'number' ? highWatermarkMs : DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS,
-      () => this.#checkpointIfRoom('highWatermark'),
+      () => this.checkpoints.writeIfRoom('highWatermark'),
     )
     this.#tasks.every(config['log.flush.scheduler.interval.ms'], () => this.#flushDue())
     this.cleaner.start(this.#tasks)
@@ -572,49 +509,6 @@ export class LogManager {
       readAhead.evictIdle(beforeMs)
       slabs.trim()
     })
-  }
-
-  /** Periodic checkpoints skip a full disk: the older file is still correct, recovery only reads more. */
-  async #checkpointIfRoom(checkpoint: Checkpoint): Promise<void> {
-    await this.checkpoint(checkpoint, (dir) =>
-      this.#logger.warn('cannot write a checkpoint: the disk is full', { dir: dir.path, checkpoint }),
-    )
-  }
-
-  /**
-   * Writes one kind of checkpoint in every directory where it has changed. Never rejects.
-   *
-   * @param onFull called for a directory whose disk is full; by default it goes offline, as after any other failure
-   */
-  async checkpoint(checkpoint: Checkpoint, onFull?: (dir: LogDir) => void): Promise<void> {
-    await Promise.all(
-      this.#dirs.online.map(async (dir) => {
-        try {
-          await dir.writeCheckpoint(checkpoint, this.#checkpointEntries(dir, checkpoint))
-        } catch (error) {
-          if (!(error instanceof DiskError)) throw error
-          if (onFull !== undefined && isDiskFull(error)) onFull(dir)
-          else this.failDir(dir.path, error)
-        }
-      }),
-    )
-  }
-
-  #checkpointEntries(dir: LogDir, checkpoint: Checkpoint) {
-    const entries: { topic: string; partition: number; offset: number }[] = []
-    for (const log of this.#everyLog()) {
-      if (path.dirname(log.dir) !== dir.path || log.failure !== undefined) continue
-      const { topic, partition } = log
-      if (checkpoint === 'recoveryPoint') entries.push({ topic, partition, offset: log.checkpointOffset })
-      else if (checkpoint === 'highWatermark') entries.push({ topic, partition, offset: log.highWatermark })
-      else if (checkpoint === 'compaction') {
-        const { compactedTo } = log
-        if (compactedTo !== undefined) entries.push({ topic, partition, offset: compactedTo })
-      } else if (log.logStartOffset > (log.segments[0]?.baseOffset ?? 0)) {
-        entries.push({ topic, partition, offset: log.logStartOffset })
-      }
-    }
-    return entries
   }
 
   #flushDue(): void {
@@ -644,13 +538,15 @@ export class LogManager {
    * @param brokerEpoch of this run; -1 if there is none
    */
   async shutdown(brokerEpoch = -1n): Promise<void> {
+    // The next start could not tell a deleted log that still has its name from a stray one, which it keeps.
+    if (this.renaming !== undefined) await this.renaming
     if (this.#tasks.isStopped) return
     this.#tasks.stop()
-    for (const log of this.#deleting.values()) log?.abandon()
+    this.#retired.close()
     await this.#closeAll()
-    await this.checkpoint('recoveryPoint')
-    await this.checkpoint('logStart')
-    await this.checkpoint('highWatermark')
+    await this.checkpoints.write('recoveryPoint')
+    await this.checkpoints.write('logStart')
+    await this.checkpoints.write('highWatermark')
     const gaps = new Set(
       [...this.#everyLog()].filter(({ gapOffset }) => gapOffset !== undefined).map(({ dir }) => path.dirname(dir)),
     )
@@ -686,7 +582,7 @@ export class LogManager {
   abandon(): void {
     this.#tasks.stop()
     for (const log of this.#everyLog()) log.abandon()
-    for (const log of this.#deleting.values()) log?.abandon()
+    this.#retired.close()
     this.#dirs.release()
   }
 }
@@ -698,7 +594,5 @@ const twoLogs = (one: Log, other: Log) =>
 
 /** Number of logs closed in parallel; keeps the thread pool busy and lets the file system combine writes. */
 const CLOSING_AT_A_TIME = 16
-/** Interval of the messages about a slow start. */
-const STILL_LOADING_MS = 1000
 /** Interval of the messages about a slow shutdown. */
 const STILL_FLUSHING_MS = 5000

@@ -3,7 +3,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { assert } from '../base/assert.ts'
-import type { DiskError } from '../base/disk.ts'
+import { type DiskError, isBusy } from '../base/disk.ts'
 import {
   type AppendInfo,
   appended,
@@ -54,6 +54,8 @@ export interface LogOptions {
   compactedTo?: number
   /** `producer.id.expiration.ms`; default one day. */
   producerIdExpirationMs?: number
+  /** Called when `advanceLogStart` has moved the log start, which only its checkpoint keeps over a restart. */
+  onLogStart?: () => Promise<void>
   /** Called when a truncation lowers the recovery point, whose checkpoint must not stay above it. */
   onTruncation?: (log: Log) => void
   /** Called once, when the disk fails under this log. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -82,6 +84,8 @@ export class Log {
   readonly #truncator: LogTruncator
   readonly #retention: Retention
   readonly compaction: Compaction
+  readonly #onLogStart: (() => Promise<void>) | undefined
+  #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
 
   /** Loads the log in `dir`, with recovery if necessary, or creates a new one. Synchronous. */
@@ -111,6 +115,7 @@ export class Log {
     const logger = environment.logger.child({ topic, partition })
     this.topic = topic
     this.partition = partition
+    this.#onLogStart = options.onLogStart
     this.#hasTopicConfig = options.hasTopicConfig ?? true
     const onFailure = (error: DiskError) => {
       logger.error('a disk error took the log offline', { dir: this.dir, code: error.code, reason: error.message })
@@ -490,7 +495,14 @@ export class Log {
    */
   advanceLogStart(offset: number): boolean {
     this.#state.ensureOnline()
-    return this.#state.advanceLogStart(offset)
+    const hasMoved = this.#state.advanceLogStart(offset)
+    if (hasMoved) this.#logStartSaved = this.#onLogStart?.()
+    return hasMoved
+  }
+
+  /** Resolves when the last `advanceLogStart` survives a crash. Never rejects. */
+  get logStartSaved(): Promise<void> | undefined {
+    return this.#logStartSaved
   }
 
   /**
@@ -511,15 +523,21 @@ export class Log {
 
   // Moving the log to another directory
 
-  /** Renames the directory; the log stays open, and readers continue. */
+  /**
+   * Renames the directory. If the log is open, it stays so, and readers continue.
+   *
+   * @throws DiskError, which leaves the log as it was if `isBusy`
+   */
   relocate(dir: string): void {
     const state = this.#state
-    state.ensureOnline()
+    if (state.failure !== undefined) state.ensureOnline()
     state.layoutVersion++
-    state.guard(() => {
+    try {
       for (const segment of state.segments.all) segment.closeFile()
       state.environment.disk.rename(state.dir, dir)
-    })
+    } catch (error) {
+      throw isBusy(error) ? error : state.fail(error)
+    }
     state.dir = dir
     for (const segment of state.segments.all) segment.movedTo(dir)
     state.epochs.movedTo(path.join(dir, LEADER_EPOCH_FILE))
@@ -571,25 +589,6 @@ export class Log {
   /** Closes the log without writing anything, as a crash would. */
   abandon(): void {
     this.#state.abandon()
-  }
-
-  /** Closes the log without a flush and renames its directory, which is to be deleted or is stray. */
-  moveTo(dir: string): void {
-    const state = this.#state
-    state.guard(() => {
-      state.abandon()
-      state.environment.disk.rename(state.dir, dir)
-      state.dir = dir
-    })
-  }
-
-  /** Closes the log and deletes its directory at once. */
-  delete(): void {
-    const state = this.#state
-    state.guard(() => {
-      state.abandon()
-      state.environment.disk.removeTree(state.dir)
-    })
   }
 
   /** True once the log takes no more requests: it was closed, deleted, or its disk has failed. */

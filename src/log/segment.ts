@@ -440,7 +440,10 @@ export class Segment {
     this.#suffix = suffix
     this.movedTo(this.#dir)
     SEGMENT_SUFFIXES.forEach((kind, i) => {
-      if (this.#disk.exists(present[i]!)) this.#disk.rename(present[i]!, this.#file(kind))
+      if (!this.#disk.exists(present[i]!)) return
+      // An earlier segment with this base offset may still be read, and Windows replaces no open file.
+      if (suffix === DELETED_SUFFIX) this.#disk.remove(this.#file(kind))
+      this.#disk.rename(present[i]!, this.#file(kind))
     })
   }
 

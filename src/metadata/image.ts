@@ -69,7 +69,8 @@ export interface TopicsImage {
   readonly byName: ReadonlyMap<string, TopicImage>
   readonly byId: ReadonlyMap<string, TopicImage>
   /**
-   * Names of topics that contain `.` or `_`, by the name with `_` for each `.`. Metric names do not tell the two apart.
+   * Names of topics that contain `.`, `_` or a capital letter, by `collidingName`. Metric names do not tell `.` from
+   * `_`, and some disks ignore case.
    */
   readonly byCollidingName: ReadonlyMap<string, readonly string[]>
 }

@@ -22,6 +22,15 @@ export function problemOfTopicName(name: string): string | undefined {
  * metrics of both topics would have the same names.
  */
 export function collidingTopic(image: MetadataImage, name: string): string | undefined {
-  const key = collidingName(name)
-  return key === undefined ? undefined : image.topics.byCollidingName.get(key)?.[0]
+  return similarTopics(image, name).find((other) => other.replaceAll('.', '_') === name.replaceAll('.', '_'))
 }
+
+/** Returns a topic whose name differs from `name` only in case. */
+export function topicInOtherCase(image: MetadataImage, name: string): string | undefined {
+  const lower = name.toLowerCase()
+  if (lower === METADATA_TOPIC || image.topics.byName.has(lower)) return lower
+  return similarTopics(image, name).find((other) => other.toLowerCase() === lower)
+}
+
+const similarTopics = ({ topics }: MetadataImage, name: string): readonly string[] =>
+  topics.byCollidingName.get(collidingName(name) ?? name) ?? []

@@ -258,9 +258,11 @@ function directoriesAfter(old: PartitionImage, replicas: readonly number[]): rea
   return replicas.map((id) => old.directories[old.replicas.indexOf(id)] ?? DIRECTORY.UNASSIGNED)
 }
 
-/** Returns `name` with `_` for each `.`; undefined if it has neither, as it cannot collide with another name. */
+export const NO_CHANGES: LocalChanges = { deletes: [], leaders: [], electedLeaders: [], followers: [] }
+
+/** Returns `name` in lower case, with `_` for each `.`; undefined if it has no capital letter, `.` or `_`. */
 export const collidingName = (name: string): string | undefined =>
-  /[._]/.test(name) ? name.replaceAll('.', '_') : undefined
+  /[._A-Z]/.test(name) ? name.toLowerCase().replaceAll('.', '_') : undefined
 
 function withCollision(map: PersistentMap<readonly string[]>, name: string): PersistentMap<readonly string[]> {
   const key = collidingName(name)

@@ -21,6 +21,8 @@ export class HostedPartitions {
   readonly #logs: LogManager
   /** Replicas with a gap in their log since the start of this process. */
   readonly #withGap = new Set<Partition>()
+  /** Replicas whose directory name is taken, by topic id and index. Each change of the metadata may free it. */
+  readonly #blocked = new Map<string, { topicId: string; index: number }>()
   readonly #context: PartitionContext
   readonly #topicConfig: (image: MetadataImage, topic: string) => TopicConfig
   readonly #changed: (partition: Partition) => void
@@ -86,13 +88,23 @@ export class HostedPartitions {
     const changed = new Set<Partition>()
     for (const { topic, index } of changes.deletes) this.#delete(topic, index, changed)
     restarted.push(...changed)
-    for (const change of [...changes.leaders, ...changes.followers]) {
+    for (const change of [...this.#takeBlocked(image), ...changes.leaders, ...changes.followers]) {
       const partition = this.#change(change, image, changed)
       if (partition !== undefined) restarted.push(partition)
     }
     this.#configure(changedConfigs, image, changed)
     for (const partition of changed) this.#changed(partition)
     return restarted
+  }
+
+  #takeBlocked(image: MetadataImage): LocalPartition[] {
+    const blocked = [...this.#blocked.values()]
+    this.#blocked.clear()
+    return blocked.flatMap(({ topicId, index }) => {
+      const topic = image.topics.byId.get(topicId)
+      const partition = topic?.partitions.get(index)
+      return partition?.replicas.includes(this.#context.brokerId) ? { topic: topic!.name, topicId, partition } : []
+    })
   }
 
   /** Creates or updates a replica. Returns it if its leader epoch is new. */
@@ -112,6 +124,8 @@ export class HostedPartitions {
       // An existing replica went offline together with its log directory.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
+      if (error instanceof DiskError && error.code === 'EEXIST')
+        this.#blocked.set(`${topicId}-${index}`, { topicId, index })
       return undefined
     }
   }
@@ -152,12 +166,7 @@ export class HostedPartitions {
     if (siblings.size === 0) this.#byTopic.delete(topic)
     partition.delete()
     changed.add(partition)
-    try {
-      this.#logs.delete(topic, index)
-    } catch (error) {
-      // The log directory went offline; the folder is removed as a stray when the directory returns.
-      if (!isStorageFailure(error)) throw error
-    }
+    this.#logs.delete(topic, index)
   }
 
   /** Applies new topic configs, including broker keys that are their defaults. */

@@ -70,6 +70,10 @@ export class MemoryDisk implements Disk {
   #changes = 0
   /** Number of crashes; file handles from before the last one are invalid. */
   life = 0
+  /** Names that differ only in case are the same, as on macOS and Windows. */
+  ignoresCase = false
+  /** As on Windows, a directory with an open file can neither be renamed nor removed, and an open file not replaced. */
+  locksOpenFiles = false
 
   constructor(options: { wallMs?: () => number; hasJournal?: boolean } = {}) {
     this.#now = options.wallMs ?? (() => 0)
@@ -148,7 +152,7 @@ export class MemoryDisk implements Disk {
   }
 
   open(path: string, options?: { create?: boolean }): DiskFile {
-    const name = normal(path)
+    const name = this.#name(path)
     const found = this.#entries.get(name)
     if (found === DIRECTORY) throw new DiskError('EISDIR', `cannot open ${path}: EISDIR`)
     if (found !== undefined) return new MemoryFile(this, path, found)
@@ -161,11 +165,11 @@ export class MemoryDisk implements Disk {
   }
 
   exists(path: string): boolean {
-    return this.#entries.has(normal(path))
+    return this.#entries.has(this.#name(path))
   }
 
   stat(path: string): FileStat | undefined {
-    const node = this.#entries.get(normal(path))
+    const node = this.#entries.get(this.#name(path))
     if (node === undefined) return undefined
     if (node === DIRECTORY) return { size: 0, modifiedMs: 0, isDirectory: true }
     return { size: node.size, modifiedMs: node.modifiedMs, isDirectory: false }
@@ -177,7 +181,7 @@ export class MemoryDisk implements Disk {
   }
 
   makeDir(path: string): void {
-    const name = normal(path)
+    const name = this.#name(path)
     const found = this.#entries.get(name)
     if (found === DIRECTORY || name === '') return
     if (found !== undefined) throw new DiskError('EEXIST', `cannot create directory ${path}: EEXIST`)
@@ -187,7 +191,7 @@ export class MemoryDisk implements Disk {
   }
 
   list(path: string): DirEntry[] {
-    const name = normal(path)
+    const name = this.#name(path)
     if (this.#entries.get(name) !== DIRECTORY) throw missing('list', path)
     const entries: DirEntry[] = []
     for (const [entry, node] of this.#entries) {
@@ -198,7 +202,7 @@ export class MemoryDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    const [source, target] = [normal(from), normal(to)]
+    const [source, target] = [this.#name(from), this.#name(to)]
     const node = this.#entries.get(source)
     if (node === undefined) throw missing('rename', from)
     this.#needParent('rename', target)
@@ -206,6 +210,7 @@ export class MemoryDisk implements Disk {
     if ((node === DIRECTORY || replaced === DIRECTORY) && replaced !== undefined) {
       throw new DiskError('ENOTEMPTY', `cannot rename ${from}: ENOTEMPTY`)
     }
+    if (this.#holdsOpenFile(node === DIRECTORY ? source : target)) throw busy('rename', from)
     this.apply({ kind: 'rename', path: source, bytes: 0 })
     if (node === DIRECTORY) this.#renamed.set(target, source)
     for (const [path, moved] of [...this.#entries]) {
@@ -216,13 +221,13 @@ export class MemoryDisk implements Disk {
   }
 
   setModified(path: string, modifiedMs: number): void {
-    const node = this.#entries.get(normal(path))
+    const node = this.#entries.get(this.#name(path))
     if (!(node instanceof FileNode)) throw missing('change the time of', path)
     node.modifiedMs = modifiedMs
   }
 
   remove(path: string): void {
-    const name = normal(path)
+    const name = this.#name(path)
     const node = this.#entries.get(name)
     if (node === undefined) return
     if (node === DIRECTORY) throw new DiskError('EISDIR', `cannot remove ${path}: EISDIR`)
@@ -231,7 +236,8 @@ export class MemoryDisk implements Disk {
   }
 
   removeTree(path: string): void {
-    const name = normal(path)
+    const name = this.#name(path)
+    if (this.#holdsOpenFile(name)) throw busy('remove', path)
     for (const entry of [...this.#entries.keys()]) {
       if (entry !== name && !entry.startsWith(`${name}/`)) continue
       this.apply({ kind: 'remove', path: entry, bytes: 0 })
@@ -240,7 +246,7 @@ export class MemoryDisk implements Disk {
   }
 
   readFile(path: string): Buffer {
-    const node = this.#entries.get(normal(path))
+    const node = this.#entries.get(this.#name(path))
     if (node === undefined) throw missing('read', path)
     if (node === DIRECTORY) throw new DiskError('EISDIR', `cannot read ${path}: EISDIR`)
     return node.content()
@@ -253,12 +259,12 @@ export class MemoryDisk implements Disk {
     if (options?.sync) file.sync()
     file.close()
     this.rename(`${path}.tmp`, path)
-    if (options?.sync) this.syncDir(parentOf(normal(path)))
+    if (options?.sync) this.syncDir(parentOf(this.#name(path)))
   }
 
   /** Makes the directory entries durable; the content of a file needs its own sync. */
   syncDir(path: string): void {
-    const name = normal(path)
+    const name = this.#name(path)
     if (this.#entries.get(name) !== DIRECTORY) throw missing('sync directory', path)
     this.apply({ kind: 'syncDir', path: name, bytes: 0 })
     this.#moveDurable(name)
@@ -292,7 +298,7 @@ export class MemoryDisk implements Disk {
 
   /** A lock excludes all other processes, on any host, and is released when its holder dies. */
   lock(path: string, host = LOCAL_HOST): { release(): void } {
-    const name = normal(path)
+    const name = this.#name(path)
     this.#needParent('lock', name)
     const holder = this.#locks.get(name)
     if (holder !== undefined) {
@@ -328,6 +334,24 @@ export class MemoryDisk implements Disk {
     return this.#now()
   }
 
+  /** Returns the path as the disk spells it. */
+  #name(path: string): string {
+    const name = normal(path)
+    if (!this.ignoresCase || name === '' || this.#entries.has(name)) return name
+    for (const known of this.#entries.keys()) if (known.toLowerCase() === name.toLowerCase()) return known
+    return this.#name(parentOf(name)) + name.slice(parentOf(name).length)
+  }
+
+  #holdsOpenFile(name: string): boolean {
+    if (!this.locksOpenFiles) return false
+    return [...this.#entries].some(
+      ([path, node]) =>
+        (path === name || path.startsWith(`${name}/`)) &&
+        node !== DIRECTORY &&
+        [...node.handles].some(({ life }) => life === this.life),
+    )
+  }
+
   #needParent(what: string, name: string): void {
     if (this.#entries.get(parentOf(name)) !== DIRECTORY && parentOf(name) !== '') throw missing(what, name)
   }
@@ -361,6 +385,7 @@ class FileNode {
   /** Range of bytes changed since the last sync. */
   #dirtyFrom = 0
   #dirtyTo = 0
+  readonly handles = new Set<MemoryFile>()
   size = 0
   modifiedMs: number
 
@@ -462,14 +487,15 @@ class MemoryFile implements DiskFile {
   readonly path: string
   readonly #disk: MemoryDisk
   readonly #node: FileNode
-  readonly #life: number
+  readonly life: number
   #closed = false
 
   constructor(disk: MemoryDisk, path: string, node: FileNode) {
     this.#disk = disk
     this.path = path
     this.#node = node
-    this.#life = disk.life
+    this.life = disk.life
+    if (disk.locksOpenFiles) node.handles.add(this)
   }
 
   size(): number {
@@ -514,10 +540,11 @@ class MemoryFile implements DiskFile {
 
   close(): void {
     this.#closed = true
+    this.#node.handles.delete(this)
   }
 
   #check(): void {
-    if (this.#closed || this.#life !== this.#disk.life) throw new DiskError('EBADF', `${this.path} is closed: EBADF`)
+    if (this.#closed || this.life !== this.#disk.life) throw new DiskError('EBADF', `${this.path} is closed: EBADF`)
   }
 }
 
@@ -529,6 +556,8 @@ function normal(path: string): string {
 function parentOf(name: string): string {
   return name.slice(0, Math.max(0, name.lastIndexOf('/')))
 }
+
+const busy = (what: string, path: string): DiskError => new DiskError('EPERM', `cannot ${what} ${path}: EPERM`)
 
 function missing(what: string, path: string): DiskError {
   return new DiskError('ENOENT', `cannot ${what} ${path}: ENOENT`)

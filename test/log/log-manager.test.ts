@@ -15,8 +15,8 @@ class World {
   readonly disk = new MemoryDisk()
   readonly random = new SeededRandom(7)
 
-  open(options: Partial<LogManagerOptions> & { keys?: Partial<LogConfig> } = {}): LogManager {
-    return LogManager.open(this.options(options))
+  open(options: Partial<LogManagerOptions> & { keys?: Partial<LogConfig> } = {}): Promise<LogManager> {
+    return LogManager.start(this.options(options))
   }
 
   options({ keys, ...rest }: Partial<LogManagerOptions> & { keys?: Partial<LogConfig> } = {}): LogManagerOptions {
@@ -53,31 +53,31 @@ function append(log: Log, count = 1): void {
 
 t.test('a new directory gets a meta.properties, which later starts keep', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   t.match(w.text('/a/meta.properties'), /^#\n#.*\ncluster\.id=.{22}\ndirectory\.id=.{22}\nnode\.id=1\nversion=1\n$/)
   const { clusterId } = manager
   const [dir] = manager.dirs
   await manager.shutdown()
-  const again = w.open()
+  const again = await w.open()
   t.equal(again.clusterId, clusterId)
   t.equal(again.dirs[0]?.id, dir?.id)
 })
 
 t.test('directories of another node or cluster, or with equal ids, are rejected', async (t) => {
   const w = new World()
-  await w.open({ dirs: ['/a', '/b'] }).shutdown()
-  t.throws(() => w.open({ identity: { nodeId: 2 } }), { name: 'LogDirError', message: /node 1, not to 2/ })
-  t.throws(() => w.open({ identity: { nodeId: 1, clusterId: 'other' } }), { message: /belongs to cluster/ })
+  await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
+  await t.rejects(w.open({ identity: { nodeId: 2 } }), { name: 'LogDirError', message: /node 1, not to 2/ })
+  await t.rejects(w.open({ identity: { nodeId: 1, clusterId: 'other' } }), { message: /belongs to cluster/ })
   w.disk.replaceFile('/b/meta.properties', w.text('/a/meta.properties'))
-  t.throws(() => w.open({ dirs: ['/a', '/b'] }), { message: /two log directories/ })
+  await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two log directories/ })
   w.disk.replaceFile('/b/meta.properties', w.text('/a/meta.properties').replace(/cluster.id=.*/, 'cluster.id=another'))
-  t.throws(() => w.open({ dirs: ['/a', '/b'] }), { message: /belongs to cluster/ })
+  await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /belongs to cluster/ })
 })
 
 t.test('a start loads the logs of all directories side by side, and tells how far it is', async (t) => {
   const w = new World()
   const dirs = ['/a', '/b']
-  const first = w.open({ dirs })
+  const first = await w.open({ dirs })
   for (let i = 0; i < 10; i++) append(create(first, `t${i}`), i + 1)
   first.abandon()
   w.disk.crash('written')
@@ -108,16 +108,16 @@ t.test('a start loads the logs of all directories side by side, and tells how fa
 
 t.test('a directory in use is locked', async (t) => {
   const w = new World()
-  const manager = w.open()
-  t.throws(() => w.open(), { code: 'ELOCKED' })
+  const manager = await w.open()
+  await t.rejects(w.open(), { code: 'ELOCKED' })
   await manager.shutdown()
-  w.open().abandon()
-  w.open()
+  ;(await w.open()).abandon()
+  await w.open()
 })
 
 t.test('a clean shutdown writes checkpoints and marker, and the next start reads them', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const log = create(manager, 't')
   append(log, 3)
   log.highWatermark = 3
@@ -130,7 +130,7 @@ t.test('a clean shutdown writes checkpoints and marker, and the next start reads
   t.equal(w.text('/a/.kafka_cleanshutdown'), '{"version":0,"brokerEpoch":42}')
   t.notOk(w.names('/a').includes('.lock'))
 
-  const again = w.open()
+  const again = await w.open()
   t.notOk(w.names('/a').includes('.kafka_cleanshutdown'))
   t.equal(again.lastBrokerEpoch, 42n)
   t.match(again.get('t', 0), {
@@ -145,7 +145,7 @@ t.test('a clean shutdown writes checkpoints and marker, and the next start reads
 
 t.test('a clean shutdown syncs each file once, and the log directory not for each partition', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const count = 50
   for (let i = 0; i < count; i++) append(create(manager, 't', i))
   await w.time.settle()
@@ -162,7 +162,7 @@ t.test('a clean shutdown syncs each file once, and the log directory not for eac
   t.strictSame(syncs, { files: 3 * count + 4, partitionDirs: count, logDirs: 4 })
 
   w.disk.hook = undefined
-  const again = w.open()
+  const again = await w.open()
   for (const log of again.all()) log.assignEpoch(1, log.logEndOffset)
   const changed: string[] = []
   w.disk.hook = ({ kind, path }) => {
@@ -175,16 +175,16 @@ t.test('a clean shutdown syncs each file once, and the log directory not for eac
 
 t.test('a power failure does not restore the clean shutdown marker', async (t) => {
   const w = new World()
-  await w.open().shutdown(42n)
-  t.equal(w.open().lastBrokerEpoch, 42n)
+  await (await w.open()).shutdown(42n)
+  t.equal((await w.open()).lastBrokerEpoch, 42n)
   await w.time.settle()
   w.disk.crash('synced')
-  t.equal(w.open().lastBrokerEpoch, undefined)
+  t.equal((await w.open()).lastBrokerEpoch, undefined)
 })
 
 t.test('periodic checkpoints survive a kill', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const log = create(manager, 't')
   append(log, 5)
   log.highWatermark = 5
@@ -195,18 +195,18 @@ t.test('periodic checkpoints survive a kill', async (t) => {
   // In the active segment, whose indexes are not written yet.
   t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
   w.disk.crash('written')
-  const again = w.open()
+  const again = await w.open()
   t.match(again.get('t', 0), { logEndOffset: 5, highWatermark: 5, recoveryPoint: 4 })
   t.equal(again.lastBrokerEpoch, undefined)
 })
 
 t.test('a recovery point lowered by truncation is checkpointed at once', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const log = create(manager, 't')
   for (let i = 0; i < 5; i++) append(log)
   await log.flush()
-  await manager.checkpoint('recoveryPoint')
+  await manager.checkpoints.write('recoveryPoint')
   t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
   log.truncateTo(2)
   await w.time.settle()
@@ -215,7 +215,7 @@ t.test('a recovery point lowered by truncation is checkpointed at once', async (
 
 t.test('a gap in a log is found by each start until it is removed', async (t) => {
   const w = new World()
-  const first = w.open()
+  const first = await w.open()
   const log = create(first, 't')
   for (let i = 0; i < 4; i++) {
     append(log)
@@ -224,33 +224,33 @@ t.test('a gap in a log is found by each start until it is removed', async (t) =>
   first.abandon()
   w.disk.open('/a/t-0/00000000000000000000.log').truncate(log.segments[0]!.sizeBytes / 2)
   for (let i = 0; i < 2; i++) {
-    const manager = w.open()
+    const manager = await w.open()
     t.match(manager.get('t', 0), { gapOffset: 1, logEndOffset: 4 })
     await manager.get('t', 0)!.flush()
     await manager.shutdown()
     t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 1\n')
   }
-  const last = w.open()
+  const last = await w.open()
   last.get('t', 0)!.truncateTo(1)
   await last.shutdown()
-  t.match(w.open().get('t', 0), { gapOffset: undefined, logEndOffset: 1, recoveryPoint: 1 })
+  t.match((await w.open()).get('t', 0), { gapOffset: undefined, logEndOffset: 1, recoveryPoint: 1 })
 })
 
 t.test('a checkpointed log start survives a crash', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const log = create(manager, 't')
   append(log, 5)
   log.advanceLogStart(3)
   w.time.advance(60_000)
   await w.time.settle()
   w.disk.crash('written')
-  t.equal(w.open().get('t', 0)?.logStartOffset, 3)
+  t.equal((await w.open()).get('t', 0)?.logStartOffset, 3)
 })
 
 t.test('unchanged checkpoints are not written again', async (t) => {
   const w = new World()
-  create(w.open(), 't')
+  create(await w.open(), 't')
   w.time.advance(60_000)
   await w.time.settle()
   const seen: string[] = []
@@ -265,31 +265,31 @@ t.test('unchanged checkpoints are not written again', async (t) => {
 
 t.test('an empty or invalid checkpoint is ignored', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   append(create(manager, 't'), 2)
   await manager.shutdown()
   w.disk.remove('/a/.kafka_cleanshutdown')
   w.disk.replaceFile('/a/recovery-point-offset-checkpoint', '')
   w.disk.replaceFile('/a/replication-offset-checkpoint', 'nonsense')
-  t.match(w.open().get('t', 0), { logEndOffset: 2, highWatermark: 0 })
+  t.match((await w.open()).get('t', 0), { logEndOffset: 2, highWatermark: 0 })
 })
 
 t.test('known directories without a partition log are ignored, others are rejected', async (t) => {
   const w = new World()
-  await w.open().shutdown()
+  await (await w.open()).shutdown()
   for (const name of ['__cluster_metadata-0', 'remote-log-index-cache', 'x-1.0123456789abcdef0123456789abcdef-stray']) {
     w.disk.makeDir(`/a/${name}`)
   }
-  const manager = w.open()
+  const manager = await w.open()
   t.equal([...manager.all()].length, 0)
   await manager.shutdown()
   w.disk.makeDir('/a/nonsense')
-  t.throws(() => w.open(), { name: 'LogDirError', message: /nonsense/ })
+  await t.rejects(w.open(), { name: 'LogDirError', message: /nonsense/ })
 })
 
 t.test('the directory of a deleted partition is renamed, and removed later', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   append(create(manager, 't'))
   manager.delete('t', 0)
   t.equal(manager.get('t', 0), undefined)
@@ -306,7 +306,7 @@ t.test('the directory of a deleted partition is renamed, and removed later', asy
 
 t.test('the event loop runs between the removals of many directories', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   for (let i = 0; i < 50; i++) create(manager, 't', i)
   for (let i = 0; i < 50; i++) manager.delete('t', i)
   let removed = 0
@@ -328,7 +328,7 @@ t.test('the event loop runs between the removals of many directories', async (t)
 
 t.test('a topic that is created again has no offsets of the deleted one after a crash', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const config = configWith({ 'cleanup.policy': ['compact'], 'min.cleanable.dirty.ratio': 0 })
   const old = manager.getOrCreate('t', 0, TOPIC_ID, config)
   append(old, 20)
@@ -342,12 +342,12 @@ t.test('a topic that is created again has no offsets of the deleted one after a 
   await w.time.run(1)
   manager.abandon()
   w.disk.crash('written')
-  t.match(w.open().get('t', 0), { logStartOffset: 0, compactedTo: undefined, logEndOffset: 30 })
+  t.match((await w.open()).get('t', 0), { logStartOffset: 0, compactedTo: undefined, logEndOffset: 30 })
 })
 
 t.test('a long topic name is shortened in the name of a deleted directory', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const topic = 'x'.repeat(249)
   create(manager, topic)
   manager.delete(topic, 0)
@@ -357,10 +357,10 @@ t.test('a long topic name is shortened in the name of a deleted directory', asyn
 
 t.test('directories marked for deletion are removed after a start', async (t) => {
   const w = new World()
-  await w.open().shutdown()
+  await (await w.open()).shutdown()
   const name = '/a/t-0.0123456789abcdef0123456789abcdef-delete'
   w.disk.makeDir(name)
-  w.open()
+  await w.open()
   t.ok(w.disk.exists(name))
   w.time.advance(60_000)
   t.notOk(w.disk.exists(name))
@@ -368,7 +368,7 @@ t.test('directories marked for deletion are removed after a start', async (t) =>
 
 t.test('logs that are not assigned to this broker are renamed to -stray', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   create(manager, 'known')
   create(manager, 'unknown')
   manager.retainOnly((log) => log.topic === 'known')
@@ -381,7 +381,7 @@ t.test('logs that are not assigned to this broker are renamed to -stray', async 
 
 t.test('another topic id is rejected', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   create(manager, 't')
   t.throws(() => manager.getOrCreate('t', 0, 'topic0000000000000002A', configWith()), { code: 103 })
 })
@@ -390,7 +390,7 @@ t.test(
   'a new log goes to the preferred directory or the one with the fewest logs, never to a cordoned one',
   async (t) => {
     const w = new World()
-    const manager = w.open({ dirs: ['/a', '/b', '/c'], keys: { 'cordoned.log.dirs': ['/c'] } })
+    const manager = await w.open({ dirs: ['/a', '/b', '/c'], keys: { 'cordoned.log.dirs': ['/c'] } })
     for (let i = 0; i < 4; i++) create(manager, 't', i)
     t.same(
       [0, 1, 2, 3].map((i) => manager.get('t', i)?.dir),
@@ -404,15 +404,15 @@ t.test(
 
 t.test('a partition in two directories is rejected', async (t) => {
   const w = new World()
-  await w.open({ dirs: ['/a', '/b'] }).shutdown()
+  await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
   w.disk.makeDir('/a/t-0')
   w.disk.makeDir('/b/t-0')
-  t.throws(() => w.open({ dirs: ['/a', '/b'] }), { message: /two logs: .*a.t-0 and .*b.t-0/ })
+  await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two logs: .*a.t-0 and .*b.t-0/ })
 })
 
 t.test('a failed directory goes offline with its logs, and the other stays online', async (t) => {
   const w = new World()
-  const manager = w.open({ dirs: ['/a', '/b'] })
+  const manager = await w.open({ dirs: ['/a', '/b'] })
   const [one, two, three] = [0, 1, 2].map((i) => create(manager, 't', i))
   const failed: string[] = []
   manager.onDirFailure((dir) => failed.push(dir))
@@ -434,12 +434,12 @@ t.test('a failed directory goes offline with its logs, and the other stays onlin
   await manager.shutdown()
   t.notOk(w.names('/a').includes('.kafka_cleanshutdown'), 'no clean shutdown marker')
   t.ok(w.names('/b').includes('.kafka_cleanshutdown'))
-  t.equal(w.open({ dirs: ['/a', '/b'] }).get('t', 0)?.logEndOffset, 1, 'no acknowledged record is lost')
+  t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, 1, 'no acknowledged record is lost')
 })
 
 t.test('a failure reported twice takes the directory offline once', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const log = create(manager, 't')
   const failed: string[] = []
   manager.onDirFailure((dir) => failed.push(dir))
@@ -451,14 +451,14 @@ t.test('a failure reported twice takes the directory offline once', async (t) =>
 
 t.test('a directory that fails while loading goes offline, unless it is the last one', async (t) => {
   const w = new World()
-  const first = w.open({ dirs: ['/a', '/b'] })
+  const first = await w.open({ dirs: ['/a', '/b'] })
   append(create(first, 't', 0))
   append(create(first, 't', 1))
   await first.shutdown()
   w.disk.remove('/a/.kafka_cleanshutdown')
   w.disk.open('/a/t-0/00000000000000000000.log').write(79, [Buffer.alloc(5)])
   w.disk.hook = ({ path }) => (path.startsWith('/a/t-0') ? new DiskError('EIO', 'broken') : undefined)
-  const manager = w.open({ dirs: ['/a', '/b'] })
+  const manager = await w.open({ dirs: ['/a', '/b'] })
   t.same(
     manager.dirs.map(({ isOnline }) => isOnline),
     [false, true],
@@ -466,14 +466,14 @@ t.test('a directory that fails while loading goes offline, unless it is the last
   t.equal(manager.get('t', 1)?.logEndOffset, 1)
   manager.abandon()
   w.disk.replaceFile('/b/x', '')
-  t.throws(() => w.open({ dirs: ['/a'] }), { code: 'EIO' })
+  await t.rejects(w.open({ dirs: ['/a'] }), { code: 'EIO' })
   w.disk.hook = undefined
-  w.open({ dirs: ['/a'] })
+  await w.open({ dirs: ['/a'] })
 })
 
 t.test('memory of idle tails is released', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   append(create(manager, 't'), 10)
   t.ok(manager.environment.tails.pinnedBytes > 0)
   w.time.advance(20_000)
@@ -482,7 +482,7 @@ t.test('memory of idle tails is released', async (t) => {
 
 t.test('idle producers expire', async (t) => {
   const w = new World()
-  const manager = w.open()
+  const manager = await w.open()
   const log = create(manager, 't')
   const records = batch({ producerId: 1, producerEpoch: 0, baseSequence: 0 })
   log.appendAsLeader(records, { leaderEpoch: 0, origin: 'client', nowMs: NOW_MS })
@@ -493,22 +493,22 @@ t.test('idle producers expire', async (t) => {
 
 t.test('a damaged meta.properties takes only its own directory offline', async (t) => {
   const w = new World()
-  const first = w.open({ dirs: ['/a', '/b'] })
+  const first = await w.open({ dirs: ['/a', '/b'] })
   create(first, 't')
   await first.shutdown()
   const dir = w.disk.exists('/a/t-0') ? '/a' : '/b'
   w.disk.replaceFile(`${dir}/meta.properties`, 'version=x\n')
-  const again = w.open({ dirs: ['/a', '/b'] })
+  const again = await w.open({ dirs: ['/a', '/b'] })
   t.equal(again.dirs.filter(({ isOnline }) => isOnline).length, 1)
   t.equal(again.get('t', 0), undefined)
   await again.shutdown()
-  t.throws(() => w.open({ dirs: [dir] }), { name: 'DiskError', message: /is damaged: / })
+  await t.rejects(w.open({ dirs: [dir] }), { name: 'DiskError', message: /is damaged: / })
 })
 
 t.test('a log can be moved to another directory', async (t) => {
   const w = new World()
   const dirs = ['/a', '/b']
-  const manager = w.open({ dirs })
+  const manager = await w.open({ dirs })
   const log = create(manager, 't', 0, manager.dirs[0]!.id)
   append(log, 5)
   const future = manager.createFuture(log, '/b')
@@ -523,7 +523,7 @@ t.test('a log can be moved to another directory', async (t) => {
   await manager.shutdown()
   t.match(w.text('/b/recovery-point-offset-checkpoint'), 't 0 5')
 
-  const next = w.open({ dirs })
+  const next = await w.open({ dirs })
   t.match(next.future('t', 0), { logEndOffset: 5, recoveryPoint: 5, topicId: TOPIC_ID })
   const [current, moved] = [next.get('t', 0)!, next.future('t', 0)!]
   t.equal(next.replaceWithFuture('t', 0), moved)
@@ -534,7 +534,7 @@ t.test('a log can be moved to another directory', async (t) => {
   t.match([...current.batches()].length, 1, 'readers of the old log continue')
   next.abandon()
   w.disk.crash('synced')
-  const last = w.open({ dirs })
+  const last = await w.open({ dirs })
   t.match(last.get('t', 0), { dir: '/b/t-0', logEndOffset: 7 })
   t.equal(last.future('t', 0), undefined)
 })
@@ -542,13 +542,15 @@ t.test('a log can be moved to another directory', async (t) => {
 t.test('an interrupted move is completed if the cluster has the replica there', async (t) => {
   for (const isAssignedDirectory of [true, false]) {
     const w = new World()
-    const manager = w.open({ dirs: ['/a', '/b'] })
+    const manager = await w.open({ dirs: ['/a', '/b'] })
     manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')
     append(manager.future('t', 0)!, 3)
     manager.abandon()
     w.disk.removeTree('/a/t-0')
-    const next = w.open({ dirs: ['/a', '/b'] })
-    next.promoteFutures((log, dirId) => isAssignedDirectory && log.topicId === TOPIC_ID && dirId === next.dirs[1]!.id)
+    const next = await w.open({ dirs: ['/a', '/b'] })
+    await next.promoteFutures(
+      (log, dirId) => isAssignedDirectory && log.topicId === TOPIC_ID && dirId === next.dirs[1]!.id,
+    )
     t.equal(next.get('t', 0)?.dir, isAssignedDirectory ? '/b/t-0' : undefined)
     t.equal(next.future('t', 0)?.logEndOffset, isAssignedDirectory ? undefined : 3)
   }
@@ -557,9 +559,9 @@ t.test('an interrupted move is completed if the cluster has the replica there', 
 t.test('two future logs, or two logs of one partition, are rejected', async (t) => {
   for (const suffix of [`.${'0'.repeat(32)}-future`, '']) {
     const w = new World()
-    await w.open({ dirs: ['/a', '/b'] }).shutdown()
+    await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
     for (const dir of ['/a', '/b']) w.disk.makeDir(`${dir}/t-0${suffix}`)
-    t.throws(() => w.open({ dirs: ['/a', '/b'] }), {
+    await t.rejects(w.open({ dirs: ['/a', '/b'] }), {
       name: 'LogDirError',
       message: /t-0 has two logs: \/a.* and \/b/,
     })
@@ -569,16 +571,16 @@ t.test('two future logs, or two logs of one partition, are rejected', async (t) 
 t.test('of two logs of one partition, the one in the directory known to the cluster stays', async (t) => {
   for (const home of [0, 1]) {
     const w = new World()
-    const first = w.open({ dirs: ['/a', '/b'] })
+    const first = await w.open({ dirs: ['/a', '/b'] })
     append(create(first, 't', 0, first.dirs[0]!.id), 3)
     await first.shutdown()
     w.disk.rename('/a/t-0', '/t-0')
-    const second = w.open({ dirs: ['/a', '/b'] })
+    const second = await w.open({ dirs: ['/a', '/b'] })
     append(create(second, 't', 0, second.dirs[1]!.id), 5)
     await second.shutdown()
     w.disk.rename('/t-0', '/a/t-0')
 
-    const both = w.open({ dirs: ['/a', '/b'] })
+    const both = await w.open({ dirs: ['/a', '/b'] })
     t.throws(() => both.resolveDuplicates(() => 1), {
       name: 'LogDirError',
       message: /t-0 has two logs: \/a.* and \/b/,
@@ -587,13 +589,13 @@ t.test('of two logs of one partition, the one in the directory known to the clus
     t.match(both.get('t', 0), { dir: ['/a/t-0', '/b/t-0'][home], logEndOffset: [3, 5][home] })
     t.match(w.names(['/b', '/a'][home]!).join(), /t-0\.[0-9a-f]{32}-stray/, 'renamed, not deleted')
     await both.shutdown()
-    t.equal(w.open({ dirs: ['/a', '/b'] }).get('t', 0)?.logEndOffset, [3, 5][home])
+    t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, [3, 5][home])
   }
 })
 
 t.test('future logs that are not assigned to this broker are renamed to -stray', async (t) => {
   const w = new World()
-  const manager = w.open({ dirs: ['/a', '/b'] })
+  const manager = await w.open({ dirs: ['/a', '/b'] })
   manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')
   manager.retainOnly(() => false)
   t.match(w.names('/b').join(), /t-0\.[0-9a-f]{32}-stray/)

@@ -359,7 +359,8 @@ t.test('moving a log while it is read or flushed does not take its directory off
   w.forgetTail()
   const reading = w.log.read(all(w.log, 0))
   const flushing = w.log.flush()
-  w.log.moveTo('/data/t-0.0-delete')
+  w.log.abandon()
+  w.log.relocate('/data/t-0.0-delete')
   await flushing
   t.ok((await reading).bytes)
   t.throws(() => w.append(batch()), { name: 'ProtocolError' })

@@ -16,7 +16,7 @@ function watchRenames(disk: MemoryDisk): string[] {
     if (kind === 'write' || kind === 'truncate' || kind === 'create') unsynced.add(path)
     else if (kind === 'sync') unsynced.delete(path)
     else if (kind === 'rename') {
-      if (unsynced.delete(path) && disk.exists(path.replace(/\.tmp$/, ''))) found.push(path)
+      if (unsynced.delete(path) && disk.exists(path.replace(/(\.next)?\.tmp$/, ''))) found.push(path)
     }
     return undefined
   }
@@ -54,8 +54,8 @@ t.test('no file replaces its older version before it is synced, over several run
     wire.close()
     await broker.stop()
   }
-  t.ok(replaced.has('leader-epoch-checkpoint.tmp'), 'leader epochs were replaced')
-  t.ok(replaced.has('quorum-state.tmp'), 'quorum-state was replaced')
+  t.ok(replaced.has('leader-epoch-checkpoint.next.tmp'), 'leader epochs were replaced')
+  t.ok(replaced.has('quorum-state.next.tmp'), 'quorum-state was replaced')
   t.strictSame(unsafe, [])
 })
 

@@ -80,12 +80,12 @@ export class Node {
     return this.replicas.partition(topic, index)!
   }
 
-  start(): void {
+  async start(): Promise<void> {
     const { time, values } = this.#cluster
     const network = new MemoryNetwork({ timers: time }).host(`b${this.id}`)
     const random = new SeededRandom(this.id)
     const system = new KillableSystem({ clock: time, timers: time, random, disk: this.disk, network })
-    const logs = LogManager.open({ system, dirs: ['/data'], config: values, logger: silentLogger })
+    const logs = await LogManager.start({ system, dirs: ['/data'], config: values, logger: silentLogger })
     const configs = new EffectiveConfig(this.id, {
       topicTable: topicConfig,
       brokerTable: mergeTables(logConfig, replicaConfig),
@@ -155,7 +155,7 @@ export class Node {
     for (const record of records) delta.replay(decodeMetadataRecord(encodeMetadataRecord(record)))
     this.#applied = this.#cluster.records.length
     this.image = delta.apply(this.#applied - 1, 0)
-    this.replicas.apply(delta, this.image)
+    this.replicas.applyChanges(delta.topics.localChanges(this.id), delta.configs, this.image)
   }
 
   /** Handles a request of another broker, with encoding and decoding. */
@@ -244,14 +244,19 @@ export class Cluster {
   image: MetadataImage = EMPTY_IMAGE
   #topics = 0
 
-  constructor(options: { brokers?: number; config?: Partial<BrokerConfigValues>; racks?: boolean } = {}) {
-    const { brokers = 3, racks = false } = options
-    this.values = { ...defaultsOf(mergeTables(logConfig, replicaConfig)), ...options.config }
-    this.write({ type: 'FeatureLevelRecord', version: 0, value: { name: 'metadata.version', featureLevel: 30 } })
+  static async start(options: { brokers?: number; config?: Partial<BrokerConfigValues>; racks?: boolean } = {}) {
+    const { brokers = 3, config = {}, racks = false } = options
+    const cluster = new Cluster(config)
     for (let id = 1; id <= brokers; id++) {
-      this.nodes.push(new Node(id, this))
-      this.start(id, racks ? `r${id}` : null)
+      cluster.nodes.push(new Node(id, cluster))
+      await cluster.start(id, racks ? `r${id}` : null)
     }
+    return cluster
+  }
+
+  private constructor(config: Partial<BrokerConfigValues>) {
+    this.values = { ...defaultsOf(mergeTables(logConfig, replicaConfig)), ...config }
+    this.write({ type: 'FeatureLevelRecord', version: 0, value: { name: 'metadata.version', featureLevel: 30 } })
   }
 
   node(id: number): Node {
@@ -259,8 +264,8 @@ export class Cluster {
   }
 
   /** Starts, registers and unfences a broker. */
-  start(id: number, rack: string | null = this.image.cluster.brokers.get(id)?.rack ?? null): void {
-    this.node(id).start()
+  async start(id: number, rack: string | null = this.image.cluster.brokers.get(id)?.rack ?? null): Promise<void> {
+    await this.node(id).start()
     this.register(id, rack)
     this.fence(id, false)
   }
@@ -503,10 +508,10 @@ export const ROUNDS_MS = 2_000
 
 /** Returns a cluster with topic t (three replicas, min.insync.replicas 2), led by broker 1 and fully in sync. */
 export async function clusterWithTopic(
-  options: ConstructorParameters<typeof Cluster>[0] & { topic?: TopicSpec } = {},
+  options: Parameters<typeof Cluster.start>[0] & { topic?: TopicSpec } = {},
 ): Promise<Cluster> {
   const { topic = {}, ...rest } = options
-  const cluster = new Cluster(rest)
+  const cluster = await Cluster.start(rest)
   cluster.createTopic('t', { ...topic, config: { 'min.insync.replicas': '2', ...topic.config } })
   await cluster.run(ROUNDS_MS)
   return cluster

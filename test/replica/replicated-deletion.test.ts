@@ -34,7 +34,7 @@ t.test('DeleteRecords completes when all live followers have the new log start (
     t.equal((await c.read(node, 3)).errorCode, ErrorCode.NONE)
   }
   await c.node(2).stop()
-  c.start(2)
+  await c.start(2)
   t.equal(c.node(2).partition().log.logStartOffset, 3, 'also after a restart')
 })
 

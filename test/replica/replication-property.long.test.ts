@@ -61,7 +61,7 @@ class Trial {
     else if (each.kind === 'send metadata') this.sendMetadata(node)
     else if (each.kind === 'elect') this.elect(each.id)
     else if (each.kind === 'kill') this.kill(node)
-    else this.start(node)
+    else await this.start(node)
   }
 
   /** Appends at a node that considers itself the leader. */
@@ -112,17 +112,17 @@ class Trial {
     else cluster.change({ isr: rest, leader: rest.find((other) => cluster.node(other).isUp) ?? -1 })
   }
 
-  start(node: Node): void {
+  async start(node: Node): Promise<void> {
     if (node.isUp) return
     node.receivesMetadata = true
-    this.cluster.start(node.id)
+    await this.cluster.start(node.id)
     const { isr, leader } = this.cluster.registration()
     if (leader < 0 && isr.includes(node.id)) this.cluster.change({ leader: node.id })
   }
 
   async heal(): Promise<void> {
     for (const node of this.cluster.nodes) {
-      this.start(node)
+      await this.start(node)
       this.sendMetadata(node)
     }
     this.cluster.resume(...BROKERS)

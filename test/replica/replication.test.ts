@@ -44,7 +44,7 @@ t.test(
     const next = c.append(['d'])
     await c.run(ROUNDS_MS)
     t.equal((await next).baseOffset, 3, 'their offsets are reused')
-    c.start(1)
+    await c.start(1)
     t.equal(c.node(1).partition().log.logEndOffset, 103)
     await c.run(10_000)
     t.same(c.node(1).partition().log.epochs.entries, [
@@ -70,7 +70,7 @@ t.test('after leader changes without writes a diverged log is truncated correctl
   for (const leader of [2, 1, 2]) c.change({ leader, isr: [1, 2] })
   c.resume(1, 2)
   await c.run(ROUNDS_MS)
-  c.start(3)
+  await c.start(3)
   await c.run(ROUNDS_MS)
   t.same(c.node(2).partition().log.epochs.entries, [
     { epoch: 0, startOffset: 0 },
@@ -103,7 +103,7 @@ t.test('after an unclean election a former leader truncates its log to that of t
   c.fence(2, false)
   c.change({ leader: 2, isr: [2] })
   t.match(await c.settled(c.append(['y'], { acks: 1 })), { baseOffset: 0 })
-  c.start(1)
+  await c.start(1)
   await c.run(ROUNDS_MS)
   t.same(c.bytes(1), c.bytes(2))
   t.same(c.registration().isr, [2, 1])
@@ -147,7 +147,7 @@ t.test('a follower retries an unreachable leader', async (t) => {
   const before = c.fetches
   await c.run(10_000)
   t.equal(c.fetches, before, 'no broker to fetch from')
-  c.start(1)
+  await c.start(1)
   const next = c.append(['a'])
   await c.run(ROUNDS_MS)
   t.equal((await next).errorCode, ErrorCode.NONE)
@@ -214,7 +214,7 @@ t.test('the high watermark survives a clean shutdown', async (t) => {
   await c.settled(c.append(['a', 'b'], { acks: 1 }))
   await c.run(ROUNDS_MS)
   await c.node(3).stop()
-  c.node(3).start()
+  await c.node(3).start()
   t.equal(c.node(3).logs.get('t', 0)!.highWatermark, 2)
 })
 
@@ -244,7 +244,7 @@ t.test('a broker fetches the records that it has lost in a power failure', async
   c.node(3).losePower()
   c.fence(3)
   c.change({ isr: [1, 2] })
-  c.start(3)
+  await c.start(3)
   t.ok(c.node(3).partition().log.logEndOffset < 5, 'some records were lost')
   await c.run(ROUNDS_MS)
   t.same(c.bytes(3), c.bytes(1))
@@ -258,13 +258,13 @@ t.test('with flush.messages=1 a follower acknowledges only synced records', asyn
   t.equal((await answer).errorCode, ErrorCode.NONE)
   for (const node of c.nodes) node.losePower()
   for (const node of c.nodes) {
-    node.start()
+    await node.start()
     t.equal(node.logs.get('t', 0)!.logEndOffset, 1)
   }
 })
 
 t.test('a follower does not acknowledge unsynced records to a new leader either', async (t) => {
-  const c = new Cluster()
+  const c = await Cluster.start()
   const syncs = holdSyncs(c.node(2).disk)
   c.createTopic('t', { config: { 'min.insync.replicas': '2', 'flush.messages': '1' } })
   await c.run(ROUNDS_MS)

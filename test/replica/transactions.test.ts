@@ -3,7 +3,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import type { TransactionPartitions, TransactionPartitionsRequest } from '../../src/replica/replica-manager.ts'
 import type { AppendRequest, ProduceResult } from '../../src/replica/types.ts'
-import { batch, World } from './world.ts'
+import { batch, loadLogs, World, type WorldOptions } from './world.ts'
 
 /** First Produce version whose partitions the leader adds, and the newest one that the client adds itself. */
 const [ADDS, VERIFIES, VERIFIES_OLD] = [12, 11, 10]
@@ -37,9 +37,13 @@ class Coordinators implements TransactionPartitions {
 class TransactionWorld extends World {
   readonly coordinators: Coordinators
 
-  constructor(config: ConstructorParameters<typeof World>[0] = {}) {
+  static override async start(options: WorldOptions = {}): Promise<TransactionWorld> {
     const coordinators = new Coordinators()
-    super({ ...config, coordinators })
+    return new TransactionWorld(await loadLogs({ ...options, coordinators }), coordinators)
+  }
+
+  constructor(loaded: Awaited<ReturnType<typeof loadLogs>>, coordinators: Coordinators) {
+    super(loaded)
     this.coordinators = coordinators
     this.createTopic('t', { partitions: 2 })
   }
@@ -76,7 +80,7 @@ interface Sending extends Partial<Omit<AppendRequest, 'entries'>> {
 const OK = { errorCode: ErrorCode.NONE, errorMessage: null }
 
 t.test('a leader adds a partition to the transaction before its first batch, and only then', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const first = w.send(0, { partitions: [0, 1] })
   const { kind, transactionalId, producerId, producerEpoch, partitions } = await w.answer(0, 0)
   t.strictSame([kind, transactionalId, producerId, producerEpoch], ['add', 'mine', 7, 0])
@@ -100,7 +104,7 @@ t.test('a partition that an older client has not added is refused, and nothing i
     [VERIFIES_OLD, ErrorCode.INVALID_TXN_STATE],
     [VERIFIES, ErrorCode.TRANSACTION_ABORTABLE],
   ] as const) {
-    const w = new TransactionWorld()
+    const w = await TransactionWorld.start()
     const sent = w.send(0, { partitions: [0, 1], apiVersion })
     const { kind } = await w.answer(ErrorCode.TRANSACTION_ABORTABLE, ErrorCode.NONE)
     t.equal(kind, 'verify')
@@ -124,14 +128,14 @@ t.test('errors of the coordinator become errors that the producer of that versio
     [ErrorCode.COORDINATOR_NOT_AVAILABLE, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS],
   ]
   for (const [answer, ...wanted] of cases) {
-    const w = new TransactionWorld()
+    const w = await TransactionWorld.start()
     for (const [index, apiVersion] of [VERIFIES, ADDS].entries()) {
       const sent = w.send(0, { apiVersion })
       await w.answer(answer)
       t.match(await sent, [{ errorCode: wanted[index] }], `${answer} in v${apiVersion}`)
     }
   }
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const sent = w.send(0)
   await w.time.settle()
   w.coordinators.questions[0]!.fail()
@@ -140,7 +144,7 @@ t.test('errors of the coordinator become errors that the producer of that versio
 })
 
 t.test('while the previous transaction is ending, a leader retries to add partitions for 100 ms', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const sent = w.send(0)
   await w.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
   t.equal(w.coordinators.questions.length, 0)
@@ -148,7 +152,7 @@ t.test('while the previous transaction is ending, a leader retries to add partit
   await w.answer(ErrorCode.NONE)
   t.match(await sent, [OK])
 
-  const late = new TransactionWorld()
+  const late = await TransactionWorld.start()
   const refused = late.send(0)
   for (let attempt = 0; attempt < 6; attempt++) {
     await late.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
@@ -163,7 +167,7 @@ t.test('while the previous transaction is ending, a leader retries to add partit
 })
 
 t.test('requests of a producer keep their order while the coordinator is asked', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const sent = [w.send(0), w.send(1), w.send(2)]
   const plain = w.produce(batch(['other']))
   t.match(await plain, { baseOffset: 0 }, 'other producers do not wait')
@@ -173,7 +177,7 @@ t.test('requests of a producer keep their order while the coordinator is asked',
 })
 
 t.test('a request fails alone, and the next one of the producer is handled', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const [refused, next] = [w.send(0), w.send(0)]
   await w.answer(ErrorCode.NOT_COORDINATOR)
   await w.answer(ErrorCode.NONE)
@@ -182,7 +186,7 @@ t.test('a request fails alone, and the next one of the producer is handled', asy
 })
 
 t.test('a batch that arrives after the end of its transaction is refused', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const sent = w.send(0, { apiVersion: VERIFIES })
   await w.time.settle()
   t.equal(await w.end(0), ErrorCode.NONE, 'the transaction ends while the coordinator is asked')
@@ -191,7 +195,7 @@ t.test('a batch that arrives after the end of its transaction is refused', async
 })
 
 t.test('a transaction may begin while the marker of the previous one arrives', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const sent = w.send(0, { producerEpoch: 1 })
   await w.time.settle()
   t.equal(await w.end(1, 0, 2), ErrorCode.NONE, 'the marker has the epoch of the next transaction')
@@ -202,7 +206,7 @@ t.test('a transaction may begin while the marker of the previous one arrives', a
 })
 
 t.test('a fenced producer is refused without a question to the coordinator', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   t.equal(await w.end(5), ErrorCode.NONE)
   const sent = w.send(0, { producerEpoch: 4 })
   await w.time.settle()
@@ -211,7 +215,7 @@ t.test('a fenced producer is refused without a question to the coordinator', asy
 })
 
 t.test('markers of an older coordinator or transaction are refused', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   t.equal(await w.end(3, 7), ErrorCode.NONE)
   t.equal(await w.end(3, 6), ErrorCode.TRANSACTION_COORDINATOR_FENCED)
   t.equal(await w.end(2, 7), ErrorCode.INVALID_PRODUCER_EPOCH)
@@ -222,7 +226,7 @@ t.test('markers of an older coordinator or transaction are refused', async (t) =
 })
 
 t.test('with transaction.partition.verification.enable=false partitions are added but not verified', async (t) => {
-  const w = new TransactionWorld({ config: { 'transaction.partition.verification.enable': false } })
+  const w = await TransactionWorld.start({ config: { 'transaction.partition.verification.enable': false } })
   const older = w.send(0, { apiVersion: VERIFIES })
   await w.time.settle()
   t.match(await older, [OK])
@@ -233,7 +237,7 @@ t.test('with transaction.partition.verification.enable=false partitions are adde
 })
 
 t.test('partitions that this broker does not lead are refused, and the others are added', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   w.change('t', 0, { leader: 2 })
   const sent = w.send(0, { partitions: [0, 1, 9] })
   t.match((await w.answer(ErrorCode.NONE)).partitions, [{ partition: 1 }])
@@ -245,7 +249,7 @@ t.test('partitions that this broker does not lead are refused, and the others ar
 })
 
 t.test('a request with batches of two producers fails with INVALID_PRODUCER_ID_MAPPING', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const entries = [1, 2].map((producerId, partition) => ({
     partition,
     records: batch(['v'], { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true }),
@@ -255,7 +259,7 @@ t.test('a request with batches of two producers fails with INVALID_PRODUCER_ID_M
 })
 
 t.test('a malformed batch is refused before its partition is added', async (t) => {
-  const w = new TransactionWorld()
+  const w = await TransactionWorld.start()
   const records = batch(['v'], { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true })
   const sent = w.append([{ records: Buffer.concat([records, records]) }], { transactionalId: 'mine' })
   t.match(await sent, [{ errorCode: ErrorCode.INVALID_RECORD }])

@@ -45,9 +45,35 @@ interface TopicSpec {
   directories?: string[]
 }
 
+export interface WorldOptions {
+  dirs?: string[]
+  config?: Partial<ConfigOf<typeof replicaConfig> & LogConfig>
+  /** Disk of an earlier run. */
+  disk?: MemoryDisk
+  /** True if the metadata has directory ids (KIP-858). */
+  keepsDirectories?: boolean
+  coordinators?: TransactionPartitions
+}
+
+const brokerTable = mergeTables(logConfig, replicaConfig)
+
+export async function loadLogs(options: WorldOptions) {
+  const time = new ManualTime()
+  const disk = options.disk ?? new MemoryDisk({ wallMs: () => time.wallMs() })
+  const values = { ...defaultsOf(brokerTable), ...options.config }
+  const logs = await LogManager.start({
+    system: { clock: time, timers: time, random: new SeededRandom(1), disk },
+    dirs: options.dirs ?? ['/data'],
+    config: values,
+    logger: silentLogger,
+    ...(options.keepsDirectories ? { identity: { nodeId: BROKER_ID } } : {}),
+  })
+  return { options, time, disk, values, logs }
+}
+
 /** A replica manager on a memory disk and a manual clock, fed by metadata records. */
 export class World {
-  readonly time = new ManualTime()
+  readonly time: ManualTime
   readonly disk: MemoryDisk
   readonly logs: LogManager
   readonly replicas: ReplicaManager
@@ -57,34 +83,16 @@ export class World {
   /** Directories of replicas reported to the controller. */
   readonly reported: { topicId: string; index: number; directory: string }[] = []
 
-  constructor(
-    options: {
-      dirs?: string[]
-      config?: Partial<ConfigOf<typeof replicaConfig> & LogConfig>
-      /** Disk of an earlier run. */
-      disk?: MemoryDisk
-      /** True if the metadata has directory ids (KIP-858). */
-      keepsDirectories?: boolean
-      coordinators?: TransactionPartitions
-    } = {},
-  ) {
-    this.disk = options.disk ?? new MemoryDisk({ wallMs: () => this.time.wallMs() })
-    const system = { clock: this.time, timers: this.time, random: new SeededRandom(1), disk: this.disk }
-    const brokerTable = mergeTables(logConfig, replicaConfig)
-    const values = { ...defaultsOf(brokerTable), ...options.config }
-    const effective = new EffectiveConfig(BROKER_ID, {
-      topicTable: topicConfig,
-      brokerTable,
-      given: new Map(),
-      values,
-    })
-    this.logs = LogManager.open({
-      system,
-      dirs: options.dirs ?? ['/data'],
-      config: values,
-      logger: silentLogger,
-      ...(options.keepsDirectories ? { identity: { nodeId: BROKER_ID } } : {}),
-    })
+  static async start(options: WorldOptions = {}): Promise<World> {
+    return new World(await loadLogs(options))
+  }
+
+  constructor({ options, time, disk, values, logs }: Awaited<ReturnType<typeof loadLogs>>) {
+    this.time = time
+    this.disk = disk
+    this.logs = logs
+    const system = { clock: time, timers: time }
+    const effective = new EffectiveConfig(BROKER_ID, { topicTable: topicConfig, brokerTable, given: new Map(), values })
     this.replicas = new ReplicaManager({
       brokerId: BROKER_ID,
       system,
@@ -108,7 +116,9 @@ export class World {
     const delta = new MetadataDelta(this.image)
     for (const record of records) delta.replay(decodeMetadataRecord(encodeMetadataRecord(record)))
     this.image = delta.apply(this.image.offset + records.length, 0)
-    return this.replicas.apply(delta, this.image)
+    const changes = delta.topics.localChanges(BROKER_ID)
+    this.replicas.applyChanges(changes, delta.configs, this.image)
+    return changes
   }
 
   createTopic(name: string, spec: TopicSpec = {}): LocalChanges {

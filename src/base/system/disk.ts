@@ -4,6 +4,7 @@ import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } fro
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './descriptors.ts'
 import { takeLock } from './lock.ts'
 import { removeDirectory, removeFile } from './removal.ts'
+import { retryWhileShared } from './sharing.ts'
 import { afterRead, isShared, stepBytes } from './steps.ts'
 
 /** Returns the disk port for the file systems of this machine. */
@@ -54,7 +55,13 @@ class SystemDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    attempt('rename', from, () => fs.renameSync(from, to))
+    // A directory may be held by reads of this process, which cannot end while it waits.
+    attempt('rename', from, () =>
+      retryWhileShared(
+        () => fs.renameSync(from, to),
+        () => !isDirectory(from),
+      ),
+    )
   }
 
   setModified(file: string, modifiedMs: number): void {

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { maxSegmentFiles } from './descriptors.ts'
+import { retryWhileShared } from './sharing.ts'
 
 /** From this size on, freeing the blocks and cached pages of a file takes long: up to 0.5 s for 1 GiB. */
 const LARGE_BYTES = 16 * 1024 * 1024
@@ -17,7 +18,7 @@ const waiting: number[] = []
 export function removeFile(file: string): void {
   const fd = openIfLarge(file)
   try {
-    fs.unlinkSync(file)
+    retryWhileShared(() => fs.unlinkSync(process.platform === 'win32' ? moveAside(file) : file))
   } finally {
     if (fd !== undefined && waiting.push(fd) === 1) closeNext()
   }
@@ -29,7 +30,22 @@ export function removeDirectory(dir: string): void {
     for (const entry of fs.readdirSync(dir, { withFileTypes: true }))
       if (entry.isFile()) removeFile(path.join(dir, entry.name))
   }
-  fs.rmSync(dir, { recursive: true, force: true })
+  try {
+    fs.rmSync(dir, { recursive: true, force: true })
+  } catch (error) {
+    // On Windows a removed file stays in its directory until it is closed.
+    if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error
+    throw Object.assign(error as Error, { code: 'EBUSY' })
+  }
+}
+
+let movedAside = 0
+
+/** On Windows the name of a removed file stays taken until the file is closed. Returns a name that nothing needs. */
+function moveAside(file: string): string {
+  const aside = path.join(path.dirname(file), `${process.pid}-${movedAside++}.deleted`)
+  fs.renameSync(file, aside)
+  return aside
 }
 
 function openIfLarge(file: string): number | undefined {

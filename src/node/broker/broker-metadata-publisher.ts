@@ -2,7 +2,7 @@ import type { Offset } from '../../base/brand.ts'
 import type { System } from '../../base/ports.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { LocalChanges } from '../../metadata/topics-delta.ts'
+import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
 
 /** Partitions in a slice. Creating the logs of 16 partitions takes some 10 ms. */
 const SLICE_PARTITIONS = 16
@@ -18,6 +18,8 @@ export interface BrokerMetadataPublisherOptions {
   readonly system: Pick<System, 'clock' | 'timers'>
   /** Creates, changes and deletes replicas. `configs` has the resources whose overrides changed. */
   applyToReplicas(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void
+  /** Returns what to wait for before replicas are created, if the directories of deleted ones still have their names. */
+  renaming?(): Promise<unknown> | undefined
   /** Called when all changes of a delta have been applied. */
   applied(delta: MetadataDelta, changes: LocalChanges): void
   onFatal(cause: unknown): void
@@ -86,7 +88,13 @@ export class BrokerMetadataPublisher {
     const startMs = clock.monotonicMs()
     this.#isRunning = true
     while (this.#waiting.length > 0) {
-      this.#applySlice(this.#waiting[0]!)
+      const next = this.#waiting[0]!
+      const renaming = mayCreate(next.slices[0]!) ? this.#options.renaming?.() : undefined
+      if (renaming !== undefined) {
+        void renaming.then(() => this.#continue())
+        return
+      }
+      this.#applySlice(next)
       if (this.#waiting.length > MAX_WAITING || clock.monotonicMs() - startMs < TURN_MS) continue
       timers.soon(() => this.#continue())
       return
@@ -115,18 +123,19 @@ export class BrokerMetadataPublisher {
   }
 }
 
+const mayCreate = ({ leaders, followers }: LocalChanges): boolean => leaders.length + followers.length > 0
+
 function settle(onApplied: readonly (() => void)[]): void {
   for (const resolve of onApplied) resolve()
 }
-
-const NO_CHANGES: LocalChanges = { deletes: [], leaders: [], electedLeaders: [], followers: [] }
 
 /**
  * Returns at least one slice. Deletions come first, since a delta may delete a topic and create one of the same name.
  */
 function slicesOf(changes: LocalChanges): LocalChanges[] {
   const { deletes, leaders, followers } = changes
-  if (deletes.length + leaders.length + followers.length <= SLICE_PARTITIONS) return [changes]
+  const isMixed = deletes.length > 0 && mayCreate(changes)
+  if (!isMixed && deletes.length + leaders.length + followers.length <= SLICE_PARTITIONS) return [changes]
   return [
     ...chunksOf(deletes).map((slice) => ({ ...NO_CHANGES, deletes: slice })),
     ...chunksOf(leaders).map((slice) => ({ ...NO_CHANGES, leaders: slice })),

@@ -97,6 +97,7 @@ export class BrokerPart {
       nodeId: values['node.id'],
       system: resources.system,
       applyToReplicas: (changes, configs, image) => this.replicas.applyChanges(changes, configs, image),
+      renaming: () => resources.logs.renaming,
       applied: (delta, changes) => {
         this.elections.apply(delta, changes)
         if (delta.cluster.brokers.size > 0) this.#peers.brokersChanged()
@@ -122,7 +123,7 @@ export class BrokerPart {
       this.#placed(log) === undefined ? 0 : this.#isAssignedDirectory(log, dirId) ? 2 : 1,
     )
     logs.retainOnly((log) => this.#placed(log) !== undefined)
-    logs.promoteFutures((log, dirId) => this.#isAssignedDirectory(log, dirId))
+    await logs.promoteFutures((log, dirId) => this.#isAssignedDirectory(log, dirId))
     this.#isHosting = true
     loader.subscribe((delta, image) => publisher.publish(delta, image))
     await publisher.settled()

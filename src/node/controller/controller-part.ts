@@ -79,6 +79,7 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         log: measurements.timed(quorum),
         counters: measurements.controller,
         rules: configRules({ topic: topicConfig, broker: brokerConfig }, live.effective),
+        ignoresCase: logs.ignoresCase,
         // Static configs of this node, for keys without a value in the metadata.
         config: setup.config.values,
         system,

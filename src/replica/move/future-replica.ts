@@ -20,6 +20,8 @@ const COPY_BYTES = 1024 * 1024
  *   any      -> ended      cancelled, a log directory failed, or the partition was deleted
  */
 export class FutureReplica implements FutureCopy, FetchTarget {
+  /** How often the copy could not take the place of the log, because a file was open. */
+  busyAttempts = 0
   readonly partition: Partition
   readonly log: Log
   /** Id of the target directory; undefined if the directory has none. */

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { ProtocolError } from '../../../protocol/errors.ts'
-import { DiskError } from '../../base/disk.ts'
+import { DiskError, isBusy } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
 import type { Log } from '../../log/log.ts'
@@ -10,6 +10,10 @@ import type { LogWriter } from '../log-writer.ts'
 import type { Partition } from '../partition.ts'
 import { MoveQuota } from '../replication-quota.ts'
 import { FutureReplica } from './future-replica.ts'
+
+/** Windows renames no directory in which a file is being read or synced. That is waited for, up to a minute. */
+const BUSY_PAUSE_MS = 10
+const MAX_BUSY_ATTEMPTS = 6000
 
 /** Reports the log directories of replicas to the controller (KIP-858). */
 export interface DirectoryReports {
@@ -156,7 +160,7 @@ export class ReplicaMoves {
     if (move.logStartOffset > logStartOffset) this.#options.advanced(move.partition)
     this.#quota.record(bytes)
     if (move.isCaughtUp && !this.#isAgreed(move) && !move.isAssigned) await this.#requestAssignment(move)
-    else if (move.isCaughtUp && this.#isAgreed(move)) this.#replaceLog(move)
+    else if (move.isCaughtUp && this.#isAgreed(move)) await this.#replaceUnlessBusy(move)
     else if (bytes === 0) await move.whenChanged()
   }
 
@@ -182,6 +186,15 @@ export class ReplicaMoves {
     move.assigned()
     const { topicId, index } = move.partition
     this.#options.reports()?.assign({ topicId, index, directory: move.directory! })
+  }
+
+  async #replaceUnlessBusy(move: FutureReplica): Promise<void> {
+    try {
+      this.#replaceLog(move)
+    } catch (error) {
+      if (!isBusy(error) || ++move.busyAttempts > MAX_BUSY_ATTEMPTS) throw error
+      await this.#pause(BUSY_PAUSE_MS)
+    }
   }
 
   /** Replaces the log in one turn of the event loop, so that no record is appended in between. */

@@ -21,16 +21,20 @@ interface Deletion {
  * Deletes records by raising log start offsets (KIP-107). Resolves when all live replicas have done so; after
  * `timeoutMs` the remaining partitions get REQUEST_TIMED_OUT. The caller rejects internal topics.
  */
-export function deleteRecords(
+export async function deleteRecords(
   manager: ReplicaManager,
   timeoutMs: number,
   entries: readonly DeleteRecordsEntry[],
 ): Promise<DeleteRecordsResult[]> {
-  return new Promise((resolve) => {
-    const deletions: Deletion[] = []
-    const results = entries.map((entry) => deleteFrom(manager, entry, deletions))
-    new PartitionWait(deletions, isReplicated, () => resolve(results)).start(manager.deletions, timeoutMs)
+  const deletions: Deletion[] = []
+  const results = entries.map((entry) => deleteFrom(manager, entry, deletions))
+  const saved = deletions.map(({ partition }) => partition.log.logStartSaved)
+  await new Promise<void>((resolve) => {
+    new PartitionWait(deletions, isReplicated, () => resolve()).start(manager.deletions, timeoutMs)
   })
+  // Without the checkpoint a crash would bring the records back.
+  await Promise.all(saved)
+  return results
 }
 
 /** Raises the log start offset on this broker. Adds to `deletions` if that succeeds. */

@@ -18,15 +18,17 @@ class World {
   readonly time = new ManualTime()
   readonly disk = new MemoryDisk({ wallMs: () => this.time.wallMs() })
   readonly warnings: [message: string, fields: object][] = []
-  logs: LogManager
+  logs!: LogManager
 
-  constructor(keys: Partial<LogConfig> = {}) {
-    this.logs = this.open(keys)
+  static async start(keys: Partial<LogConfig> = {}): Promise<World> {
+    const world = new World()
+    world.logs = await world.open(keys)
+    return world
   }
 
-  open(keys: Partial<LogConfig> = {}): LogManager {
+  open(keys: Partial<LogConfig> = {}): Promise<LogManager> {
     const warn = (message: string, fields: object) => void this.warnings.push([message, fields])
-    return LogManager.open({
+    return LogManager.start({
       system: { clock: this.time, timers: this.time, random: new SeededRandom(7), disk: this.disk },
       dirs: ['/data'],
       config: { ...defaultsOf(logConfig), ...keys },
@@ -53,7 +55,7 @@ class World {
 }
 
 t.test('logs are compacted when enough of them is new, the one with most new records first', async (t) => {
-  const w = new World()
+  const w = await World.start()
   const [a, b, c] = [w.create('a'), w.create('b'), w.create('c', {})]
   for (const log of [a, b, c]) w.fill(log, 'xyxyxyxy')
   await w.time.run(BACKOFF_MS - 1)
@@ -69,7 +71,7 @@ t.test('logs are compacted when enough of them is new, the one with most new rec
 })
 
 t.test('a full disk and damaged records do not keep other logs from being compacted', async (t) => {
-  const w = new World()
+  const w = await World.start()
   const [full, damaged, fine] = [w.create('full'), w.create('damaged'), w.create('fine')]
   for (const log of [full, damaged, fine]) w.fill(log, 'xyxyxyxy')
   await w.time.settle()
@@ -93,7 +95,7 @@ t.test('a full disk and damaged records do not keep other logs from being compac
 })
 
 t.test('retention removes the old segments of every log, those of compacted ones after a compaction', async (t) => {
-  const w = new World({ 'log.retention.check.interval.ms': 60_000 })
+  const w = await World.start({ 'log.retention.check.interval.ms': 60_000 })
   const old = w.create('old', { 'retention.ms': 10_000 })
   const both = w.create('both', { 'cleanup.policy': ['compact', 'delete'], 'retention.ms': 10_000 })
   for (const log of [old, both]) w.fill(log, 'xyz')
@@ -109,7 +111,7 @@ t.test('retention removes the old segments of every log, those of compacted ones
 })
 
 t.test('without log.cleaner.enable nothing is compacted', async (t) => {
-  const w = new World({ 'log.cleaner.enable': false })
+  const w = await World.start({ 'log.cleaner.enable': false })
   const log = w.create('a')
   w.fill(log, 'xyxyxyxy')
   await w.time.run(BACKOFF_MS * 3)
@@ -117,11 +119,11 @@ t.test('without log.cleaner.enable nothing is compacted', async (t) => {
 })
 
 t.test('nothing is removed after a start until the configuration of the topic is known', async (t) => {
-  const w = new World()
+  const w = await World.start()
   const config = { 'retention.ms': -1 }
   w.fill(w.create('a', config), 'xyz')
   await w.logs.shutdown()
-  w.logs = w.open({ 'log.retention.ms': 1000, 'log.retention.check.interval.ms': 60_000 })
+  w.logs = await w.open({ 'log.retention.ms': 1000, 'log.retention.check.interval.ms': 60_000 })
   await w.time.run(10 * 60_000)
   t.equal(w.logs.get('a', 0)!.logStartOffset, 0, 'the broker waits for the controllers')
   const log = w.create('a', config)
@@ -133,7 +135,7 @@ t.test('nothing is removed after a start until the configuration of the topic is
 })
 
 t.test('a log is not compacted while it is copied to another directory', async (t) => {
-  const w = new World()
+  const w = await World.start()
   const log = w.create('a')
   w.fill(log, 'xyxyxyxy')
   w.logs.createFuture(log, '/data')

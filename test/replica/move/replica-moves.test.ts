@@ -14,7 +14,7 @@ const SMALL = { 'internal.segment.bytes': '1500' }
 
 /** Returns a broker that leads partition 0 of topic t, with its replica in /a. The metadata has directory ids. */
 async function world(config: Record<string, string> = {}): Promise<World> {
-  const w = new World({ dirs: DIRS, keepsDirectories: true })
+  const w = await World.start({ dirs: DIRS, keepsDirectories: true })
   w.logs.requestDir('t', 0, '/a')
   w.createTopic('t', { replicas: [1, 2], isr: [1], config })
   assignDirectory(w, 'a')
@@ -97,7 +97,7 @@ t.test('a move copies the log, reports the new directory, catches up and replace
 })
 
 t.test('without directory ids in the metadata a move is not reported', async (t) => {
-  const w = new World({ dirs: DIRS })
+  const w = await World.start({ dirs: DIRS })
   w.logs.requestDir('t', 0, '/a')
   w.createTopic('t')
   await fill(w, 3)
@@ -347,7 +347,7 @@ t.test('replicas move one at a time, in order of topic names, within the configu
     'num.replica.alter.log.dirs.threads': 1,
     'replica.alter.log.dirs.io.max.bytes.per.second': 100_000,
   }
-  const w = new World({ dirs: DIRS, config })
+  const w = await World.start({ dirs: DIRS, config })
   for (const topic of ['b', 'd', 'a']) {
     w.logs.requestDir(topic, 0, '/a')
     w.createTopic(topic, { config: { 'internal.segment.bytes': '50000' } })
@@ -370,12 +370,12 @@ t.test('replicas move one at a time, in order of topic names, within the configu
 })
 
 /** Starts the broker again on the same disk. The metadata has the replica in `dir`. */
-function restarted(w: World, dir: string, crash: 'written' | 'synced' | undefined): World {
+async function restarted(w: World, dir: string, crash: 'written' | 'synced' | undefined): Promise<World> {
   if (crash) w.disk.crash(crash)
-  const next = new World({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
+  const next = await World.start({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
   const home = idOf(next, dir)
   next.logs.retainOnly(({ topicId }) => topicId === w.idOf('t'))
-  next.logs.promoteFutures((_log, id) => id === home)
+  await next.logs.promoteFutures((_log, id) => id === home)
   next.createTopic('t', { replicas: [1, 2], isr: [1], directories: [home, home], config: SMALL })
   return next
 }
@@ -388,7 +388,7 @@ t.test('a restarted broker continues a move, before and after the metadata has t
     await w.time.settle()
     w.replicas.moves.close()
     await fill(w, 20, 100)
-    const next = restarted(w, hasAgreed ? 'b' : 'a', 'written')
+    const next = await restarted(w, hasAgreed ? 'b' : 'a', 'written')
     t.equal(dirOf(next), '/a')
     await next.time.settle()
     t.same(asked(next), hasAgreed ? [] : ['/b'])
@@ -409,7 +409,7 @@ t.test('a power failure that leaves a gap in the copy costs a move no record', a
   w.replicas.moves.close()
   const second = w.logs.future('t', 0)!.segments[1]!
   w.disk.open(second.path).truncate(0)
-  const next = restarted(w, 'a', 'written')
+  const next = await restarted(w, 'a', 'written')
   t.equal(next.logs.future('t', 0)?.gapOffset, second.baseOffset)
   await next.time.settle()
   await completeMove(t, next, numbered(100))
@@ -421,7 +421,7 @@ t.test('a follower with a gap moves when the gap is gone', async (t) => {
   const second = w.partition('t').log.segments[1]!
   w.disk.open(second.path).truncate(0)
   w.disk.crash('written')
-  const next = new World({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
+  const next = await World.start({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
   const home = idOf(next, 'a')
   next.createTopic('t', { replicas: [2, 1], isr: [2], leader: 2, directories: [home, home], config: SMALL })
   t.equal(next.partition('t').log.gapOffset, second.baseOffset)
@@ -475,7 +475,7 @@ t.test('a broker killed at any step of a move restarts with all acknowledged rec
     for (; ; at++) {
       const { w, acknowledged, agreed, isOver } = await moveOnFailingDisk(at, config)
       if (isOver) break
-      const wrong = await problem(restarted(w, agreed ? 'b' : 'a', crash), acknowledged)
+      const wrong = await problem(await restarted(w, agreed ? 'b' : 'a', crash), acknowledged)
       if (wrong !== undefined) t.fail(`killed at operation ${at} (${crash}): ${wrong}`)
     }
     t.ok(at > 50, `${at} steps`)

@@ -10,14 +10,14 @@ import { batch, offsets, World } from '../world.ts'
 
 const EMPTY = Buffer.alloc(0)
 
-function world(...args: Parameters<World['createTopic']>[1][]): World {
-  const made = new World()
+async function world(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
+  const made = await World.start()
   made.createTopic('t', args[0])
   return made
 }
 
 t.test('acks other than -1, 0 and 1 are rejected for each partition that has no other error', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   const results = await w.append([{ records: batch(['a']) }, { partition: 1, records: EMPTY }], { acks: 2 })
   t.same(
     results.map(({ errorCode, errorMessage, baseOffset }) => [errorCode, errorMessage, baseOffset]),
@@ -30,7 +30,7 @@ t.test('acks other than -1, 0 and 1 are rejected for each partition that has no 
 })
 
 t.test('an unknown topic or partition is refused, and the others are appended', async (t) => {
-  const w = world()
+  const w = await world()
   const appended = w.append([
     { topic: 'nowhere', records: batch(['a']) },
     { partition: 7, records: batch(['b']) },
@@ -49,7 +49,7 @@ t.test('an unknown topic or partition is refused, and the others are appended', 
 })
 
 t.test('from Produce v3 on a partition takes exactly one batch of magic 2, and zstd from v7 on', async (t) => {
-  const w = world()
+  const w = await world()
   const code = async (records: Buffer, apiVersion: number) => {
     const appended = w.append([{ records }], { apiVersion })
     await w.time.settle()
@@ -74,13 +74,13 @@ t.test('from Produce v3 on a partition takes exactly one batch of magic 2, and z
 })
 
 t.test('Produce v0 to v2 without a complete message succeeds with base offset -1', async (t) => {
-  const w = world()
+  const w = await world()
   const [result] = await w.append([{ records: EMPTY }], { apiVersion: 2 })
   t.match(result, { errorCode: ErrorCode.NONE, baseOffset: -1 })
 })
 
 t.test('an invalid size or magic in a first batch fails all partitions with CORRUPT_MESSAGE', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   const bad = batch(['a'])
   bad[16] = 9
   const results = await w.append([{ records: batch(['a']) }, { partition: 1, records: bad }])
@@ -93,7 +93,7 @@ t.test('an invalid size or magic in a first batch fails all partitions with CORR
 })
 
 t.test('a wrong checksum fails only its partition, without a log start offset', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   const bad = batch(['a'])
   bad[bad.length - 1]! ^= 1
   const appended = w.append([{ records: bad }, { partition: 1, records: batch(['a']) }])
@@ -105,7 +105,7 @@ t.test('a wrong checksum fails only its partition, without a log start offset', 
 })
 
 t.test('a follower answers NOT_LEADER_OR_FOLLOWER, with the leader from Produce v10 on', async (t) => {
-  const w = world({ replicas: [2, 1], leader: 2, leaderEpoch: 4 })
+  const w = await world({ replicas: [2, 1], leader: 2, leaderEpoch: 4 })
   const [old] = await w.append([{ records: batch(['a']) }], { apiVersion: 9 })
   t.equal(old!.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
   t.equal(old!.currentLeader, undefined)
@@ -114,13 +114,13 @@ t.test('a follower answers NOT_LEADER_OR_FOLLOWER, with the leader from Produce 
 })
 
 t.test('a partition without a replica on this broker is answered with NOT_LEADER_OR_FOLLOWER', async (t) => {
-  const w = world({ replicas: [2, 3], leader: 2 })
+  const w = await world({ replicas: [2, 3], leader: 2 })
   const [result] = await w.append([{ records: batch(['a']) }])
   t.match(result, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, currentLeader: { leaderId: 2, leaderEpoch: 0 } })
 })
 
 t.test('with too few in-sync replicas acks=-1 is refused before the append, and acks=1 is accepted', async (t) => {
-  const w = world({ replicas: [1, 2], isr: [1], config: { 'min.insync.replicas': '2' } })
+  const w = await world({ replicas: [1, 2], isr: [1], config: { 'min.insync.replicas': '2' } })
   const [refused] = await w.append([{ records: batch(['a']) }], { acks: -1 })
   t.match(refused, { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, baseOffset: -1, logStartOffset: 0 })
   t.equal(w.partition('t').log.logEndOffset, 0)
@@ -128,7 +128,7 @@ t.test('with too few in-sync replicas acks=-1 is refused before the append, and 
 })
 
 t.test('records stay uncommitted if the ISR shrinks below min.insync.replicas while acks=-1 waits', async (t) => {
-  const w = world({ replicas: [1, 2, 3], config: { 'min.insync.replicas': '2' } })
+  const w = await world({ replicas: [1, 2, 3], config: { 'min.insync.replicas': '2' } })
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   await w.time.settle()
   await w.fetch([{ fetchOffset: 0, currentLeaderEpoch: 0 }], { replicaId: 2 })
@@ -149,7 +149,7 @@ t.test('records stay uncommitted if the ISR shrinks below min.insync.replicas wh
 })
 
 t.test('records committed by too small an ISR are answered with NOT_ENOUGH_REPLICAS_AFTER_APPEND', async (t) => {
-  const w = world({ partitions: 2, replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
+  const w = await world({ partitions: 2, replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
   const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
   await w.produce(sent())
   await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
@@ -162,7 +162,7 @@ t.test('records committed by too small an ISR are answered with NOT_ENOUGH_REPLI
 })
 
 t.test('uncommitted records of acks=-1 fail with REQUEST_TIMED_OUT, and stay in the log', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   const appended = w.append([{ records: batch(['a']) }], { acks: -1, timeoutMs: 100 })
   await w.time.run(99)
   t.equal(w.replicas.produces.size, 1)
@@ -173,7 +173,7 @@ t.test('uncommitted records of acks=-1 fail with REQUEST_TIMED_OUT, and stay in 
 })
 
 t.test('acks=0 completes after the write, with the errors of partitions', async (t) => {
-  const w = world()
+  const w = await world()
   const appended = w.append([{ records: batch(['a']) }, { topic: 'nowhere', records: batch(['a']) }], { acks: 0 })
   t.equal(w.partition('t').highWatermark, 0)
   await w.time.settle()
@@ -182,12 +182,12 @@ t.test('acks=0 completes after the write, with the errors of partitions', async 
 })
 
 t.test('acks=0 fails for a partition led by another broker, so that the connection can be closed', async (t) => {
-  const w = world({ replicas: [2, 1], leader: 2 })
+  const w = await world({ replicas: [2, 1], leader: 2 })
   t.match(await w.append([{ records: batch(['a']) }], { acks: 0 }), [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }])
 })
 
 t.test('acks=1 completes when the records are in the file', async (t) => {
-  const w = world()
+  const w = await world()
   let answered = false
   const appended = w.append([{ records: batch(['a']) }]).then((results) => {
     answered = true
@@ -204,7 +204,7 @@ t.test('acks=1 completes when the records are in the file', async (t) => {
 })
 
 t.test('appends of one turn of the event loop share one write', async (t) => {
-  const w = world()
+  const w = await world()
   let writes = 0
   await w.produce(batch(['first']))
   w.disk.hook = ({ kind, path }) => {
@@ -222,7 +222,7 @@ t.test('appends of one turn of the event loop share one write', async (t) => {
 })
 
 t.test('acks=-1 waits for the followers in the ISR', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   let answered = false
   const appended = w.append([{ records: batch(['a', 'b']) }], { acks: -1 }).then((results) => {
     answered = true
@@ -237,12 +237,12 @@ t.test('acks=-1 waits for the followers in the ISR', async (t) => {
 })
 
 t.test('with LogAppendTime the response has the time of the broker', async (t) => {
-  const w = world({ config: { 'message.timestamp.type': 'LogAppendTime' } })
+  const w = await world({ config: { 'message.timestamp.type': 'LogAppendTime' } })
   t.match(await w.produce(batch(['a'], { timestamp: 5 })), { errorCode: 0, logAppendTimeMs: w.time.wallMs() })
 })
 
 t.test('records with an invalid timestamp are listed in the response', async (t) => {
-  const w = world({ config: { 'message.timestamp.before.max.ms': '1000' } })
+  const w = await world({ config: { 'message.timestamp.before.max.ms': '1000' } })
   const result = await w.produce(batch(['a'], { timestamp: 5 }))
   t.match(result, { errorCode: ErrorCode.INVALID_TIMESTAMP, baseOffset: -1, logStartOffset: 0 })
   t.equal(result.recordErrors[0]?.batchIndex, 0)
@@ -250,7 +250,7 @@ t.test('records with an invalid timestamp are listed in the response', async (t)
 })
 
 t.test('a batch larger than max.message.bytes fails with MESSAGE_TOO_LARGE', async (t) => {
-  const w = world({ config: { 'max.message.bytes': '1000' } })
+  const w = await world({ config: { 'max.message.bytes': '1000' } })
   t.match(await w.produce(batch(2000)), {
     errorCode: ErrorCode.MESSAGE_TOO_LARGE,
     logStartOffset: -1,
@@ -259,7 +259,7 @@ t.test('a batch larger than max.message.bytes fails with MESSAGE_TOO_LARGE', asy
 })
 
 t.test('a duplicate batch is answered with its first offset, also within one turn of the event loop', async (t) => {
-  const w = world()
+  const w = await world()
   const sent = () => batch(['a', 'b'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
   const appended = [w.append([{ records: sent() }]), w.append([{ records: sent() }], { acks: -1 })]
   await w.time.settle()
@@ -273,14 +273,14 @@ t.test('a duplicate batch is answered with its first offset, also within one tur
 })
 
 t.test('a gap in the sequence numbers is refused with OUT_OF_ORDER_SEQUENCE_NUMBER', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
   const result = await w.produce(batch(['b'], { producerId: 7, producerEpoch: 0, baseSequence: 5 }))
   t.match(result, { errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, baseOffset: -1, logStartOffset: 0 })
 })
 
 t.test('records can be appended by topic id', async (t) => {
-  const w = world()
+  const w = await world()
   const topicId = w.idOf('t')
   const appended = w.append([
     { topic: '', topicId, records: batch(['a']) },
@@ -296,7 +296,7 @@ t.test('records can be appended by topic id', async (t) => {
 })
 
 t.test('after a topic is created again its old id is unknown, and the new log is empty', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a']))
   const old = w.idOf('t')
   w.apply(w.deleteRecord('t'), ...w.topicRecords('t'))
@@ -307,7 +307,7 @@ t.test('after a topic is created again its old id is unknown, and the new log is
 })
 
 t.test('acks=-1 fails with NOT_LEADER_OR_FOLLOWER if the broker loses leadership', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   await w.time.settle()
   w.change('t', 0, { leader: 2 })
@@ -317,7 +317,7 @@ t.test('acks=-1 fails with NOT_LEADER_OR_FOLLOWER if the broker loses leadership
 })
 
 t.test('acks=-1 fails with UNKNOWN_TOPIC_OR_PARTITION if the topic is deleted', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   await w.time.settle()
   w.apply(w.deleteRecord('t'))
@@ -326,7 +326,7 @@ t.test('acks=-1 fails with UNKNOWN_TOPIC_OR_PARTITION if the topic is deleted', 
 })
 
 t.test('an append fails if the topic is deleted before the records are written', async (t) => {
-  const w = world()
+  const w = await world()
   const appended = w.append([{ records: batch(['a']) }])
   w.apply(w.deleteRecord('t'))
   await w.time.settle()
@@ -334,7 +334,7 @@ t.test('an append fails if the topic is deleted before the records are written',
 })
 
 t.test('a failed write answers all its appends, and later ones, with KAFKA_STORAGE_ERROR', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   await w.produce(batch(['kept']))
   const parked = w.fetch([{ fetchOffset: 1 }], { maxWaitMs: 1000 })
   w.breakDisk('ENOSPC')
@@ -356,7 +356,7 @@ t.test('a failed write answers all its appends, and later ones, with KAFKA_STORA
 t.test(
   'a disk failure while a segment is rolled fails all appends of the request with KAFKA_STORAGE_ERROR',
   async (t) => {
-    const w = world({ partitions: 2, config: { 'internal.segment.bytes': '100' } })
+    const w = await world({ partitions: 2, config: { 'internal.segment.bytes': '100' } })
     await w.produce(batch(['kept']))
     w.disk.hook = ({ kind, path }) =>
       kind === 'write' && path.endsWith('.timeindex') ? new DiskError('ENOSPC', 'write: ENOSPC') : undefined
@@ -370,7 +370,7 @@ t.test(
 )
 
 t.test('with flush.messages=1 records are acknowledged and readable only after the sync', async (t) => {
-  const w = world({ config: { 'flush.messages': '1' } })
+  const w = await world({ config: { 'flush.messages': '1' } })
   const before = w.partition('t').highWatermark
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   w.time.advance(0)
@@ -385,7 +385,7 @@ t.test('with flush.messages=1 records are acknowledged and readable only after t
 })
 
 t.test('the failure of one log directory does not affect the other', async (t) => {
-  const w = new World({ dirs: ['/one', '/two'] })
+  const w = await World.start({ dirs: ['/one', '/two'] })
   w.createTopic('t', { partitions: 2 })
   const dirs = [0, 1].map((index) => w.partition('t', index).log.dir)
   t.not(dirs[0]!.slice(0, 4), dirs[1]!.slice(0, 4))
@@ -397,7 +397,7 @@ t.test('the failure of one log directory does not affect the other', async (t) =
 })
 
 t.test('batches of a coordinator are not validated like those of clients, and can be read back', async (t) => {
-  const w = world()
+  const w = await world()
   const sent = [batch(['a', 'b']), batch(['c'])]
   for (const records of sent) {
     const appended = w.append([{ records }], { origin: 'coordinator', acks: -1 })
@@ -416,7 +416,7 @@ t.test('batches of a coordinator are not validated like those of clients, and ca
 })
 
 t.test('a new coordinator also reads records that it replicated just before but had not written', async (t) => {
-  const w = new World()
+  const w = await World.start()
   w.createTopic('t', { replicas: [1, 2], leader: 2 })
   const { log } = w.partition('t')
   log.appendAsFollower(batch(['a', 'b']), { leaderEpoch: 0 })
@@ -429,7 +429,7 @@ t.test('a new coordinator also reads records that it replicated just before but 
 })
 
 t.test('apply returns the changes for this broker', async (t) => {
-  const w = new World()
+  const w = await World.start()
   const created = w.createTopic('t', { replicas: [1, 2] })
   t.equal(created.electedLeaders.length, 1)
   t.equal(w.change('t', 0, { leader: 2 }).followers.length, 1)
@@ -438,7 +438,7 @@ t.test('apply returns the changes for this broker', async (t) => {
 })
 
 t.test('a deleted topic leaves a -delete directory, and its name can be used again at once', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a']))
   w.apply(w.deleteRecord('t'), ...w.topicRecords('t'))
   const names = w.disk.list('/data').map(({ name }) => name)
@@ -447,7 +447,7 @@ t.test('a deleted topic leaves a -delete directory, and its name can be used aga
 })
 
 t.test('a log of an earlier topic with the same name is renamed to -stray', async (t) => {
-  const w = new World()
+  const w = await World.start()
   w.logs.getOrCreate('t', 0, 'BBBBBBBBBBBBBBBBBBBBBA', defaultsOf(topicConfig))
   w.createTopic('t')
   t.match(await w.produce(batch(['a'])), { errorCode: 0, baseOffset: 0 })
@@ -456,7 +456,7 @@ t.test('a log of an earlier topic with the same name is renamed to -stray', asyn
 })
 
 t.test('a replica whose directory cannot be created is answered with KAFKA_STORAGE_ERROR', async (t) => {
-  const w = new World()
+  const w = await World.start()
   w.disk.hook = ({ kind }) => (kind === 'create' ? new DiskError('EIO', 'create: EIO') : undefined)
   w.createTopic('t')
   t.match(await w.append([{ records: batch(['a']) }]), [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }])
@@ -466,7 +466,7 @@ t.test('a replica whose directory cannot be created is answered with KAFKA_STORA
 })
 
 t.test('a disk that fails during a deletion takes the replica offline, but does not stop the broker', async (t) => {
-  const w = world()
+  const w = await world()
   w.disk.hook = ({ kind }) => (kind === 'rename' ? new DiskError('EIO', 'rename: EIO') : undefined)
   w.change('t', 0, { leader: 1 })
   t.match(await w.fetchOne(), { errorCode: ErrorCode.NONE }, 'a new leader epoch alone writes nothing')
@@ -475,14 +475,14 @@ t.test('a disk that fails during a deletion takes the replica offline, but does 
 })
 
 t.test('a changed topic config applies from the next append on', async (t) => {
-  const w = world()
+  const w = await world()
   t.equal((await w.produce(batch(2000))).errorCode, 0)
   w.setTopicConfig('t', 'max.message.bytes', '1000')
   t.equal((await w.produce(batch(2000))).errorCode, ErrorCode.MESSAGE_TOO_LARGE)
 })
 
 t.test('a request may contain a partition twice', async (t) => {
-  const w = world()
+  const w = await world()
   const appended = w.append([{ records: batch(['a']) }, { records: batch(['b']) }], { acks: -1 })
   await w.time.settle()
   t.match(await appended, [{ baseOffset: 0 }, { baseOffset: 1 }])
@@ -493,7 +493,7 @@ t.test('a request may contain a partition twice', async (t) => {
 })
 
 t.test('an empty append completes at once', async (t) => {
-  const w = world()
+  const w = await world()
   t.same(await w.append([]), [])
   t.same(
     await w

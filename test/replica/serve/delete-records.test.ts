@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { batch, World } from '../world.ts'
 
 async function filled(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
-  const w = new World()
+  const w = await World.start()
   w.createTopic('t', args[0])
   for (let i = 0; i < 10; i++) await w.produce(batch(Array(10).fill('x')))
   return w
@@ -19,6 +19,14 @@ t.test('records below the new log start cannot be read, and their files are kept
   t.equal((await w.listOne(-2)).offset, 50)
   t.match(await w.fetchOne({ fetchOffset: 50 }), { errorCode: 0, logStartOffset: 50 })
   t.ok(w.disk.exists('/data/t-0/00000000000000000000.log'))
+})
+
+t.test('deleted records stay deleted after a power failure right after the response', async (t) => {
+  const w = await filled()
+  await w.partition('t').log.flush()
+  await deleteTo(w, 50)
+  w.disk.crash('synced')
+  t.equal((await World.start({ disk: w.disk })).logs.get('t', 0)!.logStartOffset, 50)
 })
 
 t.test('DeleteRecords to -1 deletes up to the high watermark, and other offsets outside the log fail', async (t) => {

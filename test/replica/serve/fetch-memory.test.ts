@@ -45,7 +45,7 @@ t.test('a response gets only what is left of its share', async (t) => {
 })
 
 t.test('without free memory consumers get a small response and followers a complete one', async (t) => {
-  const w = new World()
+  const w = await World.start()
   w.createTopic('replicated', { partitions: 2, replicas: [BROKER_ID, 2] })
   w.createTopic('alone', { partitions: 2 })
   for (const topic of ['replicated', 'alone']) {
@@ -72,7 +72,7 @@ t.test('without free memory consumers get a small response and followers a compl
 })
 
 t.test('without free memory the limits of Fetch v2 stay the same', async (t) => {
-  const w = new World()
+  const w = await World.start()
   w.createTopic('t')
   for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
   w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)

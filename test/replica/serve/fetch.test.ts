@@ -8,8 +8,8 @@ import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { FetchPartitionResult } from '../../../src/replica/types.ts'
 import { batch, batchOf, offsets, size, World } from '../world.ts'
 
-function world(...args: Parameters<World['createTopic']>[1][]): World {
-  const made = new World()
+async function world(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
+  const made = await World.start()
   made.createTopic('t', args[0])
   return made
 }
@@ -24,7 +24,7 @@ function watch<T>(promise: Promise<T>) {
 }
 
 t.test('fetch.max.bytes limits the response', async (t) => {
-  const w = new World({ config: { 'fetch.max.bytes': 1024 } })
+  const w = await World.start({ config: { 'fetch.max.bytes': 1024 } })
   w.createTopic('t')
   for (let i = 0; i < 4; i++) await w.produce(batchOf(1000))
   t.equal(size((await w.fetchOne()).records), 1024)
@@ -33,7 +33,7 @@ t.test('fetch.max.bytes limits the response', async (t) => {
 })
 
 t.test('from Fetch v3 on the first partition with data returns a whole batch, whatever the limits', async (t) => {
-  const w = world({ partitions: 2, config: { 'max.message.bytes': '6000000' } })
+  const w = await world({ partitions: 2, config: { 'max.message.bytes': '6000000' } })
   await w.produce(batchOf(5_000_000), { partition: 1 })
   const asked = [{ partition: 0 }, { partition: 1, partitionMaxBytes: 10 }]
   const [empty, full] = await w.fetch(asked, { maxBytes: 1000 })
@@ -42,7 +42,7 @@ t.test('from Fetch v3 on the first partition with data returns a whole batch, wh
 })
 
 t.test('later partitions get the remaining bytes, possibly with an incomplete last batch', async (t) => {
-  const w = world({ partitions: 3 })
+  const w = await world({ partitions: 3 })
   for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
   const asked = [0, 1, 2].map((partition) => ({ partition }))
   const sizes = async (maxBytes: number, more = {}) =>
@@ -55,7 +55,7 @@ t.test('later partitions get the remaining bytes, possibly with an incomplete la
 })
 
 t.test('Fetch v0 to v2 returns a fragment of a batch that exceeds the limit', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batchOf(1000))
   const { records } = await w.fetchOne({ partitionMaxBytes: 300 }, { apiVersion: 2, maxBytes: 2147483647 })
   t.equal(size(records), 300)
@@ -64,7 +64,7 @@ t.test('Fetch v0 to v2 returns a fragment of a batch that exceeds the limit', as
 })
 
 t.test('records start with the batch that contains the fetch offset', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a', 'b', 'c']))
   await w.produce(batch(['d', 'e']))
   t.same(offsets((await w.fetchOne({ fetchOffset: 2 })).records), [0, 3])
@@ -72,7 +72,7 @@ t.test('records start with the batch that contains the fetch offset', async (t) 
 })
 
 t.test('fetched bytes equal the produced ones, except for base offset and leader epoch', async (t) => {
-  const w = world({ leaderEpoch: 3 })
+  const w = await world({ leaderEpoch: 3 })
   const sent = batch(['a', 'b'], { codec: Codec.GZIP })
   const copy = Buffer.from(sent)
   await w.produce(batch(['x']))
@@ -84,7 +84,7 @@ t.test('fetched bytes equal the produced ones, except for base offset and leader
 })
 
 t.test('a fetch is answered at once without a wait time, without partitions, or with enough bytes', async (t) => {
-  const w = world()
+  const w = await world()
   t.match(await w.fetchOne({}, { maxWaitMs: 0 }), { errorCode: 0, records: [] })
   t.same(await w.fetch([], { maxWaitMs: 1000 }), [])
   t.match(await w.fetchOne({}, { maxWaitMs: 1000, minBytes: 0 }), { records: [] })
@@ -94,13 +94,13 @@ t.test('a fetch is answered at once without a wait time, without partitions, or 
 })
 
 t.test('a fetch with an error is answered at once', async (t) => {
-  const w = world()
+  const w = await world()
   const results = await w.fetch([{}, { topic: 'nowhere' }], { maxWaitMs: 1000 })
   t.match(results, [{ errorCode: 0 }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, highWatermark: -1 }])
 })
 
 t.test('a fetch at the high watermark is answered empty after the maximum wait', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a']))
   const fetched = watch(w.fetch([{ fetchOffset: 1 }], { maxWaitMs: 500 }))
   await w.time.run(499)
@@ -111,7 +111,7 @@ t.test('a fetch at the high watermark is answered empty after the maximum wait',
 })
 
 t.test('an append completes a parked fetch when it is written', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   const fetched = watch(w.fetch([{ partition: 0 }, { partition: 1 }], { maxWaitMs: 500 }))
   w.append([{ partition: 1, records: batch(['a']) }])
   await Promise.resolve()
@@ -124,7 +124,7 @@ t.test('an append completes a parked fetch when it is written', async (t) => {
 })
 
 t.test('the minimum size of a response counts the bytes of all partitions', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   await w.produce(batchOf(100), { partition: 0 })
   const fetched = watch(w.fetch([{ partition: 0 }, { partition: 1 }], { maxWaitMs: 500, minBytes: 350 }))
   await w.produce(batchOf(100), { partition: 1 })
@@ -138,7 +138,7 @@ t.test('the minimum size of a response counts the bytes of all partitions', asyn
 })
 
 t.test('bytes above the limit of a partition do not count for the minimum size', async (t) => {
-  const w = world()
+  const w = await world()
   const fetched = watch(w.fetch([{ partitionMaxBytes: 150 }], { maxWaitMs: 500, minBytes: 200 }))
   for (let i = 0; i < 5; i++) await w.produce(batchOf(100))
   t.equal(fetched.value, undefined)
@@ -147,7 +147,7 @@ t.test('bytes above the limit of a partition do not count for the minimum size',
 })
 
 t.test('a fetch from an older segment is answered at once', async (t) => {
-  const w = world({ config: { 'segment.bytes': '1048576' } })
+  const w = await world({ config: { 'segment.bytes': '1048576' } })
   await w.produce(batchOf(600_000))
   await w.produce(batchOf(600_000))
   t.equal(w.partition('t').log.segments.length, 2)
@@ -156,7 +156,7 @@ t.test('a fetch from an older segment is answered at once', async (t) => {
 })
 
 t.test('a fetch outside the log fails with OFFSET_OUT_OF_RANGE at once', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a']))
   const none = { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1, records: [], abortedTransactions: null }
   for (const fetchOffset of [2, 100]) {
@@ -166,7 +166,7 @@ t.test('a fetch outside the log fails with OFFSET_OUT_OF_RANGE at once', async (
 })
 
 t.test('consumers get no records above the high watermark', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   w.append([{ records: batch(['a', 'b']) }])
   await w.time.settle()
   for (const fetchOffset of [0, 1, 2]) {
@@ -176,7 +176,7 @@ t.test('consumers get no records above the high watermark', async (t) => {
 })
 
 t.test('read_committed returns no records after the start of an open transaction', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a']))
   const transactional = batch(['b'], { producerId: 9, producerEpoch: 0, baseSequence: 0, isTransactional: true })
   const appended = w.append([{ records: transactional }], { apiVersion: 13 })
@@ -197,7 +197,7 @@ t.test('read_committed returns no records after the start of an open transaction
 })
 
 t.test('a fetch with another leader epoch fails, and the response names the leader from v16 on', async (t) => {
-  const w = world({ leaderEpoch: 5 })
+  const w = await world({ leaderEpoch: 5 })
   t.match(await w.fetchOne({ currentLeaderEpoch: 4 }), {
     errorCode: ErrorCode.FENCED_LEADER_EPOCH,
     currentLeader: { leaderId: 1, leaderEpoch: 5 },
@@ -208,7 +208,7 @@ t.test('a fetch with another leader epoch fails, and the response names the lead
 })
 
 t.test('a client whose log has diverged gets the end of the common epoch', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a', 'b']))
   w.change('t', 0, { leader: 1 })
   w.change('t', 0, { leader: 1 })
@@ -228,7 +228,7 @@ t.test('a client whose log has diverged gets the end of the common epoch', async
 })
 
 t.test('a fetch can name the topic by id', async (t) => {
-  const w = world()
+  const w = await world()
   const topicId = w.idOf('t')
   t.match(await w.fetchOne({ topic: '', topicId }), { errorCode: 0 })
   t.match(await w.fetchOne({ topic: '', topicId, partition: 3 }), { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
@@ -236,7 +236,7 @@ t.test('a fetch can name the topic by id', async (t) => {
 })
 
 t.test('Fetch v0 to v5 returns NOT_LEADER_OR_FOLLOWER instead of KAFKA_STORAGE_ERROR', async (t) => {
-  const w = world()
+  const w = await world()
   w.breakDisk()
   await w.produce(batch(['a']))
   t.equal((await w.fetchOne({}, { apiVersion: 5 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -244,7 +244,7 @@ t.test('Fetch v0 to v5 returns NOT_LEADER_OR_FOLLOWER instead of KAFKA_STORAGE_E
 })
 
 t.test('a topic with zstd cannot be fetched by clients that need an older message format', async (t) => {
-  const w = world({ config: { 'compression.type': 'zstd' } })
+  const w = await world({ config: { 'compression.type': 'zstd' } })
   await w.produce(batch(['a']))
   const old = await w.fetchOne({}, { apiVersion: 3 })
   t.match(old, { errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, highWatermark: -1, records: [] })
@@ -253,20 +253,20 @@ t.test('a topic with zstd cannot be fetched by clients that need an older messag
 })
 
 t.test('from v11 on a consumer can fetch from a follower, up to its high watermark', async (t) => {
-  const w = world({ replicas: [2, 1], leader: 2, leaderEpoch: 1 })
+  const w = await world({ replicas: [2, 1], leader: 2, leaderEpoch: 1 })
   t.equal((await w.fetchOne({}, { apiVersion: 10 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
   t.match(await w.fetchOne({}, { apiVersion: 11 }), { errorCode: 0, preferredReadReplica: -1 })
   t.equal((await w.fetchOne({}, { replicaId: 3 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER, 'other replicas cannot')
 })
 
 t.test('a fetch of a broker without a replica is refused', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   t.equal((await w.fetchOne({ currentLeaderEpoch: 0 }, { replicaId: 9 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
   t.equal((await w.fetchOne({}, { replicaId: 9 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
 })
 
 t.test('a fetch of an earlier incarnation of a follower does not advance the high watermark', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   w.apply({
     type: 'RegisterBrokerRecord',
     version: 4,
@@ -291,7 +291,7 @@ t.test('a fetch of an earlier incarnation of a follower does not advance the hig
 })
 
 t.test('a follower learns the high watermark that it has advanced with its next fetch', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   await w.produce(batch(['a']))
   const consumer = watch(w.fetch([{}], { maxWaitMs: 1000 }))
   const asked = { fetchOffset: 1, currentLeaderEpoch: 0 }
@@ -307,7 +307,7 @@ t.test('a follower learns the high watermark that it has advanced with its next 
 })
 
 t.test('Fetch v0 to v3 converts records to older message formats', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batch(['a', 'b', 'c'], { codec: Codec.GZIP }))
   await w.produce(batch(['d', 'e']))
   for (const [apiVersion, magic] of [
@@ -328,7 +328,7 @@ t.test('Fetch v0 to v3 converts records to older message formats', async (t) => 
 })
 
 t.test('a fetch of recent records returns the memory of the append instead of a copy', async (t) => {
-  const w = world()
+  const w = await world()
   const sent = batchOf(65536)
   await w.produce(sent)
   const { records } = await w.fetchOne()
@@ -337,7 +337,7 @@ t.test('a fetch of recent records returns the memory of the append instead of a 
 })
 
 t.test('a parked fetch is answered when the broker loses leadership', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   const fetched = watch(w.fetch([{ currentLeaderEpoch: 0 }], { maxWaitMs: 1000 }))
   w.change('t', 0, { leader: 2 })
   await w.time.settle()
@@ -346,7 +346,7 @@ t.test('a parked fetch is answered when the broker loses leadership', async (t) 
 
 t.test('a parked fetch is answered when the topic is deleted or created again', async (t) => {
   for (const again of [false, true]) {
-    const w = world()
+    const w = await world()
     const fetched = watch(w.fetch([{}], { maxWaitMs: 1000 }))
     w.apply(w.deleteRecord('t'), ...(again ? w.topicRecords('t') : []))
     await w.time.settle()
@@ -359,7 +359,7 @@ t.test('a parked fetch is answered when the topic is deleted or created again', 
 const forgetTails = (w: World) => w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
 
 t.test('reads from the disk keep the same limits', async (t) => {
-  const w = world({ partitions: 3 })
+  const w = await world({ partitions: 3 })
   for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
   forgetTails(w)
   const results = await w.fetch([{ partition: 0 }, { partition: 1 }, { partition: 2 }], { maxBytes: 4500 })
@@ -370,7 +370,7 @@ t.test('reads from the disk keep the same limits', async (t) => {
 })
 
 t.test('a fetch waits for the minimum size although its records are on disk', async (t) => {
-  const w = world()
+  const w = await world()
   for (let i = 0; i < 10; i++) await w.produce(batchOf(100_000))
   forgetTails(w)
   const asked = { fetchOffset: 6, partitionMaxBytes: 1_000_000 }
@@ -385,7 +385,7 @@ t.test('a fetch waits for the minimum size although its records are on disk', as
 })
 
 t.test('a fetch gets no records that replaced those it was reading from disk', async (t) => {
-  const w = world()
+  const w = await world()
   await w.produce(batchOf(1000))
   forgetTails(w)
   const fetched = w.fetchOne({}, { maxWaitMs: 0 })
@@ -399,7 +399,7 @@ t.test('a fetch gets no records that replaced those it was reading from disk', a
 
 t.test('a fetch is answered if the topic is deleted or leadership is lost during the disk read', async (t) => {
   for (const kind of ['deleted', 'follower'] as const) {
-    const w = world({ partitions: 2, replicas: [1, 2], isr: [1] })
+    const w = await world({ partitions: 2, replicas: [1, 2], isr: [1] })
     await w.produce(batchOf(1000))
     forgetTails(w)
     const fetched = w.fetch([{ currentLeaderEpoch: 0 }, { partition: 1 }], { maxWaitMs: 1000 })
@@ -416,14 +416,14 @@ t.test('a fetch is answered if the topic is deleted or leadership is lost during
 })
 
 t.test('with read_committed a partition whose first batch does not fit has no aborted transactions', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   for (const partition of [0, 1]) await w.produce(batchOf(1000), { partition })
   const results = await w.fetch([{ partition: 0 }, { partition: 1 }], { isolationLevel: 1, maxBytes: 1500 })
   t.match(results, [{ abortedTransactions: [] }, { records: [], abortedTransactions: null }])
 })
 
 t.test('a shutdown answers parked fetches and appends', async (t) => {
-  const w = world({ replicas: [1, 2] })
+  const w = await world({ replicas: [1, 2] })
   const fetched = watch(w.fetch([{}], { maxWaitMs: 1000 }))
   const appended = w.append([{ records: batch(['a']) }], { acks: -1 })
   w.replicas.shutdown()
@@ -444,7 +444,7 @@ t.test('with any limits and offsets a fetch returns an exact slice of the stored
       asked,
       fc.boolean(),
       async (appends, { maxBytes, limits, from }, cold) => {
-        const w = world({ partitions: 3 })
+        const w = await world({ partitions: 3 })
         const stored: Buffer[][] = [[], [], []]
         for (const [partition, bytes] of appends) {
           const records = batchOf(bytes)
@@ -491,7 +491,7 @@ t.test('a parked fetch never misses an append', async () => {
         maxLength: 30,
       }),
       async (steps) => {
-        const w = world()
+        const w = await world()
         let seen = 0
         let isWaiting = false
         const consume = async () => {
@@ -522,7 +522,7 @@ t.test('a parked fetch never misses an append', async () => {
 })
 
 t.test('a partition of a session has a result only if something is new', async (t) => {
-  const w = world({ partitions: 4 })
+  const w = await world({ partitions: 4 })
   for (const partition of [1, 2]) await w.produce(batchOf(1000), { partition })
   const sent = { sentHighWatermark: 0, sentLogStartOffset: 0 }
   const results = await w.fetch([

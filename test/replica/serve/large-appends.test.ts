@@ -35,15 +35,15 @@ async function settled<T>(w: World, promise: Promise<T>): Promise<T> {
   return promise
 }
 
-function world(config: Record<string, string> = {}): World {
-  const w = new World()
+async function world(config: Record<string, string> = {}): Promise<World> {
+  const w = await World.start()
   w.createTopic('t', { config: { 'max.message.bytes': String(8 * MIB), ...config } })
   return w
 }
 
 t.test('a batch that decompresses to a large size is validated in pieces and stored unchanged', async (t) => {
   for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
-    const w = world()
+    const w = await world()
     const [result] = await settled(w, w.append([{ records: large(codec) }]))
     t.match(result, { errorCode: ErrorCode.NONE, baseOffset: 0 }, `codec ${codec}`)
     t.equal(w.partition('t').log.logEndOffset, 2)
@@ -51,7 +51,7 @@ t.test('a batch that decompresses to a large size is validated in pieces and sto
 })
 
 t.test('appends to the same partition wait for a large batch, and those to others do not', async (t) => {
-  const w = new World()
+  const w = await World.start()
   w.createTopic('t', { partitions: 2, config: { 'max.message.bytes': String(8 * MIB) } })
   const first = w.append([{ records: large() }])
   const second = w.append([{ records: batchOf(100) }, { records: batchOf(100), partition: 1 }])
@@ -69,7 +69,7 @@ t.test('a batch above max.decompressed.message.bytes is refused', async (t) => {
     [20 * MIB, Codec.GZIP],
     [20 * MIB, Codec.LZ4],
   ] as const) {
-    const w = world({ [LIMIT]: String(limit) })
+    const w = await world({ [LIMIT]: String(limit) })
     const [result] = await settled(w, w.append([{ records: large(codec) }]))
     t.match(result, { errorCode: ErrorCode.INVALID_RECORD, baseOffset: -1 }, `${limit} bytes`)
     t.equal(w.partition('t').log.logEndOffset, 0)
@@ -77,7 +77,7 @@ t.test('a batch above max.decompressed.message.bytes is refused', async (t) => {
 })
 
 t.test('a large batch with a wrong record count is refused, and later appends continue', async (t) => {
-  const w = world()
+  const w = await world()
   const records = large()
   records.writeInt32BE(3, BatchField.RECORD_COUNT)
   records.writeInt32BE(2, BatchField.LAST_OFFSET_DELTA)
@@ -89,10 +89,10 @@ t.test('a large batch with a wrong record count is refused, and later appends co
 })
 
 t.test('a large batch is validated with the configs of its topic', async (t) => {
-  const late = world({ 'message.timestamp.before.max.ms': '1' })
+  const late = await world({ 'message.timestamp.before.max.ms': '1' })
   late.time.run(10)
   t.match(await settled(late, late.append([{ records: large() }])), [{ errorCode: ErrorCode.INVALID_TIMESTAMP }])
-  const compacted = world({ 'cleanup.policy': 'compact' })
+  const compacted = await world({ 'cleanup.policy': 'compact' })
   t.match(await settled(compacted, compacted.append([{ records: large(Codec.GZIP, 40 * MIB, null) }])), [
     { errorCode: ErrorCode.INVALID_RECORD, recordErrors: [{ batchIndex: 0 }] },
   ])

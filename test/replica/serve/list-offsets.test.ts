@@ -4,15 +4,15 @@ import { batch, batchOf, World } from '../world.ts'
 
 const DAY_MS = 86_400_000
 
-function world(...args: Parameters<World['createTopic']>[1][]): World {
-  const made = new World()
+async function world(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
+  const made = await World.start()
   made.createTopic('t', args[0])
   return made
 }
 
 /** Returns a broker with batches of two records each, with timestamps of 100, 300, 200 and 400 ms. */
 async function filled(...args: Parameters<typeof world>): Promise<World> {
-  const w = world(...args)
+  const w = await world(...args)
   for (const timestamp of [100, 300, 200, 400]) await w.produce(batch(['a', 'b'], { timestamp }))
   return w
 }
@@ -40,7 +40,7 @@ t.test('special timestamps return the earliest, earliest local and latest tiered
 t.test('timestamp -3 returns the first record with the largest timestamp', async (t) => {
   const w = await filled()
   t.match(await w.listOne(-3), { errorCode: 0, offset: 6, timestamp: 400, leaderEpoch: 0 })
-  t.match(await world().listOne(-3), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
+  t.match(await (await world()).listOne(-3), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
 })
 
 t.test('unknown special timestamps, and those of later versions, fail with UNSUPPORTED_VERSION', async (t) => {
@@ -91,7 +91,7 @@ t.test('a new leader returns no offsets above its log start before the high wate
 })
 
 t.test('a partition that is named twice is refused once', async (t) => {
-  const w = world({ partitions: 2 })
+  const w = await world({ partitions: 2 })
   const entry = { topic: 't', partition: 0, currentLeaderEpoch: -1, timestamp: -1 }
   const results = await w.replicas.listOffsets({ replicaId: -1, isolationLevel: 0, apiVersion: 5 }, [
     entry,
@@ -105,7 +105,7 @@ t.test('a partition that is named twice is refused once', async (t) => {
 })
 
 t.test('ListOffsets v0 returns the start offsets of segments, newest first', async (t) => {
-  const w = world({ config: { 'segment.bytes': '1048576' } })
+  const w = await world({ config: { 'segment.bytes': '1048576' } })
   const start = w.time.wallMs()
   for (let i = 0; i < 3; i++) {
     await w.produce(batchOf(600_000))
@@ -122,11 +122,11 @@ t.test('ListOffsets v0 returns the start offsets of segments, newest first', asy
 })
 
 t.test('leader epoch and leadership are checked, except for the debugging replica', async (t) => {
-  const w = world({ leaderEpoch: 2 })
+  const w = await world({ leaderEpoch: 2 })
   t.equal((await w.listOne(-1, { currentLeaderEpoch: 1 })).errorCode, ErrorCode.FENCED_LEADER_EPOCH)
   t.equal((await w.listOne(-1, { currentLeaderEpoch: 3 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
   t.equal((await w.listOne(-1, { topic: 'nowhere' })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  const follower = world({ replicas: [2, 1], leader: 2 })
+  const follower = await world({ replicas: [2, 1], leader: 2 })
   t.equal((await follower.listOne(-1)).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
   t.equal(
     (await follower.listOne(-1, { replicaId: -2 })).errorCode,
@@ -136,7 +136,7 @@ t.test('leader epoch and leadership are checked, except for the debugging replic
 })
 
 t.test('OffsetForLeaderEpoch returns the end of an epoch', async (t) => {
-  const w = world({ leaderEpoch: 5 })
+  const w = await world({ leaderEpoch: 5 })
   await w.produce(batch(['a', 'b']))
   for (let i = 0; i < 3; i++) w.change('t', 0, { leader: 1 })
   await w.produce(batch(['c']))

@@ -29,8 +29,9 @@ interface CrashPoint {
 export async function runCrashPoints(seed: number): Promise<CrashPointsOutcome> {
   const random = new SeededRandom(seed)
   const disk = new MemoryDisk({ hasJournal: true })
-  const workload = new CrashWorkload(random, disk)
-  const { partitions, time } = workload
+  const time = new ManualTime()
+  const workload = new CrashWorkload(random, time, await openLogs(disk, time))
+  const { partitions } = workload
   let points: CrashPoint[] = []
   disk.hook = ({ kind, path }) => {
     if (random.below(TRIED_ONE_IN) > 0) return undefined
@@ -66,10 +67,10 @@ async function recover(
   else losePower(disk, random)
   let logs: LogManager | undefined
   try {
-    logs = openLogs(disk, new ManualTime(nowMs))
+    logs = await openLogs(disk, new ManualTime(nowMs))
     const topics = ['logged', 'keyed']
     logs.resolveDuplicates((log, dirId) => (assigned[topics.indexOf(log.topic)] === dirId ? 2 : 1))
-    logs.promoteFutures((log, dirId) => assigned[topics.indexOf(log.topic)] === dirId)
+    await logs.promoteFutures((log, dirId) => assigned[topics.indexOf(log.topic)] === dirId)
     const check = () => {
       for (const [i, topic] of topics.entries()) checkRecovered(logs!.get(topic, 0), [before[i]!, after[i]!], nowMs)
     }
@@ -96,12 +97,12 @@ async function crashAgain(
   random: SeededRandom,
 ): Promise<LogManager> {
   await recovered.shutdown()
-  const logs = openLogs(disk, new ManualTime(nowMs))
+  const logs = await openLogs(disk, new ManualTime(nowMs))
   for (const log of logs.all()) {
     if (log.segments.at(-1)!.sizeBytes > 0) log.roll()
     await log.flush()
   }
-  await logs.checkpoint('recoveryPoint')
+  await logs.checkpoints.write('recoveryPoint')
   logs.abandon()
   losePower(disk, random)
   return openLogs(disk, new ManualTime(nowMs))

@@ -6,7 +6,7 @@ import type { Log } from '../../../src/log/log.ts'
 import { logConfig } from '../../../src/log/log-config.ts'
 import { LogManager } from '../../../src/log/log-manager.ts'
 import { type TopicConfig, topicConfig } from '../../../src/log/topic-config.ts'
-import { ManualTime } from '../../../src/testing/manual-time.ts'
+import type { ManualTime } from '../../../src/testing/manual-time.ts'
 import type { MemoryDisk } from '../../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import type { Expectation, Outcome, WrittenRecord } from './partition-model.ts'
@@ -79,8 +79,8 @@ class WrittenPartition {
   }
 }
 
-export function openLogs(disk: MemoryDisk, time: ManualTime): LogManager {
-  return LogManager.open({
+export function openLogs(disk: MemoryDisk, time: ManualTime): Promise<LogManager> {
+  return LogManager.start({
     system: { clock: time, timers: time, random: new SeededRandom(1), disk },
     dirs: DIRS,
     config: { ...defaultsOf(logConfig), ...BROKER_CONFIG },
@@ -91,18 +91,19 @@ export function openLogs(disk: MemoryDisk, time: ManualTime): LogManager {
 
 /** Random operations on the logs of two topics, one with retention and one with compaction. */
 export class CrashWorkload {
-  readonly time = new ManualTime()
+  readonly time: ManualTime
   readonly partitions: readonly WrittenPartition[]
   readonly #random: SeededRandom
   readonly #logs: LogManager
   #transactions = 0
   #values = 0
 
-  constructor(random: SeededRandom, disk: MemoryDisk) {
+  constructor(random: SeededRandom, time: ManualTime, logs: LogManager) {
+    this.time = time
     this.#random = random
     const flushMessages = random.below(2) === 0 ? 1 : Number.MAX_SAFE_INTEGER
     this.partitions = TOPICS.map((definition) => new WrittenPartition(definition, flushMessages))
-    this.#logs = openLogs(disk, this.time)
+    this.#logs = logs
   }
 
   async step(): Promise<void> {

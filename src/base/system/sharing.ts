@@ -1,0 +1,21 @@
+/** Virus scanners and indexers open a new file for some milliseconds. These pauses add up to about a second. */
+const PAUSES_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
+const SHARING_CODES = new Set(['EPERM', 'EBUSY', 'EACCES'])
+
+/**
+ * Runs a rename or a removal. On Windows these fail while another program has the file open, and are repeated.
+ *
+ * @param mayWait asked after a failure; the event loop stands still while it is waited
+ */
+export function retryWhileShared(action: () => void, mayWait = () => true, platform = process.platform): void {
+  for (const pauseMs of platform === 'win32' ? PAUSES_MS : []) {
+    try {
+      action()
+      return
+    } catch (error) {
+      if (!SHARING_CODES.has((error as NodeJS.ErrnoException).code ?? '') || !mayWait()) throw error
+    }
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs)
+  }
+  action()
+}

@@ -1,0 +1,66 @@
+import path from 'node:path'
+import { DiskError, isDiskFull } from '../base/disk.ts'
+import type { Logger } from '../base/logger.ts'
+import type { Log } from './log.ts'
+import type { Checkpoint, CheckpointEntry, LogDir } from './log-dir.ts'
+
+/** Returns the offset that each kind of checkpoint has for a log; undefined if it has none. */
+const OFFSETS: Record<Checkpoint, (log: Log) => number | undefined> = {
+  recoveryPoint: (log) => log.checkpointOffset,
+  highWatermark: (log) => log.highWatermark,
+  compaction: (log) => log.compactedTo,
+  logStart: ({ logStartOffset, segments }) => (logStartOffset > segments[0]!.baseOffset ? logStartOffset : undefined),
+}
+
+export interface CheckpointsOptions {
+  readonly logger: Logger
+  /** Returns the directories that are online. */
+  dirs(): readonly LogDir[]
+  logs(): Iterable<Log>
+  onFailure(dir: LogDir, error: DiskError): void
+}
+
+/** Writes the offsets of all logs to the checkpoint files of their log directories. */
+export class Checkpoints {
+  readonly #options: CheckpointsOptions
+
+  constructor(options: CheckpointsOptions) {
+    this.#options = options
+  }
+
+  /** Writes one kind of checkpoint wherever it has changed. Never rejects: a directory that fails goes offline. */
+  write(checkpoint: Checkpoint): Promise<void> {
+    return this.#write(checkpoint, this.#options.onFailure)
+  }
+
+  /** Like `write`, but skips a full disk. For offsets whose older values do no harm. */
+  writeIfRoom(checkpoint: Checkpoint): Promise<void> {
+    const { logger, onFailure } = this.#options
+    return this.#write(checkpoint, (dir, error) => {
+      if (isDiskFull(error)) logger.warn('cannot write a checkpoint: the disk is full', { dir: dir.path, checkpoint })
+      else onFailure(dir, error)
+    })
+  }
+
+  async #write(checkpoint: Checkpoint, onFailure: CheckpointsOptions['onFailure']): Promise<void> {
+    const writeIn = async (dir: LogDir) => {
+      try {
+        await dir.writeCheckpoint(checkpoint, () => this.#entries(dir, checkpoint))
+      } catch (error) {
+        if (!(error instanceof DiskError)) throw error
+        onFailure(dir, error)
+      }
+    }
+    await Promise.all(this.#options.dirs().map(writeIn))
+  }
+
+  #entries(dir: LogDir, checkpoint: Checkpoint): CheckpointEntry[] {
+    const entries: CheckpointEntry[] = []
+    for (const log of this.#options.logs()) {
+      if (log.failure !== undefined || path.dirname(log.dir) !== dir.path) continue
+      const offset = OFFSETS[checkpoint](log)
+      if (offset !== undefined) entries.push({ topic: log.topic, partition: log.partition, offset })
+    }
+    return entries
+  }
+}

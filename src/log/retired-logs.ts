@@ -1,0 +1,149 @@
+import path from 'node:path'
+import { DiskError, isBusy } from '../base/disk.ts'
+import type { PeriodicTasks } from '../base/periodic-tasks.ts'
+import { Slices } from '../base/slices.ts'
+import type { LogEnvironment } from './environment.ts'
+import { suffixedDirName } from './file-names.ts'
+import type { Log } from './log.ts'
+
+/** Pause before a directory that is in use is renamed again. */
+const RETRY_MS = 10
+/** So long is a directory waited for. Then that is reported, and it is tried at this interval. */
+const PATIENCE_MS = 10_000
+
+export interface RetiredLogsOptions {
+  readonly environment: LogEnvironment
+  readonly tasks: PeriodicTasks
+  /** Returns `log.segment.delete.delay.ms`. */
+  deleteDelayMs(): number
+  onFailure(dir: string, error: DiskError): void
+}
+
+/**
+ * Runs `rename` until it no longer finds its directory in use.
+ *
+ * @throws what `rename` throws, also that it is in use if it stays so
+ */
+export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void): Promise<void> {
+  for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
+    try {
+      return rename()
+    } catch (error) {
+      if (!isBusy(error) || waitedMs >= PATIENCE_MS) throw error
+    }
+    await new Promise<void>((resolve) => timers.after(RETRY_MS, resolve))
+  }
+}
+
+/**
+ * Directories of logs that were deleted, replaced or found stray: frees their names, and removes them after a delay.
+ * Windows does neither while a file in them is open, so both may have to wait for reads and syncs to end.
+ */
+export class RetiredLogs {
+  readonly #options: RetiredLogsOptions
+  readonly #renaming = new Set<Promise<void>>()
+  /** Directories renamed for deletion but not yet removed, with the log if it may still be read. */
+  readonly #deleting = new Map<string, Log | undefined>()
+  /** Those of them whose delay is over. */
+  readonly #removable: string[] = []
+
+  constructor(options: RetiredLogsOptions) {
+    this.#options = options
+  }
+
+  /** Resolves when the names of all retired logs are free, or no longer waited for; undefined if they are now. */
+  get renaming(): Promise<unknown> | undefined {
+    return this.#renaming.size === 0 ? undefined : Promise.all(this.#renaming)
+  }
+
+  /** Returns a new name for the directory of a log. */
+  pathFor(log: Log, kind: 'delete' | 'stray'): string {
+    const hex = this.#options.environment.random.bytes(16).toString('hex')
+    return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind))
+  }
+
+  /** Closes a log without a flush and renames its directory, at once if the operating system allows. */
+  retire(log: Log, kind: 'delete' | 'stray'): void {
+    const { environment, tasks } = this.#options
+    const target = this.pathFor(log, kind)
+    const rename = () => {
+      log.relocate(target)
+      if (kind === 'delete') this.removeLater(target)
+    }
+    log.abandon()
+    if (this.#attempt(log.dir, rename) === undefined) return
+    const renaming = whenNotBusy(environment, () => {
+      if (!tasks.isStopped) rename()
+    })
+      .catch((error: unknown) => {
+        if (!isBusy(error)) return this.#failed(log.dir, error)
+        this.#report('rename', log.dir, error)
+        this.#keepTrying(log.dir, rename)
+      })
+      .finally(() => this.#renaming.delete(renaming))
+    this.#renaming.add(renaming)
+  }
+
+  /** @param log is closed then, if it is still open for its readers */
+  removeLater(dir: string, log?: Log): void {
+    const { tasks, deleteDelayMs } = this.#options
+    this.#deleting.set(dir, log)
+    tasks.after(deleteDelayMs(), () => {
+      if (this.#removable.push(dir) === 1) void this.#removeDirs()
+    })
+  }
+
+  /** Closes the logs that are still open. Their directories are removed after the next start. */
+  close(): void {
+    for (const log of this.#deleting.values()) log?.abandon()
+  }
+
+  /** Removes directories with pauses: each takes milliseconds, and a topic can have thousands. */
+  async #removeDirs(): Promise<void> {
+    const { environment, tasks } = this.#options
+    const slices = new Slices(environment)
+    while (this.#removable.length > 0 && !tasks.isStopped) {
+      const dir = this.#removable[0]!
+      this.#deleting.get(dir)?.abandon()
+      this.#deleting.delete(dir)
+      const remove = () => environment.disk.removeTree(dir)
+      if (this.#attempt(dir, remove) !== undefined) {
+        tasks.after(PATIENCE_MS, () => {
+          const busy = this.#attempt(dir, remove)
+          if (busy === undefined) return
+          this.#report('remove', dir, busy)
+          this.#keepTrying(dir, remove)
+        })
+      }
+      if (slices.isOver) await slices.pause()
+      this.#removable.shift()
+    }
+  }
+
+  #keepTrying(dir: string, action: () => void): void {
+    this.#options.tasks.after(PATIENCE_MS, () => {
+      if (this.#attempt(dir, action) !== undefined) this.#keepTrying(dir, action)
+    })
+  }
+
+  /** Returns the error if the directory is in use. */
+  #attempt(dir: string, action: () => void): DiskError | undefined {
+    try {
+      action()
+    } catch (error) {
+      if (isBusy(error)) return error
+      this.#failed(dir, error)
+    }
+    return undefined
+  }
+
+  #failed(dir: string, error: unknown): void {
+    if (!(error instanceof DiskError)) throw error
+    this.#options.onFailure(dir, error)
+  }
+
+  #report(verb: string, dir: string, { code }: DiskError): void {
+    const message = `cannot ${verb} the directory of a deleted log; close the program that uses it`
+    this.#options.environment.logger.error(message, { dir, code })
+  }
+}

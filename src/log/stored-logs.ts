@@ -1,0 +1,102 @@
+import path from 'node:path'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { DiskError } from '../base/disk.ts'
+import type { LogEnvironment } from './environment.ts'
+import { parseDirName, partitionDirName } from './file-names.ts'
+import { Log, type LogOptions } from './log.ts'
+import type { LogDir } from './log-dir.ts'
+import { LogDirError } from './log-dirs.ts'
+
+/** Directories that hold no partition log. The metadata log belongs to the quorum. */
+const FOREIGN_DIRS = new Set(['__cluster_metadata-0', 'remote-log-index-cache', 'lost+found'])
+/** Interval of the messages about a slow start. */
+const STILL_LOADING_MS = 1000
+
+export interface StoredLogsOptions {
+  readonly environment: LogEnvironment
+  /** `num.recovery.threads.per.data.dir` */
+  readonly logsAtATime: number
+  /** Returns the options of a log that do not depend on what is stored. */
+  optionsOf(dir: string, topic: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
+  onLoaded(log: Log): void
+  /** Called with the directory of each log that was deleted before this start. */
+  onDeleted(dir: string): void
+  onFailure(dir: LogDir, error: DiskError): void
+}
+
+/**
+ * Loads the logs in the log directories, several side by side, and tells how far it is if that takes long.
+ *
+ * @throws LogDirError
+ */
+export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLogsOptions): Promise<void> {
+  const { timers, logger } = options.environment
+  const failed = (dir: LogDir, error: unknown): undefined => {
+    if (!(error instanceof DiskError)) throw error
+    options.onFailure(dir, error)
+  }
+  const stored = dirs.map((dir) => {
+    try {
+      return { dir, logs: findLogs(dir, options) }
+    } catch (error) {
+      return { dir, logs: failed(dir, error) ?? [] }
+    }
+  })
+  const count = stored.reduce((sum, { logs }) => sum + logs.length, 0)
+  let loaded = 0
+  let refusal: { error: unknown } | undefined
+  const loadSome = async (dir: LogDir, logs: LogOptions[]): Promise<void> => {
+    for (let next = logs.shift(); next !== undefined && dir.isOnline && refusal === undefined; next = logs.shift()) {
+      try {
+        const log = await Log.openAsync(next).catch((error: unknown) => failed(dir, error))
+        if (log && dir.isOnline) options.onLoaded(log)
+        else log?.abandon()
+      } catch (error) {
+        // Thrown when the others have ended, so that no log is opened after the start has failed.
+        refusal ??= { error }
+      }
+      loaded++
+    }
+  }
+  const tell = () => {
+    logger.info('still loading logs', { loaded, of: count })
+    waiting = timers.after(STILL_LOADING_MS, tell)
+  }
+  let waiting = timers.after(STILL_LOADING_MS, tell)
+  const length = options.logsAtATime
+  await Promise.all(stored.flatMap(({ dir, logs }) => Array.from({ length }, () => loadSome(dir, logs))))
+  waiting.cancel()
+  if (refusal !== undefined) throw refusal.error
+}
+
+/** Returns the options with which the logs in a directory are opened. */
+function findLogs(dir: LogDir, { optionsOf, onDeleted }: StoredLogsOptions): LogOptions[] {
+  const recoveryPoints = dir.readCheckpoint('recoveryPoint')
+  const logStarts = dir.readCheckpoint('logStart')
+  const highWatermarks = dir.readCheckpoint('highWatermark')
+  const compactions = dir.readCheckpoint('compaction')
+  const found: LogOptions[] = []
+  for (const name of dir.partitionDirs()) {
+    if (FOREIGN_DIRS.has(name)) continue
+    const parsed = parseDirName(name)
+    const full = path.join(dir.path, name)
+    if (parsed === undefined) {
+      throw new LogDirError(`${full} is not a partition directory; move it out of the log directory`)
+    }
+    if (parsed.kind === 'delete') onDeleted(full)
+    if (parsed.kind === 'delete' || parsed.kind === 'stray') continue
+    const key = partitionDirName(parsed)
+    found.push({
+      ...optionsOf(full, parsed.topic),
+      topic: parsed.topic,
+      partition: parsed.partition,
+      topicId: ZERO_UUID,
+      clean: dir.clean,
+      recoveryPoint: recoveryPoints.get(key) ?? 0,
+      logStartOffset: logStarts.get(key) ?? 0,
+      ...(compactions.has(key) && { compactedTo: compactions.get(key)! }),
+      ...(highWatermarks.has(key) && { highWatermark: highWatermarks.get(key)! }),
+    })
+  }
+  return found
+}
