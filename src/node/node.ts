@@ -16,6 +16,7 @@ import { isBroker, isController, type NodeListeners, nodeListeners } from './con
 import { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
+import { withTestDefaults } from './config/test-defaults.ts'
 import type { OpenAdmin } from './hooks.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
@@ -75,7 +76,7 @@ export class Node {
     this.#onFatal = onFatal
     const { values } = setup.config
     this.nodeId = values['node.id']
-    this.#live = new LiveConfig(setup.config, logger)
+    this.#live = new LiveConfig(setup.hooks ? withTestDefaults(setup.config) : setup.config, logger)
     this.#roles = { broker: isBroker(values), controller: isController(values) }
   }
 
