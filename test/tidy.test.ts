@@ -37,7 +37,7 @@ const REAL_PORTS = /^src\/base\/system\//
 const PROCESS_FOLDERS = /^src\/(?:node|instruments|library|process|cli)\//
 
 /** Files outside the ports that may read the code of a package from disk, as `import` cannot load it. */
-const PACKAGE_LOADERS = ['protocol/compression/zstd-wasm.ts']
+const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
 
 const MAX_HANDLER_LINES = 160
 

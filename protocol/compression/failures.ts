@@ -1,9 +1,6 @@
 import { ErrorCode, ProtocolError } from '../errors.ts'
 
-/**
- * Default limit for the decompressed size of a batch. Apache Kafka streams records and has no such limit; here all
- * decompressed records of a batch are in memory at once, so that a small batch could exhaust it.
- */
+/** Limit for data that is decompressed into one buffer, so that a small batch cannot exhaust the memory. */
 export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024
 
 /** Returns the error for malformed compressed data: UNKNOWN_SERVER_ERROR, since for Apache Kafka it is an I/O error. */

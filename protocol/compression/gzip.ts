@@ -1,29 +1,85 @@
-import { gunzipSync, gzipSync } from 'node:zlib'
-import { reasonOf, tooLarge, undecodable } from './failures.ts'
+import { constants, deflateRawSync, gunzipSync } from 'node:zlib'
+import type * as Pako from 'pako'
+import { crc32 } from '../checksum.ts'
+import { reasonOf, undecodable } from './failures.ts'
+import { loadPackage } from './packages.ts'
 
-const EXTRA_FLAGS_AT = 8
-const OPERATING_SYSTEM_AT = 9
-const OPERATING_SYSTEM_UNKNOWN = 0xff
-const MIN_CHUNK_BYTES = 1024
-const MAX_CHUNK_BYTES = 1024 * 1024
+/** The header that Java writes (RFC 1952): no time, no extra flags, operating system unknown. */
+const HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
+const TRAILER_BYTES = 8
+/** Node's zlib is three times as fast as pako, but cannot stream synchronously: it gets data up to this size. */
+const MAX_BYTES_AT_ONCE = 16 * 1024 * 1024
+const MAX_EXPANSION = 1032
+const MIN_CHUNK_BYTES = 64
+const PIECE_BYTES = 256 * 1024
+/** zlib's number for a window of 32 KiB in a gzip member. */
+const GZIP_WINDOW_BITS = 31
 
-/**
- * Returns one gzip member (RFC 1952) with the header that Java writes: no time, no extra flags, operating system
- * unknown.
- */
-export function compressGzip(data: Buffer, level = -1): Buffer {
-  const compressed = gzipSync(data, { level })
-  compressed[EXTRA_FLAGS_AT] = 0
-  compressed[OPERATING_SYSTEM_AT] = OPERATING_SYSTEM_UNKNOWN
-  return compressed
+/** Writes one gzip member, since librdkafka reads no further one. */
+export class GzipEncoder {
+  readonly #level: number
+  #crc = 0
+  #bytes = 0
+
+  constructor(level: number) {
+    this.#level = level
+  }
+
+  encode(data: Buffer, isLast: boolean): Buffer[] {
+    const parts: Buffer[] = this.#bytes === 0 ? [HEADER] : []
+    // A sync flush ends at a byte boundary without ending the stream, so that the next blocks can follow.
+    const finishFlush = isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH
+    parts.push(deflateRawSync(data, { level: this.#level, finishFlush }))
+    this.#crc = crc32(data, 0, data.length, this.#crc)
+    this.#bytes += data.length
+    if (!isLast) return parts
+    const trailer = Buffer.allocUnsafe(TRAILER_BYTES)
+    trailer.writeUInt32LE(this.#crc)
+    trailer.writeUInt32LE(this.#bytes >>> 0, 4)
+    return [...parts, trailer]
+  }
 }
 
-export function decompressGzip(data: Buffer, maxBytes: number): Buffer {
-  const chunkSize = Math.min(Math.max(data.length * 4, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES)
+/** Reads one or more concatenated members. Each piece may overwrite the one before. */
+export function* gzipPieces(data: Buffer): Generator<Buffer, void, void> {
+  const whole = inflateAtOnce(data)
+  if (whole !== undefined) yield whole
+  else yield* inflateInPieces(data)
+}
+
+/** Returns undefined if the data is too large. */
+function inflateAtOnce(data: Buffer): Buffer | undefined {
+  if (data.length < HEADER.length + TRAILER_BYTES) throw undecodable('gzip', 'truncated member')
+  // The size of the last member: only a hint, but it lets zlib allocate one buffer that fits.
+  const declared = Math.min(data.readUInt32LE(data.length - 4), data.length * MAX_EXPANSION)
+  if (declared > MAX_BYTES_AT_ONCE) return undefined
+  const chunkSize = Math.max(declared + 1, MIN_CHUNK_BYTES)
   try {
-    return gunzipSync(data, { maxOutputLength: Math.max(maxBytes, 1), chunkSize })
+    return gunzipSync(data, { maxOutputLength: chunkSize, chunkSize })
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge('gzip', maxBytes)
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return undefined
     throw undecodable('gzip', reasonOf(error), error)
+  }
+}
+
+function* inflateInPieces(data: Buffer): Generator<Buffer, void, void> {
+  const pako = loadPackage<typeof Pako>('gzip', 'pako')
+  const stream = new pako.ZStream()
+  const output = Buffer.allocUnsafeSlow(PIECE_BYTES)
+  pako.zlibInflateInit2(stream, GZIP_WINDOW_BITS)
+  stream.input = data
+  stream.output = output
+  for (;;) {
+    stream.avail_in = Math.min(data.length - stream.next_in, PIECE_BYTES)
+    stream.next_out = 0
+    stream.avail_out = PIECE_BYTES
+    const status = pako.zlibInflate(stream, pako.Z_NO_FLUSH)
+    if (status !== pako.Z_OK && status !== pako.Z_STREAM_END)
+      throw undecodable('gzip', stream.msg || 'unexpected end of file')
+    yield output.subarray(0, stream.next_out)
+    if (status === pako.Z_OK) continue
+    // As in Node's zlib, zeros after a member are padding.
+    if (!data[stream.next_in]) return
+    pako.zlibInflateReset(stream)
   }
 }

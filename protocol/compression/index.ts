@@ -1,10 +1,11 @@
 import { ErrorCode, ProtocolError } from '../errors.ts'
 import { COMPRESSION_LEVELS, Codec, codecName, type Magic } from './codec.ts'
 import { MAX_DECOMPRESSED_BYTES, tooLarge, unsupported } from './failures.ts'
-import { compressGzip, decompressGzip } from './gzip.ts'
-import { compressLz4, decompressLz4 } from './lz4.ts'
-import { compressSnappy, decompressSnappy } from './snappy.ts'
-import { compressZstd, decompressZstd } from './zstd.ts'
+import { GzipEncoder, gzipPieces } from './gzip.ts'
+import { Lz4Encoder, lz4Blocks } from './lz4.ts'
+import { SnappyEncoder, snappyBlocks } from './snappy.ts'
+import { zstdPieces } from './zstd-decoder.ts'
+import { compressZstd } from './zstd-encoder.ts'
 
 export { Codec, type CompressionType, codecName, codecOf, isCodec } from './codec.ts'
 export { MAX_DECOMPRESSED_BYTES } from './failures.ts'
@@ -18,56 +19,86 @@ export interface CompressOptions {
 
 export interface DecompressOptions {
   magic?: Magic | undefined
-  /** Limit for the decompressed size, checked before the memory is allocated. Default MAX_DECOMPRESSED_BYTES. */
+  /** Limit for the decompressed size. Default MAX_DECOMPRESSED_BYTES. */
   maxBytes?: number | undefined
 }
 
+/** Compresses data that comes in several parts. */
+export interface Encoder {
+  /** Returns the next compressed bytes, which may share memory with `data`. Only the last part may be empty. */
+  encode(data: Buffer, isLast: boolean): Buffer[]
+}
+
 /**
- * Compresses the records of a batch, in Apache Kafka's framing. Codec.NONE returns `data` itself.
- * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE: the codec's package is missing, or zstd below magic 2
+ * Returns an encoder with Apache Kafka's framing. That of zstd writes a frame for each part.
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE for zstd below magic 2
  */
-export function compress(codec: Codec, data: Buffer, { level, magic = 2 }: CompressOptions = {}): Buffer {
+export function createEncoder(codec: Codec, { level, magic = 2 }: CompressOptions = {}): Encoder {
   switch (codec) {
     case Codec.NONE:
-      return data
+      return { encode: (data) => [data] }
     case Codec.GZIP:
-      return compressGzip(data, level ?? COMPRESSION_LEVELS.gzip.default)
+      return new GzipEncoder(level ?? COMPRESSION_LEVELS.gzip.default)
     case Codec.SNAPPY:
-      return compressSnappy(data)
+      return new SnappyEncoder()
     case Codec.LZ4:
-      return compressLz4(data, magic)
+      return new Lz4Encoder(magic)
     case Codec.ZSTD:
       checkZstdMagic(magic)
-      return compressZstd(data, level ?? COMPRESSION_LEVELS.zstd.default)
+      return { encode: (data) => [compressZstd(data, level ?? COMPRESSION_LEVELS.zstd.default)] }
     default:
       throw unknownCodec(codec)
   }
 }
 
 /**
- * Decompresses the records of a batch. The result may share memory with `data`.
- * @param codec three bits from the wire
- * @throws ProtocolError UNKNOWN_SERVER_ERROR: codec ids 5 to 7, or malformed data; MESSAGE_TOO_LARGE: more than
- *   `maxBytes`; UNSUPPORTED_COMPRESSION_TYPE: the codec's package is missing, or zstd below magic 2
+ * Compresses the records of a batch. Codec.NONE returns `data` itself.
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE: the codec's package is missing, or zstd below magic 2
  */
-export function decompress(codec: number, data: Buffer, options: DecompressOptions = {}): Buffer {
-  const { magic = 2, maxBytes = MAX_DECOMPRESSED_BYTES } = options
+export function compress(codec: Codec, data: Buffer, options?: CompressOptions): Buffer {
+  const parts = createEncoder(codec, options).encode(data, true)
+  return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
+}
+
+/**
+ * Decompresses the records of a batch in pieces, so that they are never all in memory. A piece may be empty, and is
+ * valid only until the next one is requested.
+ * @param codec three bits from the wire
+ * @throws ProtocolError UNKNOWN_SERVER_ERROR: codec ids 5 to 7, or malformed data; UNSUPPORTED_COMPRESSION_TYPE: the
+ *   codec's package is missing, or zstd below magic 2; MESSAGE_TOO_LARGE: a snappy block above MAX_DECOMPRESSED_BYTES
+ */
+export function decompressInPieces(codec: number, data: Buffer, magic: Magic = 2): IterableIterator<Buffer> {
   switch (codec) {
     case Codec.NONE:
-      if (data.length > maxBytes) throw tooLarge('uncompressed', maxBytes)
-      return data
+      return [data].values()
     case Codec.GZIP:
-      return decompressGzip(data, maxBytes)
+      return gzipPieces(data)
     case Codec.SNAPPY:
-      return decompressSnappy(data, maxBytes)
+      return snappyBlocks(data)
     case Codec.LZ4:
-      return decompressLz4(data, maxBytes, magic)
+      return lz4Blocks(data, magic)
     case Codec.ZSTD:
       checkZstdMagic(magic)
-      return decompressZstd(data, maxBytes)
+      return zstdPieces(data)
     default:
       throw unknownCodec(codec)
   }
+}
+
+/**
+ * Decompresses the records of a batch into one buffer.
+ * @throws ProtocolError MESSAGE_TOO_LARGE for more than `maxBytes`; errors of `decompressInPieces`
+ */
+export function decompress(codec: number, data: Buffer, options: DecompressOptions = {}): Buffer {
+  const { magic, maxBytes = MAX_DECOMPRESSED_BYTES } = options
+  const copies: Buffer[] = []
+  let bytes = 0
+  for (const piece of decompressInPieces(codec, data, magic)) {
+    bytes += piece.length
+    if (bytes > maxBytes) throw tooLarge(codecName(codec), maxBytes)
+    if (piece.length > 0) copies.push(Buffer.from(piece))
+  }
+  return copies.length === 1 ? copies[0]! : Buffer.concat(copies)
 }
 
 function checkZstdMagic(magic: Magic): void {

@@ -1,6 +1,6 @@
 import type { Magic } from './codec.ts'
-import { reasonOf, tooLarge, undecodable } from './failures.ts'
-import { loadPackage } from './packages.ts'
+import { reasonOf, undecodable } from './failures.ts'
+import { asBuffer, loadPackage } from './packages.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 /** The package represents a block as 4 bytes with the decompressed size (little-endian), then the raw LZ4 block. */
@@ -27,55 +27,64 @@ const FLAG_CONTENT_SIZE = 0x08
 const FLAG_BLOCK_CHECKSUM = 0x10
 const FLAG_INDEPENDENT = 0x20
 
-const lz4Package = (): Lz4Package => loadPackage<Lz4Package>('lz4', 'lz4-napi')
+/** The same library as in the native package, as WebAssembly. */
+const FALLBACK = {
+  packageName: 'lz4-wasm-nodejs',
+  adapt: (wasm: Record<'compress' | 'decompress', (data: Uint8Array) => Uint8Array>): Lz4Package => ({
+    compressSync: (data) => asBuffer(wasm.compress(data)),
+    uncompressSync: (data) => asBuffer(wasm.decompress(data)),
+  }),
+}
 
-/**
- * Returns one LZ4 frame as the Java client writes it. For magic 0 the header checksum also covers the frame's magic
- * number: a bug in the first Kafka implementation that readers of this format rely on.
- */
-export function compressLz4(data: Buffer, magic: Magic): Buffer {
-  const { compressSync } = lz4Package()
-  const header = Buffer.allocUnsafe(7)
-  header.writeUInt32LE(FRAME_MAGIC)
-  header[4] = FLAGS
-  header[5] = BLOCK_DESCRIPTOR
-  header[6] = headerChecksum(header, magic === 0 ? 0 : 4, 6)
-  const parts: Buffer[] = [header]
-  for (let start = 0; start < data.length; start += BLOCK_BYTES) {
-    const plain = data.subarray(start, start + BLOCK_BYTES)
-    const block = compressSync(plain)
-    const length = block.length - SIZE_PREFIX_BYTES
-    if (length < plain.length) {
-      // The frame's block length replaces the package's size prefix, which also has 4 bytes.
-      block.writeUInt32LE(length)
-      parts.push(block)
-    } else {
-      const prefix = Buffer.allocUnsafe(4)
-      prefix.writeUInt32LE((STORED_BLOCK | plain.length) >>> 0)
-      parts.push(prefix, plain)
-    }
+const lz4Package = (): Lz4Package => loadPackage('lz4', 'lz4-napi', FALLBACK)
+
+/** Writes one LZ4 frame as the Java client does. */
+export class Lz4Encoder {
+  #header: Buffer | undefined
+
+  /**
+   * For magic 0 the header checksum also covers the frame's magic number: a bug in the first Kafka implementation that
+   * readers of this format rely on.
+   */
+  constructor(magic: Magic) {
+    const header = Buffer.allocUnsafe(7)
+    header.writeUInt32LE(FRAME_MAGIC)
+    header[4] = FLAGS
+    header[5] = BLOCK_DESCRIPTOR
+    header[6] = headerChecksum(header, magic === 0 ? 0 : 4, 6)
+    this.#header = header
   }
-  parts.push(Buffer.alloc(4))
-  return Buffer.concat(parts)
+
+  encode(data: Buffer, isLast: boolean): Buffer[] {
+    const { compressSync } = lz4Package()
+    const parts: Buffer[] = this.#header === undefined ? [] : [this.#header]
+    this.#header = undefined
+    for (let start = 0; start < data.length; start += BLOCK_BYTES) {
+      const plain = data.subarray(start, start + BLOCK_BYTES)
+      const block = compressSync(plain)
+      const length = block.length - SIZE_PREFIX_BYTES
+      if (length < plain.length) {
+        // The frame's block length replaces the package's size prefix, which also has 4 bytes.
+        block.writeUInt32LE(length)
+        parts.push(block)
+      } else {
+        const prefix = Buffer.allocUnsafe(4)
+        prefix.writeUInt32LE((STORED_BLOCK | plain.length) >>> 0)
+        parts.push(prefix, plain)
+      }
+    }
+    if (isLast) parts.push(Buffer.alloc(4))
+    return parts
+  }
 }
 
 function headerChecksum(buffer: Buffer, start: number, end: number): number {
   return (xxhash32(buffer, start, end) >>> 8) & 0xff
 }
 
-/**
- * Reads one frame. Ignores any bytes after its end mark, and the content checksum. The result may be a slice of
- * `data`.
- */
-export function decompressLz4(data: Buffer, maxBytes: number, magic: Magic): Buffer {
-  const blocks = [...lz4Blocks(data, maxBytes, magic)]
-  return blocks.length === 1 ? blocks[0]! : Buffer.concat(blocks)
-}
-
-/** Like `decompressLz4`, but yields one block at a time. */
-export function* lz4Blocks(data: Buffer, maxBytes: number, magic: Magic): Generator<Buffer, void, void> {
+/** Reads one frame. Ignores any bytes after its end mark, and the content checksum. */
+export function* lz4Blocks(data: Buffer, magic: Magic): Generator<Buffer, void, void> {
   const frame = readFrameHeader(data, magic)
-  let total = 0
   let at = frame.blocksAt
   for (;;) {
     if (data.length - at < 4) throw undecodable('lz4', 'the end mark is missing')
@@ -85,11 +94,7 @@ export function* lz4Blocks(data: Buffer, maxBytes: number, magic: Magic): Genera
     const stored = word >= STORED_BLOCK
     const length = stored ? word - STORED_BLOCK : word
     const next = checkedBlockEnd(frame, data, at, length)
-    const left = maxBytes - total
-    const block = stored ? data.subarray(at, at + length) : decompressBlock(data, at, length, frame.maxBlockBytes, left)
-    if (block === null || block.length > left) throw tooLarge('lz4', maxBytes)
-    total += block.length
-    yield block
+    yield stored ? data.subarray(at, at + length) : decompressBlock(data, at, length, frame.maxBlockBytes)
     at = next
   }
 }
@@ -138,17 +143,14 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   }
 }
 
-/** Returns null if the block decompresses to more than `left` bytes. */
-function decompressBlock(data: Buffer, at: number, length: number, maxBytes: number, left: number): Buffer | null {
-  const mayNeed = Math.min(maxBytes, length * MAX_EXPANSION + EXPANSION_SLACK)
+function decompressBlock(data: Buffer, at: number, length: number, maxBytes: number): Buffer {
   const prefixed = Buffer.allocUnsafe(SIZE_PREFIX_BYTES + length)
-  prefixed.writeUInt32LE(Math.min(mayNeed, left))
+  prefixed.writeUInt32LE(Math.min(maxBytes, length * MAX_EXPANSION + EXPANSION_SLACK))
   data.copy(prefixed, SIZE_PREFIX_BYTES, at, at + length)
   const { uncompressSync } = lz4Package()
   try {
     return uncompressSync(prefixed)
   } catch (error) {
-    if (left < mayNeed && reasonOf(error).includes('too small')) return null
     throw undecodable('lz4', reasonOf(error), error)
   }
 }

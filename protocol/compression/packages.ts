@@ -4,34 +4,73 @@ import { unavailable } from './failures.ts'
 /** Loads a package at its first use, since native code costs start-up time and memory. */
 export type PackageLoader = (packageName: string) => unknown
 
+/** A package that could not be loaded, as on a platform without a prebuilt binary. */
+export interface MissingPackage {
+  readonly codec: string
+  readonly packageName: string
+  /** The package that is used instead. */
+  readonly fallback: string | undefined
+}
+
 const require = createRequire(import.meta.url)
 let load: PackageLoader = require
 const loaded = new Map<string, unknown>()
+const missing: MissingPackage[] = []
+
+/** Each package that this process has needed and could not load, once. */
+export const missingPackages: readonly MissingPackage[] = missing
 
 /** Lets a test simulate missing packages. Returns a function that restores the default loader. */
 export function withPackageLoader(loader: PackageLoader): () => void {
   const use = (next: PackageLoader) => {
     load = next
     loaded.clear()
+    missing.length = 0
   }
   use(loader)
   return () => use(require)
 }
 
-/** @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the package is not installed for this platform */
-export function loadPackage<T>(codec: string, packageName: string): T {
-  const known = loaded.get(packageName)
-  if (known !== undefined) return known as T
-  try {
-    const codecPackage = load(packageName)
-    loaded.set(packageName, codecPackage)
-    return codecPackage as T
-  } catch (cause) {
-    throw unavailable(codec, packageName, cause)
-  }
+/** A package in WebAssembly for platforms without the native package, and how it provides the same functions. */
+interface Fallback<T> {
+  readonly packageName: string
+  adapt(exports: never): T
 }
 
-/** Returns the path of a package's entry file, to find other files of the package beside it. */
+/** @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if neither the package nor its fallback can be loaded */
+export function loadPackage<T>(codec: string, packageName: string, fallback?: Fallback<T>): T {
+  let found = loaded.get(packageName) as T | undefined
+  if (found !== undefined) return found
+  try {
+    found = load(packageName) as T
+  } catch (cause) {
+    if (fallback === undefined) throw failedToLoad(codec, packageName, cause)
+    try {
+      found = fallback.adapt(load(fallback.packageName) as never)
+    } catch {
+      throw failedToLoad(codec, packageName, cause)
+    }
+    missing.push({ codec, packageName, fallback: fallback.packageName })
+  }
+  loaded.set(packageName, found)
+  return found
+}
+
+/** Adds the package to `missingPackages`, and returns the error for the client. */
+export function failedToLoad(codec: string, packageName: string, cause: unknown): Error {
+  if (!missing.some((one) => one.packageName === packageName)) missing.push({ codec, packageName, fallback: undefined })
+  return unavailable(codec, packageName, cause)
+}
+
+/** Returns the path of a package's entry file. */
 export function resolvePackage(packageName: string): string {
   return require.resolve(packageName)
 }
+
+/** Reads code of a package, as an import does, so it does not go through the broker's disk port. */
+export function readPackageFile(path: string): Buffer {
+  return require('node:fs').readFileSync(path)
+}
+
+/** Returns the same memory as a Buffer. */
+export const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)

@@ -1,5 +1,5 @@
-import { reasonOf, tooLarge, undecodable } from './failures.ts'
-import { loadPackage } from './packages.ts'
+import { MAX_DECOMPRESSED_BYTES, reasonOf, tooLarge, undecodable } from './failures.ts'
+import { asBuffer, loadPackage } from './packages.ts'
 
 interface SnappyPackage {
   compressSync(data: Buffer, options: { copyOutputData: boolean }): Buffer
@@ -17,45 +17,57 @@ const XERIAL_BLOCK_BYTES = 32 * 1024
 /** The densest element of raw snappy copies 64 bytes with 3. A declared length beyond this factor must be wrong. */
 const MAX_EXPANSION = 32
 
-const snappyPackage = (): SnappyPackage => loadPackage<SnappyPackage>('snappy', 'snappy')
+/** The same library as in the native package, as WebAssembly. */
+const FALLBACK = {
+  packageName: 'snappy-wasm',
+  adapt: (wasm: Record<'compress_raw' | 'decompress_raw', (data: Uint8Array) => Uint8Array>): SnappyPackage => ({
+    compressSync: (data) => asBuffer(wasm.compress_raw(data)),
+    uncompressSync: (data) => asBuffer(wasm.decompress_raw(data)),
+  }),
+}
 
-export function compressSnappy(data: Buffer): Buffer {
-  const { compressSync } = snappyPackage()
+const snappyPackage = (): SnappyPackage => loadPackage('snappy', 'snappy', FALLBACK)
+
+/** Writes one stream with xerial framing. */
+export class SnappyEncoder {
+  #hasHeader = false
+
+  encode(data: Buffer): Buffer[] {
+    const { compressSync } = snappyPackage()
+    const parts: Buffer[] = this.#hasHeader ? [] : [xerialHeader()]
+    this.#hasHeader = true
+    for (let start = 0; start < data.length; start += XERIAL_BLOCK_BYTES) {
+      const block = compressSync(data.subarray(start, start + XERIAL_BLOCK_BYTES), COPY)
+      const length = Buffer.allocUnsafe(4)
+      length.writeInt32BE(block.length)
+      parts.push(length, block)
+    }
+    return parts
+  }
+}
+
+function xerialHeader(): Buffer {
   const header = Buffer.alloc(XERIAL_HEADER_BYTES)
   XERIAL_MAGIC.copy(header)
   header.writeInt32BE(XERIAL_VERSION, 8)
   header.writeInt32BE(XERIAL_VERSION, 12)
-  const parts: Buffer[] = [header]
-  for (let start = 0; start < data.length; start += XERIAL_BLOCK_BYTES) {
-    const block = compressSync(data.subarray(start, start + XERIAL_BLOCK_BYTES), COPY)
-    const length = Buffer.allocUnsafe(4)
-    length.writeInt32BE(block.length)
-    parts.push(length, block)
-  }
-  return Buffer.concat(parts)
+  return header
 }
 
 /** Reads xerial framing, and a single raw block, which some clients send. */
-export function decompressSnappy(data: Buffer, maxBytes: number): Buffer {
-  const blocks = [...snappyBlocks(data, maxBytes)]
-  return blocks.length === 1 ? blocks[0]! : Buffer.concat(blocks)
-}
-
-/** Like `decompressSnappy`, but yields one block at a time. */
-export function* snappyBlocks(data: Buffer, maxBytes: number): Generator<Buffer, void, void> {
-  if (isXerial(data)) yield* xerialBlocks(data, maxBytes)
-  else yield decompressBlock(data, maxBytes)
+export function* snappyBlocks(data: Buffer): Generator<Buffer, void, void> {
+  if (isXerial(data)) yield* xerialBlocks(data)
+  else yield decompressBlock(data)
 }
 
 function isXerial(data: Buffer): boolean {
   return data.length >= XERIAL_HEADER_BYTES && data.compare(XERIAL_MAGIC, 0, 8, 0, 8) === 0
 }
 
-function* xerialBlocks(data: Buffer, maxBytes: number): Generator<Buffer, void, void> {
+function* xerialBlocks(data: Buffer): Generator<Buffer, void, void> {
   const compatibleVersion = data.readInt32BE(12)
   if (compatibleVersion < XERIAL_VERSION)
     throw undecodable('snappy', `unsupported framing version ${compatibleVersion}`)
-  let total = 0
   let at = XERIAL_HEADER_BYTES
   while (at < data.length) {
     if (isXerial(data.subarray(at))) {
@@ -67,16 +79,14 @@ function* xerialBlocks(data: Buffer, maxBytes: number): Generator<Buffer, void, 
     const length = data.readInt32BE(at)
     at += 4
     if (length < 0 || length > data.length - at) throw undecodable('snappy', `truncated block of ${length} bytes`)
-    const block = decompressBlock(data.subarray(at, at + length), maxBytes - total)
-    total += block.length
-    yield block
+    yield decompressBlock(data.subarray(at, at + length))
     at += length
   }
 }
 
-function decompressBlock(block: Buffer, maxBytes: number): Buffer {
+function decompressBlock(block: Buffer): Buffer {
   const length = declaredLength(block)
-  if (length > maxBytes) throw tooLarge('snappy', maxBytes)
+  if (length > MAX_DECOMPRESSED_BYTES) throw tooLarge('snappy', MAX_DECOMPRESSED_BYTES)
   if (length > block.length * MAX_EXPANSION) throw undecodable('snappy', `impossible decompressed length ${length}`)
   const { uncompressSync } = snappyPackage()
   try {

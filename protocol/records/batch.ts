@@ -1,7 +1,7 @@
 import { crc32, crc32c } from '../checksum.ts'
 import type { Magic } from '../compression/codec.ts'
 import { corrupt } from './failures.ts'
-import { readInt16, readInt32, readInt64, writeInt32, writeInt64 } from './integers.ts'
+import { type Int64, readInt16, readInt32, readInt64, writeInt32, writeInt64 } from './integers.ts'
 
 /** Bytes of the offset and size fields, with which every entry of a log begins, in all record formats. */
 export const LOG_OVERHEAD = 12
@@ -219,7 +219,7 @@ export class BatchView {
    * Sets timestamp type and maximum timestamp of a v2 batch, and updates the checksum. Writes nothing if both are
    * unchanged.
    */
-  setTimestamps(type: TimestampType, maxTimestamp: number): void {
+  setTimestamps(type: TimestampType, maxTimestamp: Int64): void {
     if (this.timestampType === type && this.maxTimestamp === maxTimestamp) return
     const others = this.attributes & Attribute.KNOWN & ~Attribute.LOG_APPEND_TIME
     const attributes = others | (type === TimestampType.LOG_APPEND_TIME ? Attribute.LOG_APPEND_TIME : 0)

@@ -14,8 +14,8 @@ import {
   TimestampType,
   writeBatchCrc,
 } from './batch.ts'
-import { writeInt64 } from './integers.ts'
-import { type RecordHeader, type RecordScan, readRecords } from './record.ts'
+import { type Int64, writeInt64 } from './integers.ts'
+import type { RecordHeader } from './record.ts'
 import { sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from './varint.ts'
 
 export interface RecordInput {
@@ -28,7 +28,7 @@ export interface RecordInput {
   offsetDelta?: number
 }
 
-interface BatchHeader {
+export interface BatchHeader {
   /** Default 0. */
   baseOffset?: number
   /** Default -1, which clients send. */
@@ -62,6 +62,7 @@ export interface BatchInput extends BatchHeader {
 export function buildBatch(input: BatchInput): Buffer {
   const { records } = input
   const baseTimestamp = input.deleteHorizonMs ?? records[0]?.timestamp ?? NO_TIMESTAMP
+  checkTimestamp(baseTimestamp)
   const codec = input.codec ?? Codec.NONE
   const headerBytes = codec === Codec.NONE ? BATCH_OVERHEAD : 0
   const sizes = records.map((record, index) => sizeOfBody(record, index, baseTimestamp))
@@ -85,16 +86,15 @@ function prependHeader(records: Buffer): Buffer {
   return batch
 }
 
-interface FullHeader extends BatchHeader {
-  baseTimestamp: number
-  maxTimestamp: number
+interface FullHeader extends Omit<BatchHeader, 'maxTimestamp'> {
+  baseTimestamp: Int64
+  maxTimestamp: Int64
   lastOffsetDelta: number
   recordCount: number
 }
 
 /** Writes the header into the first 61 bytes of `batch`, which already holds the records. */
-function finishBatch(batch: Buffer, header: FullHeader): Buffer {
-  checkTimestamp(header.baseTimestamp)
+export function finishBatch(batch: Buffer, header: FullHeader): Buffer {
   writeInt64(batch, header.baseOffset ?? 0, BatchField.BASE_OFFSET)
   batch.writeInt32BE(batch.length - LOG_OVERHEAD, BatchField.LENGTH)
   batch.writeInt32BE(header.leaderEpoch ?? NO_LEADER_EPOCH, BatchField.PARTITION_LEADER_EPOCH)
@@ -111,7 +111,7 @@ function finishBatch(batch: Buffer, header: FullHeader): Buffer {
   return batch
 }
 
-function attributesOf(header: BatchHeader): number {
+function attributesOf(header: FullHeader): number {
   return (
     (header.codec ?? Codec.NONE) |
     (header.timestampType === TimestampType.LOG_APPEND_TIME ? Attribute.LOG_APPEND_TIME : 0) |
@@ -121,7 +121,8 @@ function attributesOf(header: BatchHeader): number {
   )
 }
 
-function checkTimestamp(timestamp: number): void {
+/** @throws ProtocolError UNKNOWN_SERVER_ERROR for a timestamp below -1, as in Apache Kafka */
+export function checkTimestamp(timestamp: number): void {
   if (timestamp < NO_TIMESTAMP) {
     throw new ProtocolError(
       ErrorCode.UNKNOWN_SERVER_ERROR,
@@ -179,45 +180,6 @@ function writeBytes(to: Buffer, bytes: Buffer | null, start: number): number {
   const at = writeVarint(to, bytes.length, start)
   bytes.copy(to, at)
   return at + bytes.length
-}
-
-export interface RebuildOptions {
-  baseOffset: number
-  leaderEpoch: number
-  codec: Codec
-  level?: number | undefined
-  timestampType: TimestampType
-  /** In ms: the largest timestamp of the records, or the time of the append with LogAppendTime. */
-  maxTimestamp: number
-  /** Result of a strict `scanRecords`. */
-  scan: RecordScan
-}
-
-/**
- * Recompresses a validated v2 batch with another codec, and gives its records consecutive offsets. Producer id, epoch,
- * sequence, the transactional and control flags and the records' headers are kept.
- * @param body the result of `inflateRecords`
- */
-export function rebuildBatch(batch: BatchView, body: Buffer, options: RebuildOptions): Buffer {
-  const { scan, ...target } = options
-  checkTimestamp(Math.min(scan.minTimestamp, 0))
-  const header = {
-    ...target,
-    producerId: batch.producerId,
-    producerEpoch: batch.producerEpoch,
-    baseSequence: batch.baseSequence,
-    isTransactional: batch.isTransactional,
-    isControl: batch.isControl,
-  }
-  const keepsRecords = scan.isDense && batch.timestampType === TimestampType.CREATE_TIME && !batch.hasDeleteHorizon
-  if (!keepsRecords || batch.baseTimestamp < NO_TIMESTAMP) {
-    const records = [...readRecords(batch, {}, body)].map(({ offset: _, ...record }) => record)
-    return buildBatch({ ...header, records })
-  }
-  // Offsets and timestamps of the records stay valid, so their encoded bytes can be reused.
-  const { baseTimestamp, recordCount } = batch
-  const full = { ...header, baseTimestamp, recordCount, lastOffsetDelta: recordCount - 1 }
-  return finishBatch(prependHeader(compress(options.codec, body, { level: options.level })), full)
 }
 
 /**

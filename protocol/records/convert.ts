@@ -1,44 +1,22 @@
-import { Codec } from '../compression/index.ts'
+import { tooLarge } from '../compression/failures.ts'
+import { Codec, codecName } from '../compression/index.ts'
 import { ErrorCode, ProtocolError } from '../errors.ts'
 import { BATCH_OVERHEAD, BatchField, type BatchView, batches, LOG_OVERHEAD, TimestampType } from './batch.ts'
-import { type BatchInput, buildBatch } from './build.ts'
-import { invalidRecord } from './failures.ts'
-import { buildMessageSet, type LegacyInput, type LegacyMagic, type LegacyRecord, readMessages } from './legacy.ts'
-import { type ReadOptions, readRecords } from './record.ts'
+import { buildMessageSet, type LegacyInput, type LegacyMagic, readMessages } from './legacy.ts'
+import { inflateRecords, readRecords } from './record.ts'
 
-export interface MessageSet {
-  /** In the order sent, with the offsets that the producer set. */
-  records: LegacyRecord[]
-  /** Codec of the last compressed entry, used with `compression.type=producer`; NONE if no entry is compressed. */
-  codec: Codec
+/** Converting a record takes about as long as converting this many bytes. */
+const RECORD_COST_BYTES = 256
+/** Limit for the cost of one batch, all of whose records are in memory at once. */
+const MAX_BATCH_COST_BYTES = 64 * 1024 * 1024
+
+/** What may still be converted, in bytes. The conversion ends after the batch that uses it up. */
+export interface ConversionBudget {
+  bytes: number
 }
 
-/**
- * Reads a message set of an old producer (Produce v0 to v2): entries of magic 0 and 1, compressed or not. Verifies
- * every checksum; skips a truncated last entry.
- * @throws ProtocolError CORRUPT_MESSAGE, INVALID_RECORD, errors of `decompress`
- */
-export function readMessageSet(set: Buffer, options: ReadOptions = {}): MessageSet {
-  const records: LegacyRecord[] = []
-  let codec: Codec = Codec.NONE
-  for (const entry of batches(set)) {
-    if (entry.magic === 2) throw invalidRecord('a record batch of magic 2 in a legacy message set')
-    entry.ensureValid()
-    if (entry.isCompressed) codec = entry.codec as Codec
-    for (const record of readMessages(entry, options)) records.push(record)
-  }
-  return { records, codec }
-}
-
-/** Builds one v2 batch from legacy records, with new consecutive offsets and without a producer id. */
-export function convertToBatch(records: readonly LegacyRecord[], header: Omit<BatchInput, 'records'>): Buffer {
-  return buildBatch({
-    ...header,
-    records: records.map(({ timestamp, key, value }) => ({ timestamp, key, value })),
-  })
-}
-
-export interface DownConvertOptions extends ReadOptions {
+export interface DownConvertOptions {
+  budget?: ConversionBudget
   /** Fetch offset: earlier records of an uncompressed batch are left out. */
   firstOffset?: number
   /** Size already declared for the records. Any rest is filled with a truncated batch, which the client ignores. */
@@ -50,12 +28,14 @@ export interface DownConvertOptions extends ReadOptions {
  * batches and record headers; entries already in that format or an older one are not changed. Stops at a zstd batch,
  * which these clients cannot read.
  * @param entries buffers of complete entries; a truncated last one is skipped
- * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the first batch to be converted is zstd; errors of reading
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the first batch to be converted is zstd; MESSAGE_TOO_LARGE
+ *   for a batch that is too large to convert; errors of reading
  */
 export function downConvert(entries: readonly Buffer[], magic: LegacyMagic, options: DownConvertOptions = {}): Buffer {
   const parts: Buffer[] = []
   let bytes = 0
   for (const entry of allBatches(entries)) {
+    if (options.budget !== undefined && options.budget.bytes <= 0) break
     if (entry.isControl) continue
     if (entry.codec === Codec.ZSTD && entry.magic === 2) {
       if (parts.length > 0) break
@@ -79,8 +59,8 @@ function* allBatches(buffers: readonly Buffer[]): Generator<BatchView> {
 }
 
 function downConvertEntry(entry: BatchView, magic: LegacyMagic, options: DownConvertOptions): Buffer {
-  const { firstOffset = 0 } = options
-  const read: Iterable<LegacyInput> = entry.magic === 2 ? readRecords(entry, options) : readMessages(entry, options)
+  const { firstOffset = 0, budget = { bytes: 0 } } = options
+  const read = entry.magic === 2 ? readBatch(entry, budget) : readLegacyEntry(entry, budget)
   const records: LegacyInput[] = []
   for (const record of read) if (entry.isCompressed || record.offset >= firstOffset) records.push(record)
   return buildMessageSet({
@@ -90,6 +70,30 @@ function downConvertEntry(entry: BatchView, magic: LegacyMagic, options: DownCon
     ...(entry.timestampType === TimestampType.LOG_APPEND_TIME ? { logAppendTimeMs: entry.maxTimestamp } : {}),
     records,
   })
+}
+
+function readBatch(batch: BatchView, budget: ConversionBudget): Iterable<LegacyInput> {
+  const recordsCost = batch.recordCount * RECORD_COST_BYTES
+  if (recordsCost > MAX_BATCH_COST_BYTES) throw tooLarge(codecName(batch.codec), MAX_BATCH_COST_BYTES)
+  const body = charged(budget, () => inflateRecords(batch, { maxBytes: MAX_BATCH_COST_BYTES - recordsCost }))
+  budget.bytes -= body.length + recordsCost
+  return readRecords(batch, { headers: false }, body)
+}
+
+function readLegacyEntry(entry: BatchView, budget: ConversionBudget): Iterable<LegacyInput> {
+  const messages = charged(budget, () => readMessages(entry, { maxBytes: MAX_BATCH_COST_BYTES }))
+  for (const { key, value } of messages) budget.bytes -= RECORD_COST_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  return messages
+}
+
+/** A failed decompression may have done all the work that was allowed. */
+function charged<T>(budget: ConversionBudget, decompress: () => T): T {
+  try {
+    return decompress()
+  } catch (error) {
+    budget.bytes -= MAX_BATCH_COST_BYTES
+    throw error
+  }
 }
 
 /**

@@ -9,3 +9,13 @@ export function corrupt(message: string): ProtocolError {
 export function invalidRecord(message: string): ProtocolError {
   return new ProtocolError(ErrorCode.INVALID_RECORD, message)
 }
+
+export function keyTooLarge(bytes: number, maxBytes: number): ProtocolError {
+  return new RecordLimitError(
+    ErrorCode.INVALID_RECORD,
+    `a compressed record has a key of ${bytes} bytes; the limit is ${maxBytes}`,
+  )
+}
+
+/** Records exceed a limit. The message names the limit, and is meant for the producer. */
+export class RecordLimitError extends ProtocolError {}

@@ -1,5 +1,8 @@
 /** Big-endian integers. Node 20 does not inline the methods of Buffer, and each batch has its header read many times. */
 
+/** An int64 without rounding: a number where that is exact, otherwise a bigint. */
+export type Int64 = number | bigint
+
 const HIGH = 2 ** 32
 const MAX_INT64 = 2n ** 63n - 1n
 
@@ -31,8 +34,8 @@ export function readInt64(buffer: Buffer, at: number): number {
   return readInt32(buffer, at) * HIGH + (readInt32(buffer, at + 4) >>> 0)
 }
 
-export function writeInt64(buffer: Buffer, value: number, at: number): void {
-  if (Number.isSafeInteger(value)) {
+export function writeInt64(buffer: Buffer, value: Int64, at: number): void {
+  if (typeof value === 'number' && Number.isSafeInteger(value)) {
     writeInt32(buffer, Math.floor(value / HIGH), at)
     writeInt32(buffer, value, at + 4)
     return

@@ -1,5 +1,5 @@
 import { decompress } from '../compression/index.ts'
-import { type BatchView, NO_TIMESTAMP, TimestampType } from './batch.ts'
+import { BatchField, type BatchView, NO_TIMESTAMP, TimestampType } from './batch.ts'
 import { invalidRecord } from './failures.ts'
 import { Cursor } from './varint.ts'
 
@@ -21,6 +21,8 @@ export interface DecodedRecord {
 export interface ReadOptions {
   /** Limit for the decompressed records of one batch, see `decompress`. */
   maxBytes?: number | undefined
+  /** False leaves the headers of each record out. */
+  headers?: boolean
 }
 
 const NO_HEADERS: readonly RecordHeader[] = Object.freeze([])
@@ -45,14 +47,14 @@ export function* readRecords(
   const stamped = batch.timestampType === TimestampType.LOG_APPEND_TIME
   const cursor = new Cursor(body, 0, body.length)
   for (let index = 0; index < recordCount; index++) {
-    const record = readRecord(cursor, baseOffset, baseTimestamp)
+    const record = readRecord(cursor, baseOffset, baseTimestamp, options.headers ?? true)
     if (stamped) record.timestamp = maxTimestamp
     yield record
   }
   ensureEnd(cursor)
 }
 
-function readRecord(cursor: Cursor, baseOffset: number, baseTimestamp: number): DecodedRecord {
+function readRecord(cursor: Cursor, baseOffset: number, baseTimestamp: number, withHeaders: boolean): DecodedRecord {
   const length = cursor.varint()
   const start = cursor.at
   if (length > cursor.end - start) throw invalidRecord('a record exceeds the end of its batch')
@@ -61,8 +63,9 @@ function readRecord(cursor: Cursor, baseOffset: number, baseTimestamp: number): 
   const offset = baseOffset + cursor.varint()
   const key = cursor.nullableBytes()
   const value = cursor.nullableBytes()
-  const count = headerCount(cursor)
+  const count = withHeaders ? headerCount(cursor) : 0
   const headers = count === 0 ? NO_HEADERS : readHeaders(cursor, count)
+  if (!withHeaders) skipHeaders(cursor)
   if (cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
   return { offset, timestamp, key, value, headers }
 }
@@ -105,7 +108,7 @@ export function visitKeys(batch: BatchView, visit: KeyVisitor, body = inflateRec
     if (keyBytes > 0) cursor.skip(keyBytes)
     const keyEnd = cursor.at
     const hasValue = cursor.skipNullableBytes()
-    skipHeaders(cursor, false)
+    skipHeaders(cursor)
     if (cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
     if (!visit(offset, keyBytes < 0 ? null : body, keyStart, keyEnd, hasValue)) return false
   }
@@ -119,82 +122,59 @@ export interface RecordScan {
   maxTimestamp: number
   /** Smallest timestamp other than -1; Infinity if no record has one. */
   minTimestamp: number
-  /** At least one record has the timestamp -1. */
-  hasNoTimestamp: boolean
-  /** Index of the first record without a key; -1 if all have one. */
-  firstNullKey: number
-  /** Offset deltas are 0, 1, 2, ... */
-  isDense: boolean
-}
-
-export interface ScanOptions {
-  /**
-   * Skips two checks, as Apache Kafka does for compressed batches that it stores unchanged: a record's declared size
-   * against its content, and its header count against the remaining bytes.
-   */
-  lenient?: boolean
+  hasNullKey: boolean
 }
 
 /**
- * Checks the structure of a v2 batch's records without decoding them.
- * @param body the result of `inflateRecords`
+ * Checks the structure of an uncompressed v2 batch's records. Does less than `walkRecords`, and is faster.
  * @throws ProtocolError INVALID_RECORD
  */
-export function scanRecords(batch: BatchView, body: Buffer, { lenient = false }: ScanOptions = {}): RecordScan {
+export function scanRecords(batch: BatchView): RecordScan {
   const { baseTimestamp, recordCount } = batch
-  const cursor = new Cursor(body, 0, body.length)
+  const cursor = new Cursor(batch.buffer, batch.start + BatchField.RECORDS, batch.end)
   let maxTimestamp = NO_TIMESTAMP
   let minTimestamp = Number.POSITIVE_INFINITY
-  let hasNoTimestamp = false
-  let firstNullKey = -1
-  let isDense = true
+  let hasNullKey = false
   for (let index = 0; index < recordCount; index++) {
     const length = cursor.varint()
     const start = cursor.at
-    if (!lenient && length > cursor.end - start) throw invalidRecord('a record exceeds the end of its batch')
+    if (length > cursor.end - start) throw invalidRecord('a record exceeds the end of its batch')
     cursor.byte()
     const timestamp = baseTimestamp + cursor.varlong()
     if (timestamp > maxTimestamp) maxTimestamp = timestamp
-    if (timestamp === NO_TIMESTAMP) hasNoTimestamp = true
-    else if (timestamp < minTimestamp) minTimestamp = timestamp
-    if (cursor.varint() !== index) isDense = false
-    if (!cursor.skipNullableBytes() && firstNullKey < 0) firstNullKey = index
+    if (timestamp < minTimestamp && timestamp !== NO_TIMESTAMP) minTimestamp = timestamp
+    cursor.varint()
+    if (!cursor.skipNullableBytes()) hasNullKey = true
     cursor.skipNullableBytes()
-    skipHeaders(cursor, lenient)
-    if (!lenient && cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
+    skipHeaders(cursor)
+    if (cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
   }
   ensureEnd(cursor)
-  return { maxTimestamp, minTimestamp, hasNoTimestamp, firstNullKey, isDense }
+  return { maxTimestamp, minTimestamp, hasNullKey }
 }
 
-function skipHeaders(cursor: Cursor, lenient: boolean): void {
-  const count = lenient ? lenientHeaderCount(cursor) : headerCount(cursor)
+export function skipHeaders(cursor: Cursor): void {
+  const count = headerCount(cursor)
   for (let index = 0; index < count; index++) {
     cursor.skip(headerKeyLength(cursor))
     cursor.skipNullableBytes()
   }
 }
 
-function lenientHeaderCount(cursor: Cursor): number {
-  const count = cursor.varint()
-  if (count < 0) throw invalidRecord(`a record with ${count} headers`)
-  return count
-}
-
 function headerCount(cursor: Cursor): number {
-  const count = lenientHeaderCount(cursor)
-  if (count > cursor.end - cursor.at)
+  const count = cursor.varint()
+  if (count < 0 || count > cursor.end - cursor.at)
     throw invalidRecord(`a record with ${count} headers in ${cursor.end - cursor.at} bytes`)
   return count
 }
 
-function headerKeyLength(cursor: Cursor): number {
+export function headerKeyLength(cursor: Cursor): number {
   const length = cursor.varint()
   if (length < 0) throw invalidRecord('a header without a key')
   return length
 }
 
-const sizeDiffers = (declared: number, found: number) =>
+export const sizeDiffers = (declared: number, found: number) =>
   invalidRecord(`a record has ${found} bytes, but declares ${declared}`)
 
 function ensureEnd(cursor: Cursor): void {

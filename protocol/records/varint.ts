@@ -5,8 +5,8 @@ import { invalidRecord } from './failures.ts'
  * INVALID_RECORD for malformed data.
  */
 export class Cursor {
-  readonly buffer: Buffer
-  readonly end: number
+  buffer: Buffer
+  end: number
   at: number
 
   constructor(buffer: Buffer, at: number, end: number) {
@@ -62,6 +62,17 @@ export class Cursor {
       raw += (index === 9 ? byte & 1 : byte & 0x7f) * scale
       if (byte < 0x80) return odd ? -(raw + 1) / 2 : raw / 2
       scale *= 128
+    }
+    throw invalidRecord('a varlong of more than 10 bytes')
+  }
+
+  /** Like `varlong`, but always exact. */
+  exactVarlong(): bigint {
+    let raw = 0n
+    for (let shift = 0n; shift < 70n; shift += 7n) {
+      const byte = this.byte()
+      raw = BigInt.asUintN(64, raw | (BigInt(byte & 0x7f) << shift))
+      if (byte < 0x80) return (raw >> 1n) ^ -(raw & 1n)
     }
     throw invalidRecord('a varlong of more than 10 bytes')
   }
@@ -126,6 +137,19 @@ export function writeVarlong(buffer: Buffer, value: number, at: number): number 
     raw = Math.floor(raw / 0x80)
   }
   buffer[next++] = raw
+  return next
+}
+
+/** Like `writeVarlong`, for values beyond 2^52. */
+export function writeExactVarlong(buffer: Buffer, value: bigint, at: number): number {
+  const signed = BigInt.asIntN(64, value)
+  let raw = BigInt.asUintN(64, (signed << 1n) ^ (signed >> 63n))
+  let next = at
+  while (raw >= 0x80n) {
+    buffer[next++] = Number(raw & 0x7fn) | 0x80
+    raw >>= 7n
+  }
+  buffer[next++] = Number(raw)
   return next
 }
 

@@ -11,10 +11,11 @@
  */
 import { ListTransactionsRequest, ListTransactionsResponse } from '../../protocol/api/66-list-transactions.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { compilePattern } from '../base/pattern.ts'
+import { Slices } from '../base/slices.ts'
 import type { TransactionStateName } from '../coordinator/transaction/ports.ts'
 import { rightTo } from './authorize.ts'
 import { handlerFor } from './handler.ts'
-import { matchingWhole } from './matching.ts'
 import type { Services } from './services.ts'
 
 const STATES: Readonly<Record<TransactionStateName, true>> = {
@@ -32,7 +33,7 @@ export const listTransactions = (services: Services) =>
   handlerFor(ListTransactionsRequest, ListTransactionsResponse, {
     versions: [0, 2],
     requiredClusterAccess: 'per resource',
-    handle(request, context) {
+    async handle(request, context) {
       const listed = services.transactions.list({
         states: request.stateFilters,
         producerIds: request.producerIdFilters.map(Number),
@@ -42,7 +43,7 @@ export const listTransactions = (services: Services) =>
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TRANSACTIONAL_ID')
       const visible = listed.filter(({ transactionalId }) => mayDescribe(transactionalId))
       const { transactionalIdPattern: pattern } = request
-      const found = pattern ? matchingWhole(pattern, visible, ({ transactionalId }) => transactionalId) : visible
+      const found = pattern ? await matching(services, pattern, visible) : visible
       return {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
@@ -61,3 +62,14 @@ export const listTransactions = (services: Services) =>
       transactionStates: [],
     }),
   })
+
+async function matching<T extends { transactionalId: string }>(services: Services, pattern: string, all: readonly T[]) {
+  const matches = compilePattern(pattern)
+  const slices = new Slices(services)
+  const found: T[] = []
+  for (const one of all) {
+    if (matches(one.transactionalId)) found.push(one)
+    if (slices.isOver) await slices.pause(0)
+  }
+  return found
+}

@@ -1,10 +1,10 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { parseMarker } from '../../protocol/records/control.ts'
-import type { RecordScan } from '../../protocol/records/record.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import { firstOffset } from './producer-entry.ts'
 import type { AppendOrigin, ProducerState } from './producer-state.ts'
+import type { CheckRunner } from './validator.ts'
 import type { Verification } from './verifications.ts'
 
 export interface LeaderAppend extends ProducerChecks {
@@ -13,8 +13,7 @@ export interface LeaderAppend extends ProducerChecks {
   nowMs: number
   /** Version of the Produce request, for origin client. */
   version?: number | undefined
-  /** Result of `scanInPieces` for a batch too large to be decompressed at once. */
-  scan?: RecordScan | undefined
+  runCheck?: CheckRunner | undefined
 }
 
 /** What the checks of producer ids, epochs and sequences depend on, besides the batch. */

@@ -288,7 +288,7 @@ export class Log {
       nowMs,
       baseOffset: state.logEndOffset,
       leaderEpoch,
-      scan: options.scan,
+      runCheck: options.runCheck,
     })
     if (batches.length === 0) return appended(logStartOffset, -1, -1)
     return state.guard(() => {

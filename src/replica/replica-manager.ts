@@ -120,7 +120,7 @@ export class ReplicaManager {
     this.produces = new Purgatory(timers)
     this.fetches = new Purgatory(timers)
     this.deletions = new Purgatory(timers)
-    this.largeAppends = new LargeAppends(timers)
+    this.largeAppends = new LargeAppends({ clock, timers, logger: options.logger })
     this.verifier = new TransactionVerifier({
       config,
       coordinators: options.transactionCoordinators,

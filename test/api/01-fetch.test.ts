@@ -3,7 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { Codec } from '../../protocol/compression/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { batches } from '../../protocol/records/batch.ts'
-import { readMessageSet } from '../../protocol/records/convert.ts'
+import { messagesOf } from '../protocol/records/fixtures.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
 const UNKNOWN_ID = 'aaaaaaaaaaaaaaaaaaaaaA'
@@ -30,7 +30,7 @@ t.test('every version of Fetch returns the records', async (t) => {
     if (version >= 4) t.strictSame(valuesOf(partition.records), ['one', 'two'])
     else {
       const magic = version < 2 ? 0 : 1
-      const messages = readMessageSet(partition.records!).records
+      const messages = messagesOf(partition.records!)
       t.equal(partition.records![16], magic, `v${version} gets magic ${magic}`)
       t.strictSame(
         messages.map(({ value }) => value?.toString()),

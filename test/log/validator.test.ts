@@ -5,12 +5,9 @@ import { buildBatch } from '../../protocol/records/build.ts'
 import { buildControlBatch, buildMarker, ControlType } from '../../protocol/records/control.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import { readRecords } from '../../protocol/records/record.ts'
-import {
-  RecordValidationError,
-  type ValidationContext,
-  validateForFollower,
-  validateForLeader,
-} from '../../src/log/validator.ts'
+import { RecordValidationError } from '../../src/log/record-checks.ts'
+import { type ValidationContext, validateForFollower, validateForLeader } from '../../src/log/validator.ts'
+import { golden, PLAIN_RECORDS } from '../protocol/records/fixtures.ts'
 import { batch, configWith, NOW_MS } from './world.ts'
 
 const HOUR = 3_600_000
@@ -319,6 +316,45 @@ t.test('message sets of old producers are converted to one batch', async (t) => 
   refused(t, 32, stale, {}, { version: 2 })
   const keyless = buildMessageSet({ magic: 1, records })
   refused(t, 87, keyless, { 'cleanup.policy': ['compact'] }, { version: 2 })
+})
+
+t.test(
+  'messages with several codecs become one batch with the last codec; a damaged message is rejected',
+  async (t) => {
+    const set = Buffer.concat([golden('v0_none'), golden('v0_snappy'), golden('v0_lz4'), Buffer.alloc(9)])
+    const [stored] = validate(set, {}, { version: 1 })
+    t.match(stored, { codec: Codec.LZ4, recordCount: 15, lastOffset: 114 })
+    t.same(
+      [...readRecords(stored!)].map(({ key, value }) => [key, value]),
+      [...PLAIN_RECORDS, ...PLAIN_RECORDS, ...PLAIN_RECORDS].map(({ key, value }) => [key, value]),
+    )
+    const damaged = golden('v0_none')
+    damaged[30]! ^= 1
+    refused(t, 2, damaged, {}, { version: 1 })
+  },
+)
+
+t.test('recompression closes gaps in the offsets', async (t) => {
+  const records = [0, 2].map((offsetDelta) => ({ timestamp: NOW_MS, key: null, value: null, offsetDelta }))
+  const sent = forge(buildBatch({ records }), (b) => b.writeInt32BE(1, BatchField.LAST_OFFSET_DELTA))
+  const [stored] = validate(sent, { 'compression.type': 'gzip' })
+  t.same(
+    [...readRecords(stored!)].map(({ offset }) => offset),
+    [100, 101],
+  )
+})
+
+t.test('max.decompressed.message.bytes limits each compressed record, not the batch', async (t) => {
+  const config = { 'max.decompressed.message.bytes': 100_000 }
+  t.equal(validate(batch({ count: 200, valueBytes: 1000, codec: Codec.GZIP }), config).length, 1)
+  t.equal(validate(batch({ valueBytes: 100_001 }), config).length, 1)
+  refused(t, 87, batch({ valueBytes: 100_001, codec: Codec.GZIP }), config)
+})
+
+t.test('a batch lists at most 1,000 of its invalid records', async (t) => {
+  const error = recordErrors(batch({ count: 3000, key: null, codec: Codec.GZIP }), { 'cleanup.policy': ['compact'] })
+  t.equal(error.recordErrors.length, 1000)
+  t.match(error.message, /^3000 record errors/)
 })
 
 t.test('control batches of a coordinator are stored uncompressed', async (t) => {

@@ -1,13 +1,15 @@
-import { ErrorCode, errorMessage, ProtocolError } from '../../../protocol/errors.ts'
-import type { RecordScan } from '../../../protocol/records/record.ts'
+import { ErrorCode, errorMessage } from '../../../protocol/errors.ts'
+import { RecordLimitError } from '../../../protocol/records/failures.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { assert } from '../../base/assert.ts'
 import type { Offset } from '../../base/brand.ts'
-import { NeedsScan, RecordValidationError, scanInPieces } from '../../log/validator.ts'
+import { REQUEST_LIMITS } from '../../base/request-limits.ts'
+import { type CheckedRecords, RecordValidationError } from '../../log/record-checks.ts'
+import type { CheckRunner } from '../../log/validator.ts'
 import { errorCodeOf } from '../error-code.ts'
 import type { Partition, WriteWaiter } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 import type { AppendRequest, ProduceEntry, ProduceResult } from '../types.ts'
+import { RequestWork, UnfinishedCheck } from './large-appends.ts'
 import { PartitionWait } from './partition-wait.ts'
 import { checkRecords, isUnreadable } from './produce-check.ts'
 
@@ -76,6 +78,8 @@ export class ProduceOperation implements WriteWaiter {
   #appended: Appended[] = []
   /** Outstanding calls of `written` or `failed`, for writes and for large batches that are being validated. */
   #unwritten = 0
+  readonly #work = new RequestWork()
+  #listedErrors = 0
   #resolve: ((results: ProduceResult[]) => void) | undefined
 
   constructor(manager: ReplicaManager, request: AppendRequest) {
@@ -90,13 +94,13 @@ export class ProduceOperation implements WriteWaiter {
       this.#appendLater(busy, entry, position)
       return
     }
-    const result = this.#tryAppend(entry)
-    if (result instanceof NeedsScan) {
+    const result = this.#tryAppend(entry, this.#checkNow)
+    if (result instanceof UnfinishedCheck)
       this.#appendLater(this.#manager.find(entry) as Partition, entry, position, result)
-    } else {
-      this.#setResult(result, entry, position)
-    }
+    else this.#setResult(result, entry, position)
   }
+
+  readonly #checkNow: CheckRunner = (start) => this.#manager.largeAppends.checkNow(start, this.#work)
 
   /** Sets the error of an entry that is not appended. */
   refuse(entry: ProduceEntry, position: number, code: ErrorCode, message: string | null): void {
@@ -106,30 +110,24 @@ export class ProduceOperation implements WriteWaiter {
   }
 
   /** Appends after the earlier appends to the partition, and after the records have been validated. */
-  #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: NeedsScan): void {
+  #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: UnfinishedCheck): void {
     this.#unwritten += 1
     this.#manager.largeAppends.add(partition, async () => {
-      const result = first ?? this.#tryAppend(entry)
-      this.#setResult(
-        result instanceof NeedsScan ? await this.#scanAndAppend(partition, entry, result) : result,
-        entry,
-        position,
-      )
+      const result = first ?? this.#tryAppend(entry, this.#checkNow)
+      const final = result instanceof UnfinishedCheck ? await this.#finishCheck(partition, entry, result) : result
+      this.#setResult(final, entry, position)
       this.written()
     })
   }
 
-  async #scanAndAppend(partition: Partition, entry: ProduceEntry, { maxBytes }: NeedsScan): Promise<ProduceResult> {
-    let scan: RecordScan
+  async #finishCheck(partition: Partition, entry: ProduceEntry, check: UnfinishedCheck): Promise<ProduceResult> {
+    let checked: CheckedRecords
     try {
-      scan = await scanInPieces(entry.records, maxBytes, this.#manager.largeAppends.pause)
+      checked = await this.#manager.largeAppends.finish(check, this.#work)
     } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error
-      return this.#fail(entry, error.code, partition, error)
+      return this.#fail(entry, errorCodeOf(error), partition, error)
     }
-    const result = this.#tryAppend(entry, scan)
-    assert(!(result instanceof NeedsScan), 'NeedsScan thrown for a scanned batch')
-    return result
+    return this.#tryAppend(entry, () => checked) as ProduceResult
   }
 
   #setResult(result: ProduceResult, entry: ProduceEntry, position: number): void {
@@ -146,7 +144,7 @@ export class ProduceOperation implements WriteWaiter {
     })
   }
 
-  #tryAppend(entry: ProduceEntry, scan?: RecordScan): ProduceResult | NeedsScan {
+  #tryAppend(entry: ProduceEntry, runCheck: CheckRunner): ProduceResult | UnfinishedCheck {
     const { acks, origin, apiVersion } = this.#request
     const malformed = origin === 'client' ? checkRecords(entry.records, apiVersion) : ErrorCode.NONE
     if (malformed !== ErrorCode.NONE) return resultOf(entry, malformed)
@@ -163,21 +161,21 @@ export class ProduceOperation implements WriteWaiter {
       return this.#fail(entry, ErrorCode.NOT_ENOUGH_REPLICAS, partition)
     }
     try {
-      return this.#appendTo(partition, entry, scan)
+      return this.#appendTo(partition, entry, runCheck)
     } catch (error) {
-      if (error instanceof NeedsScan) return error
+      if (error instanceof UnfinishedCheck) return error
       return this.#fail(entry, errorCodeOf(error), partition, error)
     }
   }
 
-  #appendTo(partition: Partition, entry: ProduceEntry, scan: RecordScan | undefined): ProduceResult {
+  #appendTo(partition: Partition, entry: ProduceEntry, runCheck: CheckRunner): ProduceResult {
     const { origin, apiVersion } = this.#request
     const info = partition.log.appendAsLeader(entry.records, {
       leaderEpoch: partition.leaderEpoch,
       origin,
       version: origin === 'client' ? apiVersion : undefined,
       nowMs: this.#manager.clock.wallMs(),
-      scan,
+      runCheck,
       verification: entry.verification,
       transactionVersion: this.#request.transactionVersion,
     })
@@ -203,9 +201,11 @@ export class ProduceOperation implements WriteWaiter {
     if (partition !== undefined && !WITHOUT_LOG_START.has(code)) result.logStartOffset = partition.log.logStartOffset
     if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addCurrentLeader(result)
     if (error instanceof RecordValidationError) {
-      result.recordErrors = error.recordErrors
-      result.errorMessage = error.message
+      // Each batch names at least its first invalid record.
+      result.recordErrors = error.recordErrors.slice(0, Math.max(REQUEST_LIMITS.recordErrors - this.#listedErrors, 1))
+      this.#listedErrors += result.recordErrors.length
     }
+    if (error instanceof RecordValidationError || error instanceof RecordLimitError) result.errorMessage = error.message
     return result
   }
 

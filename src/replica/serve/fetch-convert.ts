@@ -1,5 +1,5 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
-import { downConvert } from '../../../protocol/records/convert.ts'
+import { type ConversionBudget, downConvert } from '../../../protocol/records/convert.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 
 /** First Fetch version that reads magic 1 (KIP-32). Magic 2 needs v4. */
@@ -7,16 +7,19 @@ const MAGIC_1_SINCE = 2
 
 /**
  * Converts records to the message format of clients below Fetch v4. If the response holds only part of a batch, its
- * size is filled with a partial message, which such clients take for a message larger than their limit.
+ * size is filled with a partial message, which such clients take for a message larger than their limit. The
+ * partitions after the end of the request's budget get no records.
  */
 export function downConvertResult(
   result: FetchPartitionResult,
   asked: FetchPartition,
   request: FetchRequest,
+  budget: ConversionBudget,
 ): FetchPartitionResult {
+  if (budget.bytes <= 0) return { ...result, records: [] }
   const magic = request.apiVersion < MAGIC_1_SINCE ? 0 : 1
   try {
-    const converted = downConvert(result.records, magic, { firstOffset: asked.fetchOffset })
+    const converted = downConvert(result.records, magic, { firstOffset: asked.fetchOffset, budget })
     if (converted.length > 0) return { ...result, records: [converted] }
     const fillToBytes = result.records.reduce((sum, buffer) => sum + buffer.length, 0)
     return { ...result, records: [downConvert([], magic, { fillToBytes })] }

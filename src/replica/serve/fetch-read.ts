@@ -1,7 +1,9 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import type { ConversionBudget } from '../../../protocol/records/convert.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { assert } from '../../base/assert.ts'
 import type { Offset } from '../../base/brand.ts'
+import { REQUEST_LIMITS } from '../../base/request-limits.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { FetchSlice } from '../../log/log-read.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -95,6 +97,7 @@ class ReadPass {
   #remaining: number
   /** True until records are found: the first batch is returned whole, even if it exceeds the limits. */
   #minOneBatch: boolean
+  readonly #conversion: ConversionBudget = { bytes: REQUEST_LIMITS.convertedBytes }
   /** Bytes reserved in the fetch memory for reads from disk. */
   #takenBytes = 0
 
@@ -143,7 +146,9 @@ class ReadPass {
       outcome.isUrgent = true
     }
     const old = this.#request.apiVersion < 4 && bytes > 0
-    outcome.results.push(old ? downConvertResult(result, this.#asked[outcome.results.length]!, this.#request) : result)
+    outcome.results.push(
+      old ? downConvertResult(result, this.#asked[outcome.results.length]!, this.#request, this.#conversion) : result,
+    )
   }
 
   /** Returns undefined if a fetch session has sent all that there is to say about the partition. */

@@ -1,17 +1,58 @@
-import type { Timers } from '../../base/time.ts'
+import { missingPackages } from '../../../protocol/compression/packages.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { RecordLimitError } from '../../../protocol/records/failures.ts'
+import type { Steps } from '../../../protocol/steps.ts'
+import type { Logger } from '../../base/logger.ts'
+import { BROKER_LIMITS, REQUEST_LIMITS } from '../../base/request-limits.ts'
+import type { Clock, Timers } from '../../base/time.ts'
+import type { CheckedRecords } from '../../log/record-checks.ts'
 import { OrderedTasks } from '../ordered-tasks.ts'
 import type { Partition } from '../partition.ts'
 
+type Check = Steps<CheckedRecords>
+
+/** The work of a check in later turns of the event loop is divided more finely than work that is done at once. */
+const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: 5 }
+
+/** What the batches of one Produce request have cost. */
+export class RequestWork {
+  bytes = 0
+}
+
+/** Thrown for a check that has to go on in a later turn of the event loop. */
+export class UnfinishedCheck {
+  readonly start: () => Check
+  /** The check has been tried, and takes longer than a turn. */
+  readonly isLarge: boolean
+
+  constructor(start: () => Check, isLarge: boolean) {
+    this.start = start
+    this.isLarge = isLarge
+  }
+}
+
 /**
- * Keeps appends to a partition in order while a large batch is validated in pieces over several turns of the event
- * loop. The queue is bounded by the number of requests in flight.
+ * Runs the checks of produced batches, which decompress them, so that other clients are served in between.
+ *
+ * A batch is checked at once while the turn of the event loop has work left. Otherwise it waits for a later turn. A
+ * batch that takes longer than a turn is checked in slices, one such batch at a time, which bounds the memory of the
+ * codecs. Each request has one waiting batch at a time, so requests take turns. Appends to a partition keep their
+ * order. The queues are bounded by the number of requests in flight.
  */
 export class LargeAppends {
+  readonly #clock: Clock
   readonly #timers: Pick<Timers, 'soon'>
+  readonly #logger: Logger
   readonly #appends = new OrderedTasks<Partition>()
+  readonly #queues = new OrderedTasks<RequestWork | 'waiting' | 'large'>()
+  /** Work of the checks that ran at once in this turn; undefined if there was none. */
+  #turn: { bytes: number; ms: number } | undefined
+  #reportedPackages = 0
 
-  constructor(timers: Pick<Timers, 'soon'>) {
-    this.#timers = timers
+  constructor(options: { clock: Clock; timers: Pick<Timers, 'soon'>; logger: Logger }) {
+    this.#clock = options.clock
+    this.#timers = options.timers
+    this.#logger = options.logger
   }
 
   get isEmpty(): boolean {
@@ -22,11 +63,103 @@ export class LargeAppends {
     return this.#appends.has(partition)
   }
 
-  /** Resolves in the next turn of the event loop. */
-  readonly pause = (): Promise<void> => new Promise((resolve) => this.#timers.soon(resolve))
-
   /** Runs `append` after the earlier appends to the partition. */
   add(partition: Partition, append: () => Promise<void>): void {
     void this.#appends.run(partition, append)
   }
+
+  /** @throws UnfinishedCheck, which `finish` takes; errors of the check */
+  checkNow(start: () => Check, request: RequestWork): CheckedRecords {
+    if (this.#isTurnOver()) throw new UnfinishedCheck(start, false)
+    const checked = this.#attempt(start, request)
+    if (checked === undefined) throw new UnfinishedCheck(start, true)
+    return checked
+  }
+
+  finish({ start, isLarge }: UnfinishedCheck, request: RequestWork): Promise<CheckedRecords> {
+    return this.#queues.run(request, async () => {
+      const checked = isLarge ? undefined : await this.#queues.run('waiting', () => this.#attemptLater(start, request))
+      return checked ?? this.#queues.run('large', () => this.#runInSlices(start(), request))
+    })
+  }
+
+  #isTurnOver(): boolean {
+    const turn = this.#turn
+    return turn !== undefined && (turn.bytes >= BROKER_LIMITS.turnBytes || turn.ms >= BROKER_LIMITS.turnMs)
+  }
+
+  #nextTurn(): Promise<void> {
+    return new Promise((resolve) => this.#timers.soon(resolve))
+  }
+
+  /** Waits for one turn at most, so that a waiting batch is not passed by new requests for ever. */
+  async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
+    if (this.#isTurnOver()) await this.#nextTurn()
+    return this.#attempt(start, request)
+  }
+
+  /** Returns undefined if the check takes longer than a turn. */
+  #attempt(start: () => Check, request: RequestWork): CheckedRecords | undefined {
+    if (this.#turn === undefined) {
+      this.#turn = { bytes: 0, ms: 0 }
+      this.#timers.soon(() => {
+        this.#turn = undefined
+      })
+    }
+    const startBytes = request.bytes
+    const startMs = this.#clock.monotonicMs()
+    const check = start()
+    try {
+      return this.#advance(check, request, BROKER_LIMITS)
+    } finally {
+      this.#turn.bytes += request.bytes - startBytes
+      this.#turn.ms += this.#clock.monotonicMs() - startMs
+      this.#end(check)
+    }
+  }
+
+  async #runInSlices(check: Check, request: RequestWork): Promise<CheckedRecords> {
+    try {
+      for (;;) {
+        ensureWithinLimit(request)
+        await this.#nextTurn()
+        const checked = this.#advance(check, request, SLICE)
+        if (checked !== undefined) return checked
+      }
+    } finally {
+      this.#end(check)
+    }
+  }
+
+  /** Runs steps up to the limits. Returns undefined if more remain. */
+  #advance(check: Check, request: RequestWork, { turnBytes, turnMs }: typeof SLICE): CheckedRecords | undefined {
+    const endBytes = request.bytes + turnBytes
+    const endMs = this.#clock.monotonicMs() + turnMs
+    do {
+      ensureWithinLimit(request)
+      const step = check.next()
+      if (step.done) return step.value
+      request.bytes += step.value
+    } while (request.bytes < endBytes && this.#clock.monotonicMs() < endMs)
+    return undefined
+  }
+
+  #end(check: Check): void {
+    check.return(undefined as never)
+    while (this.#reportedPackages < missingPackages.length) {
+      const { codec, packageName, fallback } = missingPackages[this.#reportedPackages++]!
+      const effect =
+        fallback === undefined ? `batches with ${codec} are refused` : `${codec} uses the slower ${fallback}`
+      this.#logger.warn(
+        `the npm package ${packageName} cannot be loaded, so ${effect}; install odradek with its optional dependencies, and allow addons`,
+      )
+    }
+  }
+}
+
+function ensureWithinLimit({ bytes }: RequestWork): void {
+  const limit = REQUEST_LIMITS.decompressedBytes
+  if (bytes <= limit) return
+  const message = `the batches of the request decompress to more than ${limit} bytes; send fewer in one request`
+  throw new RecordLimitError(ErrorCode.MESSAGE_TOO_LARGE, message)
 }

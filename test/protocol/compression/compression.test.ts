@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import { createRequire } from 'node:module'
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { crc32, gunzipSync, gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
+import { Compressor } from '../../../protocol/compression/compressor.ts'
 import {
   Codec,
   type CompressionType,
@@ -10,10 +11,11 @@ import {
   codecOf,
   compress,
   decompress,
+  decompressInPieces,
   isCodec,
 } from '../../../protocol/compression/index.ts'
 import { xxhash32 } from '../../../protocol/compression/xxhash32.ts'
-import { compressZstdWasm, decompressZstdWasm } from '../../../protocol/compression/zstd-wasm.ts'
+import { compressZstdWasm } from '../../../protocol/compression/zstd-encoder.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 
 const CODECS = [Codec.NONE, Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]
@@ -138,7 +140,7 @@ t.test('raw snappy, empty streams and concatenated streams are read', async (t) 
 t.test('a snappy block that claims gigabytes is refused without allocating them', async (t) => {
   const claims = hex('ff ff ff ff 0f 00 00')
   t.throws(() => decompress(Codec.SNAPPY, claims), code(ErrorCode.MESSAGE_TOO_LARGE))
-  t.throws(() => decompress(Codec.SNAPPY, claims, { maxBytes: 2 ** 33 }), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+  t.throws(() => decompress(Codec.SNAPPY, hex('ff ff ff 0f 00 00')), code(ErrorCode.UNKNOWN_SERVER_ERROR))
   const negative = Buffer.concat([hex('82534e4150505900 00000001 00000001'), hex('ffffffff 00')])
   t.throws(() => decompress(Codec.SNAPPY, negative), code(ErrorCode.UNKNOWN_SERVER_ERROR))
 })
@@ -234,25 +236,49 @@ t.test('zstd frames agree with the zstd command', { skip: !tool('zstd') && 'no s
   }
 })
 
-t.test('zstd in WebAssembly, for older versions of Node, agrees with that of Node', async (t) => {
-  const compressed = compressZstdWasm(LARGE, 3)
-  t.ok(decompressZstdWasm(compressed, LARGE.length).equals(LARGE))
-  t.ok(decompress(Codec.ZSTD, compressed).equals(LARGE))
-  t.ok(decompressZstdWasm(compress(Codec.ZSTD, LARGE), LARGE.length).equals(LARGE))
-  const frames = Buffer.concat([compressed, hex('502a4d18 03000000 010203'), compressZstdWasm(TEXT, -5)])
-  t.ok(decompressZstdWasm(frames, 1e9).equals(Buffer.concat([LARGE, TEXT])), 'frames in a row, one skippable')
-  t.ok(decompress(Codec.ZSTD, frames).equals(Buffer.concat([LARGE, TEXT])), 'the same with the codec in use')
-  const big = Buffer.alloc(30_000_000, 'odradek')
-  t.ok(decompressZstdWasm(compressZstdWasm(big, 1), 1e9).equals(big), 'large data, after which the memory is released')
-  t.ok(decompressZstdWasm(compressed, LARGE.length).equals(LARGE))
+const decompressZstd = (data: Buffer, maxBytes: number) => decompress(Codec.ZSTD, data, { maxBytes })
+
+t.test('zstd frames in a row are read, also those of the encoder in WebAssembly', async (t) => {
+  const frames = [compress(Codec.ZSTD, LARGE), hex('502a4d18 03000000 010203'), compressZstdWasm(TEXT, -5)]
+  t.ok(decompressZstd(Buffer.concat(frames), 1e9).equals(Buffer.concat([LARGE, TEXT])))
 })
+
+t.test('zstd streams do not disturb each other, and one that was abandoned leaves nothing behind', async (t) => {
+  const [ones, twos] = [1, 2].map((byte) => compress(Codec.ZSTD, Buffer.alloc(3_000_000, byte)))
+  const first = decompressInPieces(Codec.ZSTD, ones!)
+  const piece: Buffer = first.next().value
+  t.ok(decompressZstd(twos!, 1e9).equals(Buffer.alloc(3_000_000, 2)))
+  t.ok(piece.equals(Buffer.alloc(piece.length, 1)))
+  first.return!()
+  t.ok(decompressZstd(compress(Codec.ZSTD, TEXT), 1e9).equals(TEXT))
+})
+
+for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
+  t.test(`${codecName(codec)}: 20 MB are compressed and decompressed in pieces`, async (t) => {
+    const compressor = new Compressor({ codec, level: 1 })
+    const row = Buffer.alloc(1_000_000, 'odradek')
+    for (let index = 0; index < 20; index++) compressor.write(row, 0, row.length)
+    const compressed = Buffer.concat(compressor.finish())
+    t.equal(compressor.codec, codec === Codec.ZSTD ? Codec.GZIP : codec, 'so much is not written as zstd')
+    let crc = 0
+    let largest = 0
+    for (const piece of decompressInPieces(compressor.codec, compressed)) {
+      crc = crc32(piece, crc)
+      largest = Math.max(largest, piece.length)
+    }
+    t.equal(crc, crc32(Buffer.concat(Array(20).fill(row))))
+    t.ok(largest <= 1024 * 1024)
+    t.throws(() => decompress(compressor.codec, compressed.subarray(0, -5)), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+    if (codec === Codec.GZIP) t.equal(gunzipSync(compressed).length, 20_000_000)
+  })
+}
 
 t.test('zstd ignores the size that a frame claims, and limits the size of its blocks', async (t) => {
   const claims = hex('28b52ffd e0 ffffffffffffff0f 09 0000 61')
-  t.throws(() => decompressZstdWasm(claims, 1e6), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+  t.throws(() => decompressZstd(claims, 1e6), code(ErrorCode.UNKNOWN_SERVER_ERROR))
   const runs = Buffer.concat([hex('28b52ffd 00 88'), ...Array(64).fill(hex('020010 61')), hex('030010 61')])
-  t.throws(() => decompressZstdWasm(runs, 1e6), code(ErrorCode.MESSAGE_TOO_LARGE))
-  t.equal(decompressZstdWasm(runs, 1e8).length, 65 * 128 * 1024)
+  t.throws(() => decompressZstd(runs, 1e6), code(ErrorCode.MESSAGE_TOO_LARGE))
+  t.equal(decompressZstd(runs, 1e8).length, 65 * 128 * 1024)
 })
 
 t.test('zstd is refused below magic 2', async (t) => {

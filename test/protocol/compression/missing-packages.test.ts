@@ -1,6 +1,7 @@
+import { createRequire } from 'node:module'
 import t from 'tap'
 import { Codec, compress, decompress } from '../../../protocol/compression/index.ts'
-import { withPackageLoader } from '../../../protocol/compression/packages.ts'
+import { missingPackages, withPackageLoader } from '../../../protocol/compression/packages.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 
 t.test(
@@ -20,3 +21,23 @@ t.test(
     t.equal(decompress(Codec.SNAPPY, compress(Codec.SNAPPY, data)).toString(), 'data')
   },
 )
+
+t.test('without the native packages, snappy and lz4 work in WebAssembly and agree with them', async (t) => {
+  const data = Buffer.alloc(200_000, 'odradek')
+  const codecs = [Codec.SNAPPY, Codec.LZ4]
+  const native = codecs.map((codec) => compress(codec, data))
+  const putBack = withPackageLoader((name) => {
+    if (!name.includes('wasm')) throw new Error(`Cannot find module '${name}'`)
+    return createRequire(import.meta.url)(name)
+  })
+  t.teardown(putBack)
+  const written = codecs.map((codec, index) => {
+    const damaged = Buffer.from(native[index]!).fill(0xff, 24, 40)
+    t.throws(() => decompress(codec, damaged), { code: ErrorCode.UNKNOWN_SERVER_ERROR })
+    t.ok(decompress(codec, native[index]!).equals(data))
+    return compress(codec, data)
+  })
+  t.match(missingPackages, [{ fallback: 'snappy-wasm' }, { fallback: 'lz4-wasm-nodejs' }])
+  putBack()
+  for (const [index, codec] of codecs.entries()) t.ok(decompress(codec, written[index]!).equals(data))
+})

@@ -1,57 +1,15 @@
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { BatchView, batches, TimestampType } from '../../../protocol/records/batch.ts'
+import { BatchField, batches, TimestampType } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
-import { convertToBatch, downConvert, readMessageSet } from '../../../protocol/records/convert.ts'
+import { downConvert } from '../../../protocol/records/convert.ts'
 import { type LegacyMagic, readMessages } from '../../../protocol/records/legacy.ts'
-import { readRecords } from '../../../protocol/records/record.ts'
-import { failsWith, golden, LOG_APPEND_TIME_MS, MAX_TIMESTAMP, PLAIN_RECORDS, RECORDS } from './fixtures.ts'
+import { failsWith, golden, LOG_APPEND_TIME_MS, PLAIN_RECORDS, RECORDS } from './fixtures.ts'
 
 const offsetsOf = (set: Buffer) => [...batches(set)].flatMap((entry) => readMessages(entry).map(({ offset }) => offset))
 const codecsOf = (set: Buffer) => [...batches(set)].map((entry) => entry.codec)
-
-t.test('a message set with several codecs is converted to one v2 batch', async (t) => {
-  for (const magic of [0, 1] as const) {
-    const set = Buffer.concat([golden(`v${magic}_none`), golden(`v${magic}_snappy`), golden(`v${magic}_lz4`)])
-    const { records, codec } = readMessageSet(Buffer.concat([set, Buffer.alloc(9)]))
-    t.equal(records.length, 15)
-    t.equal(codec, Codec.LZ4)
-    const batch = BatchView.at(convertToBatch(records, { baseOffset: 50, leaderEpoch: 2, codec }))
-    t.ok(batch.verifyCrc())
-    t.same([batch.baseOffset, batch.lastOffset, batch.recordCount, batch.codec], [50, 64, 15, Codec.LZ4])
-    t.same([batch.producerId, batch.baseSequence, batch.partitionLeaderEpoch], [-1, -1, 2])
-    t.equal(batch.maxTimestamp, magic === 0 ? -1 : MAX_TIMESTAMP)
-    const fifteen = [...PLAIN_RECORDS, ...PLAIN_RECORDS, ...PLAIN_RECORDS]
-    t.same(
-      [...readRecords(batch)],
-      fifteen.map(({ timestamp, key, value }, index) => ({
-        offset: 50 + index,
-        timestamp: magic === 0 ? -1 : timestamp,
-        key,
-        value,
-        headers: [],
-      })),
-    )
-  }
-})
-
-t.test('with LogAppendTime a converted batch has the time of the broker', async (t) => {
-  const { records } = readMessageSet(golden('v1_none'))
-  const timestampType = TimestampType.LOG_APPEND_TIME
-  const batch = BatchView.at(convertToBatch(records, { timestampType, maxTimestamp: LOG_APPEND_TIME_MS }))
-  t.ok([...readRecords(batch)].every((record) => record.timestamp === LOG_APPEND_TIME_MS))
-})
-
-t.test('damaged messages and v2 batches are refused, and an empty set has no records', async (t) => {
-  const damaged = golden('v0_none')
-  damaged[30]! ^= 1
-  t.throws(() => readMessageSet(damaged), failsWith(ErrorCode.CORRUPT_MESSAGE))
-  t.throws(() => readMessageSet(golden('v2_none')), failsWith(ErrorCode.INVALID_RECORD))
-  t.same(readMessageSet(Buffer.alloc(0)), { records: [], codec: Codec.NONE })
-  t.same(readMessageSet(golden('v0_none').subarray(0, 20)).records, [])
-})
 
 for (const magic of [0, 1] as LegacyMagic[]) {
   t.test(`v2 batches are converted to magic ${magic} with their codec and without headers`, async (t) => {
@@ -122,3 +80,15 @@ t.test('the announced size is filled with the start of an oversized batch', asyn
   }
   t.equal(downConvert([golden('v2_gzip')], 1, { fillToBytes: 3 }).length, whole.length)
 })
+
+t.test(
+  'a conversion ends after the batch that uses up the budget, and refuses a batch that is too large',
+  async (t) => {
+    const budget = { bytes: 1 }
+    t.equal(offsetsOf(downConvert([golden('v2_gzip'), golden('v2_gzip')], 1, { budget })).length, 5)
+    t.equal(downConvert([golden('v2_gzip')], 1, { budget }).length, 0)
+    const many = golden('v2_gzip')
+    many.writeInt32BE(300_000, BatchField.RECORD_COUNT)
+    t.throws(() => downConvert([many], 1), failsWith(ErrorCode.MESSAGE_TOO_LARGE))
+  },
+)

@@ -1,4 +1,6 @@
+import { batches } from '../../../protocol/records/batch.ts'
 import type { RecordInput } from '../../../protocol/records/build.ts'
+import { readMessages } from '../../../protocol/records/legacy.ts'
 import { GOLDEN } from './golden/java-client.ts'
 
 const text = (value: string) => Buffer.from(value)
@@ -30,3 +32,6 @@ export const golden = (name: keyof typeof GOLDEN): Buffer => Buffer.from(GOLDEN[
 
 /** Returns a pattern for `t.throws`. */
 export const failsWith = (code: number) => ({ code })
+
+/** Returns the messages of all entries of a message set. */
+export const messagesOf = (set: Buffer) => [...batches(set)].flatMap((entry) => readMessages(entry))

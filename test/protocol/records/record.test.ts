@@ -3,7 +3,7 @@ import t from 'tap'
 import { Codec, compress } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchField, BatchView, TimestampType, writeBatchCrc } from '../../../protocol/records/batch.ts'
-import { type BatchInput, buildBatch, emptyBatchLike, rebuildBatch } from '../../../protocol/records/build.ts'
+import { type BatchInput, buildBatch, emptyBatchLike } from '../../../protocol/records/build.ts'
 import { type DecodedRecord, inflateRecords, readRecords, scanRecords } from '../../../protocol/records/record.ts'
 import { Cursor, sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from '../../../protocol/records/varint.ts'
 import { failsWith, golden, LOG_APPEND_TIME_MS, MAX_TIMESTAMP, PLAIN_RECORDS, RECORDS } from './fixtures.ts'
@@ -63,18 +63,14 @@ for (const [name, codec] of Object.entries(CODECS)) {
     fc.assert(
       fc.property(fc.array(anyRecord, { maxLength: 20 }), (records) => {
         const batch = BatchView.at(buildBatch({ ...HEADER, codec, records }))
-        const scan = scanRecords(batch, inflateRecords(batch))
-        const lenient = scanRecords(batch, inflateRecords(batch), { lenient: true })
+        const scan = scanRecords(BatchView.at(buildBatch({ ...HEADER, records })))
         const dated = records.map((record) => record.timestamp).filter((timestamp) => timestamp >= 0)
         t.same([...readRecords(batch)], expected(1000, records))
         t.same(scan, {
           maxTimestamp: Math.max(-1, ...dated),
           minTimestamp: Math.min(Number.POSITIVE_INFINITY, ...dated),
-          hasNoTimestamp: dated.length < records.length,
-          firstNullKey: records.findIndex((record) => record.key === null),
-          isDense: true,
+          hasNullKey: records.some((record) => record.key === null),
         })
-        t.same(lenient, scan)
         return batch.verifyCrc() && batch.maxTimestamp === scan.maxTimestamp && batch.recordCount === records.length
       }),
       { numRuns: 40 },
@@ -108,7 +104,7 @@ t.test('with LogAppendTime every record has the time of the batch', async (t) =>
   const records = read(golden('v2_log_append'))
   t.ok(records.every((record) => record.timestamp === LOG_APPEND_TIME_MS))
   const batch = BatchView.at(golden('v2_log_append'))
-  t.equal(scanRecords(batch, inflateRecords(batch)).maxTimestamp, MAX_TIMESTAMP, 'a scan returns the stored timestamps')
+  t.equal(scanRecords(batch).maxTimestamp, MAX_TIMESTAMP, 'a scan returns the stored timestamps')
 })
 
 t.test('timestamps are relative to the delete horizon if there is one', async (t) => {
@@ -127,7 +123,6 @@ t.test('a batch with gaps keeps its last offset', async (t) => {
     [10, 13],
   )
   t.equal(batch.lastOffset, 16)
-  t.equal(scanRecords(batch, inflateRecords(batch)).isDense, false)
 })
 
 t.test('timestamps below -1 are refused', async (t) => {
@@ -195,20 +190,10 @@ t.test('records with wrong sizes or counts are refused', async (t) => {
     for (const codec of [Codec.NONE, Codec.GZIP]) {
       const batch = batchAround(hex(body), count, codec)
       t.throws(() => [...readRecords(batch)], invalid, name)
-      t.throws(() => scanRecords(batch, inflateRecords(batch)), invalid, name)
+      t.throws(() => scanRecords(batch), invalid, name)
     }
   }
   t.equal([...readRecords(batchAround(hex(RECORD), 1))].length, 1)
-})
-
-t.test('a lenient scan ignores the declared size of a record, but checks lengths and counts', async (t) => {
-  const lenient = (body: string, count = 1) => scanRecords(batchAround(hex(body), count), hex(body), { lenient: true })
-  t.equal(lenient('0a 00 00 00 01 00 00').firstNullKey, 0)
-  t.equal(lenient('7e 00 00 00 01 00 00').firstNullKey, 0)
-  t.throws(() => lenient('0c 00 00 00 01 00 01'), invalid)
-  t.throws(() => lenient('0c 00 00 00 01 00 7e'), invalid)
-  t.throws(() => lenient(`${RECORD} ${RECORD}`), invalid)
-  t.throws(() => lenient(RECORD, 2), invalid)
 })
 
 t.test('any negative key length means null', async (t) => {
@@ -230,45 +215,11 @@ t.test('any record bytes are read or throw INVALID_RECORD', async () => {
         }
       }
       const reading = outcome(() => [...readRecords(batch)])
-      const scanning = outcome(() => scanRecords(batch, inflateRecords(batch)))
+      const scanning = outcome(() => scanRecords(batch))
       return reading === scanning && (reading === 'fine' || reading === ErrorCode.INVALID_RECORD)
     }),
     { numRuns: 500 },
   )
-})
-
-t.test('recompressing a batch keeps records, producer and flags, and sets the offsets', async (t) => {
-  const source = BatchView.at(golden('v2_lz4'))
-  const body = inflateRecords(source)
-  const scan = scanRecords(source, body)
-  for (const codec of Object.values(CODECS)) {
-    const bytes = rebuildBatch(source, body, {
-      baseOffset: 77,
-      leaderEpoch: 9,
-      codec,
-      timestampType: TimestampType.CREATE_TIME,
-      maxTimestamp: scan.maxTimestamp,
-      scan,
-    })
-    const batch = BatchView.at(bytes)
-    t.ok(batch.verifyCrc())
-    t.same(read(bytes), expected(77))
-    t.same([batch.producerId, batch.producerEpoch, batch.baseSequence, batch.isTransactional], [4711, 3, 42, true])
-    t.same([batch.codec, batch.partitionLeaderEpoch, batch.maxTimestamp], [codec, 9, MAX_TIMESTAMP])
-  }
-})
-
-t.test('recompressing closes gaps in the offsets, and keeps the time of a batch with LogAppendTime', async (t) => {
-  const rebuild = (bytes: Buffer) => {
-    const batch = BatchView.at(bytes)
-    const body = inflateRecords(batch)
-    const scan = scanRecords(batch, body)
-    const target = { baseOffset: 5, leaderEpoch: 0, codec: Codec.GZIP, timestampType: TimestampType.CREATE_TIME }
-    return read(rebuildBatch(batch, body, { ...target, maxTimestamp: scan.maxTimestamp, scan }))
-  }
-  const holes = buildBatch({ records: RECORDS.map((record, index) => ({ ...record, offsetDelta: index * 2 })) })
-  t.same(rebuild(holes), expected(5))
-  t.ok(rebuild(golden('v2_log_append')).every((record) => record.timestamp === LOG_APPEND_TIME_MS))
 })
 
 t.test('an unknown codec is refused', async (t) => {

@@ -3,9 +3,9 @@ import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
-import { readMessageSet } from '../../../protocol/records/convert.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { FetchPartitionResult } from '../../../src/replica/types.ts'
+import { messagesOf } from '../../protocol/records/fixtures.ts'
 import { batch, batchOf, offsets, size, World } from '../world.ts'
 
 async function world(...args: Parameters<World['createTopic']>[1][]): Promise<World> {
@@ -320,7 +320,7 @@ t.test('Fetch v0 to v3 converts records to older message formats', async (t) => 
     const bytes = Buffer.concat(records)
     t.ok([...batches(bytes)].every((entry) => entry.magic === magic))
     t.same(
-      readMessageSet(bytes).records.map(({ offset, value }) => [offset, value?.toString()]),
+      messagesOf(bytes).map(({ offset, value }) => [offset, value?.toString()]),
       [[4, 'e']],
     )
   }

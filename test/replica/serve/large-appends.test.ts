@@ -1,9 +1,15 @@
+import { createRequire } from 'node:module'
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
+import { withPackageLoader } from '../../../protocol/compression/packages.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { BatchField, writeBatchCrc } from '../../../protocol/records/batch.ts'
+import { BatchField, BatchView, writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
-import { loopTurn } from '../../../src/base/system/time.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
+import { REQUEST_LIMITS } from '../../../src/base/request-limits.ts'
+import { checkRecords } from '../../../src/log/record-checks.ts'
+import { LargeAppends, RequestWork } from '../../../src/replica/serve/large-appends.ts'
+import { configWith } from '../../log/world.ts'
 import { batchOf, offsets, World } from '../world.ts'
 
 const MIB = 1024 * 1024
@@ -21,7 +27,7 @@ const large = (codec: Codec = Codec.GZIP, bytes = 40 * MIB, key: Buffer | null =
     })),
   })
 
-/** Waits for a promise that needs Node's thread pool, which the manual clock does not control. */
+/** Runs turns of the event loop until the promise has settled. */
 async function settled<T>(w: World, promise: Promise<T>): Promise<T> {
   let isDone = false
   const done = () => {
@@ -29,7 +35,6 @@ async function settled<T>(w: World, promise: Promise<T>): Promise<T> {
   }
   promise.then(done, done)
   while (!isDone) {
-    await loopTurn()
     await w.time.settle()
   }
   return promise
@@ -63,7 +68,7 @@ t.test('appends to the same partition wait for a large batch, and those to other
   t.ok(w.replicas.largeAppends.isEmpty)
 })
 
-t.test('a batch above max.decompressed.message.bytes is refused', async (t) => {
+t.test('a record above max.decompressed.message.bytes is refused, and the message names the key', async (t) => {
   for (const [limit, codec] of [
     [MIB, Codec.GZIP],
     [20 * MIB, Codec.GZIP],
@@ -71,7 +76,7 @@ t.test('a batch above max.decompressed.message.bytes is refused', async (t) => {
   ] as const) {
     const w = await world({ [LIMIT]: String(limit) })
     const [result] = await settled(w, w.append([{ records: large(codec) }]))
-    t.match(result, { errorCode: ErrorCode.INVALID_RECORD, baseOffset: -1 }, `${limit} bytes`)
+    t.match(result, { errorCode: ErrorCode.INVALID_RECORD, baseOffset: -1, errorMessage: LIMIT }, `${limit} bytes`)
     t.equal(w.partition('t').log.logEndOffset, 0)
   }
 })
@@ -90,10 +95,45 @@ t.test('a large batch with a wrong record count is refused, and later appends co
 
 t.test('a large batch is validated with the configs of its topic', async (t) => {
   const late = await world({ 'message.timestamp.before.max.ms': '1' })
-  late.time.run(10)
+  await late.time.run(10)
   t.match(await settled(late, late.append([{ records: large() }])), [{ errorCode: ErrorCode.INVALID_TIMESTAMP }])
   const compacted = await world({ 'cleanup.policy': 'compact' })
   t.match(await settled(compacted, compacted.append([{ records: large(Codec.GZIP, 40 * MIB, null) }])), [
-    { errorCode: ErrorCode.INVALID_RECORD, recordErrors: [{ batchIndex: 0 }] },
+    { errorCode: ErrorCode.INVALID_RECORD, recordErrors: [{ batchIndex: 0 }, { batchIndex: 1 }] },
   ])
+})
+
+t.test('one turn of the event loop checks only some of many batches that are each small enough', async (t) => {
+  const w = await World.start()
+  w.createTopic('t', { partitions: 8 })
+  const records = large(Codec.ZSTD, 6 * MIB)
+  const all = w.append([...Array(8).keys()].map((partition) => ({ records: Buffer.from(records), partition })))
+  const ends = [...Array(8).keys()].map((partition) => w.partition('t', partition).log.logEndOffset)
+  t.same(ends, [2, 2, 2, 0, 0, 0, 0, 0])
+  t.match(await settled(w, all), Array(8).fill({ errorCode: ErrorCode.NONE, baseOffset: 0 }))
+})
+
+function checker(warnings: string[] = []) {
+  const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) }
+  const appends = new LargeAppends({ clock: { monotonicMs: () => 0, wallMs: () => 0 }, timers: { soon() {} }, logger })
+  return (records: Buffer, work = new RequestWork()) =>
+    appends.checkNow(() => checkRecords([BatchView.at(records)], configWith({}), 1767225600000), work)
+}
+
+t.test('a request that has decompressed too much is refused, and the message names the limit', async (t) => {
+  const work = new RequestWork()
+  work.bytes = REQUEST_LIMITS.decompressedBytes - MIB
+  t.throws(() => checker()(large(Codec.LZ4, 2 * MIB), work), {
+    code: ErrorCode.MESSAGE_TOO_LARGE,
+    message: /more than 4294967296 bytes/,
+  })
+})
+
+t.test('a missing native package is named in one warning, and its codec still works', async (t) => {
+  const records = large(Codec.SNAPPY, 100)
+  t.teardown(withPackageLoader((name) => createRequire(import.meta.url)(name === 'snappy' ? './missing' : name)))
+  const warnings: string[] = []
+  const check = checker(warnings)
+  t.match([check(records), check(records)], Array(2).fill({ maxTimestamp: 1767225600000 }))
+  t.match(warnings.join('\n'), /^the npm package snappy cannot be loaded, so snappy uses the slower snappy-wasm[^\n]*$/)
 })

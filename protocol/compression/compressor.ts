@@ -1,0 +1,81 @@
+import { ErrorCode, ProtocolError } from '../errors.ts'
+import { Codec, createEncoder, type Encoder } from './index.ts'
+
+const FIRST_BUFFER_BYTES = 4096
+/** A multiple of the block sizes of snappy and LZ4. */
+const PART_BYTES = 256 * 1024
+/**
+ * Neither Node nor the package compresses zstd in steps, and several clients read only the first frame of a batch. So
+ * more data than this is written as gzip.
+ */
+const MAX_ZSTD_BYTES = 8 * 1024 * 1024
+
+export interface CompressorOptions {
+  codec: Codec
+  level?: number | undefined
+  /** Limit for the result; `write` and `finish` throw ProtocolError MESSAGE_TOO_LARGE above it. Default: none. */
+  maxBytes?: number | undefined
+}
+
+/** Compresses the bytes written to it as they come, so that only the result is kept in memory. */
+export class Compressor {
+  #codec: Codec
+  #encoder: Encoder
+  #buffer = Buffer.allocUnsafe(FIRST_BUFFER_BYTES)
+  #filled = 0
+  readonly #parts: Buffer[] = []
+  #roomBytes: number
+
+  constructor({ codec, level, maxBytes = Number.POSITIVE_INFINITY }: CompressorOptions) {
+    this.#roomBytes = maxBytes
+    this.#codec = codec
+    this.#encoder = createEncoder(codec, { level })
+  }
+
+  /** The codec of the result. */
+  get codec(): Codec {
+    return this.#codec
+  }
+
+  write(bytes: Buffer, start: number, end: number): void {
+    for (let at = start; at < end; ) {
+      if (this.#filled === this.#buffer.length) this.#makeRoom()
+      const copied = bytes.copy(this.#buffer, this.#filled, at, end)
+      this.#filled += copied
+      at += copied
+    }
+  }
+
+  /** Returns the result in parts. */
+  finish(): Buffer[] {
+    this.#encode(true)
+    return this.#parts
+  }
+
+  #makeRoom(): void {
+    const maxBytes = this.#codec === Codec.ZSTD ? MAX_ZSTD_BYTES : PART_BYTES
+    if (this.#filled < maxBytes) {
+      const larger = Buffer.allocUnsafe(Math.min(this.#filled * 4, maxBytes))
+      this.#buffer.copy(larger)
+      this.#buffer = larger
+      return
+    }
+    if (this.#codec === Codec.ZSTD) {
+      this.#codec = Codec.GZIP
+      this.#encoder = createEncoder(Codec.GZIP, { level: 1 })
+    }
+    this.#encode(false)
+    this.#buffer = this.#buffer.subarray(0, PART_BYTES)
+  }
+
+  #encode(isLast: boolean): void {
+    const parts = this.#encoder.encode(this.#buffer.subarray(0, this.#filled), isLast)
+    // The copy lets `#buffer` be used again.
+    const part = Buffer.concat(parts)
+    this.#parts.push(part)
+    this.#filled = 0
+    this.#roomBytes -= part.length
+    if (this.#roomBytes < 0)
+      throw new ProtocolError(ErrorCode.MESSAGE_TOO_LARGE, 'the recompressed records are too large')
+  }
+}

@@ -1,0 +1,133 @@
+import { reasonOf, undecodable } from './failures.ts'
+import { failedToLoad, readPackageFile, resolvePackage } from './packages.ts'
+import { compileWasm, instantiateWasm } from './webassembly.ts'
+
+/**
+ * Decompresses zstd with libzstd's streaming interface in WebAssembly, on every version of Node. Node's own zstd is
+ * missing before 22.15, cannot stream synchronously, ignores all frames after the first, and allocates each result.
+ */
+
+/** C functions that take addresses in `memory`. */
+interface Libzstd {
+  memory: { buffer: ArrayBuffer }
+  malloc(bytes: number): number
+  ZSTD_createDCtx(): number
+  ZSTD_freeDCtx(context: number): number
+  /** Returns 0 at the end of a frame, and a negative number for an error. */
+  ZSTD_decompressStream(context: number, output: number, input: number): number
+}
+
+const PACKAGE = 'zstddec'
+const PIECE_BYTES = 1024 * 1024
+/** A frame that fits the input and output buffers is decompressed directly, without a window. */
+const INPUT_BYTES = 1024 * 1024
+/** WebAssembly memory never shrinks, so a decoder that has grown beyond this for a large window is not used again. */
+const KEEP_MEMORY_BYTES = 32 * 1024 * 1024
+/** Positions in ZSTD_inBuffer and ZSTD_outBuffer, and their size. */
+const Field = { ADDRESS: 0, SIZE: 4, POSITION: 8, END: 12 } as const
+
+let compiled: object | undefined
+let idle: Decoder | undefined
+
+/** The package has its code in a base64 string, and starts it only asynchronously and as one shared instance. */
+function compile(): object {
+  const source = readPackageFile(resolvePackage(`${PACKAGE}/stream`)).toString('latin1')
+  return compileWasm(Buffer.from(/"(AGFzbQ[^"]+)"/.exec(source)![1]!, 'base64'))
+}
+
+class Decoder {
+  readonly #zstd: Libzstd
+  #memory: Buffer
+  /** Addresses of a ZSTD_inBuffer and a ZSTD_outBuffer, each followed by its data. */
+  readonly #input: number
+  readonly #output: number
+  #context = 0
+  #isBetweenFrames = false
+
+  constructor() {
+    try {
+      compiled ??= compile()
+      const onGrowth = () => {
+        this.#memory = Buffer.from(this.#zstd.memory.buffer)
+      }
+      this.#zstd = instantiateWasm(compiled, { env: { emscripten_notify_memory_growth: onGrowth } }).exports as Libzstd
+    } catch (cause) {
+      throw failedToLoad('zstd', PACKAGE, cause)
+    }
+    this.#memory = Buffer.from(this.#zstd.memory.buffer)
+    this.#input = this.#zstd.malloc(Field.END + INPUT_BYTES)
+    this.#output = this.#zstd.malloc(Field.END + PIECE_BYTES)
+  }
+
+  /** False after the code has trapped, which leaves its memory in an undefined state. */
+  isSound = true
+
+  get memoryBytes(): number {
+    return this.#memory.length
+  }
+
+  /** Forgets an unfinished frame. */
+  reset(): void {
+    if (this.#isBetweenFrames) return
+    this.#zstd.ZSTD_freeDCtx(this.#context)
+    this.#context = this.#zstd.ZSTD_createDCtx()
+  }
+
+  /** Sets the next input, at most INPUT_BYTES. */
+  feed(bytes: Buffer): void {
+    this.#memory.set(bytes, this.#input + Field.END)
+    this.#describe(this.#input, bytes.length)
+  }
+
+  get hasInput(): boolean {
+    return this.#read(this.#input, Field.POSITION) < this.#read(this.#input, Field.SIZE)
+  }
+
+  get isBetweenFrames(): boolean {
+    return this.#isBetweenFrames
+  }
+
+  /** Returns the next decompressed bytes, which the next call overwrites. */
+  next(): Buffer {
+    this.#describe(this.#output, PIECE_BYTES)
+    let result: number
+    try {
+      result = this.#zstd.ZSTD_decompressStream(this.#context, this.#output, this.#input)
+    } catch (error) {
+      this.isSound = false
+      throw undecodable('zstd', reasonOf(error), error)
+    }
+    this.#isBetweenFrames = result === 0
+    if (result < 0) throw undecodable('zstd', `error ${-result}`)
+    const start = this.#output + Field.END
+    return this.#memory.subarray(start, start + this.#read(this.#output, Field.POSITION))
+  }
+
+  #describe(buffer: number, size: number): void {
+    this.#memory.writeUInt32LE(buffer + Field.END, buffer + Field.ADDRESS)
+    this.#memory.writeUInt32LE(size, buffer + Field.SIZE)
+    this.#memory.writeUInt32LE(0, buffer + Field.POSITION)
+  }
+
+  #read(buffer: number, field: number): number {
+    return this.#memory.readUInt32LE(buffer + field)
+  }
+}
+
+/** Reads one or more concatenated frames. Each piece overwrites the one before. */
+export function* zstdPieces(data: Buffer): Generator<Buffer, void, void> {
+  if (data.length === 0) throw undecodable('zstd', 'no data')
+  const decoder = idle ?? new Decoder()
+  idle = undefined
+  try {
+    decoder.reset()
+    for (let at = 0; at < data.length; at += INPUT_BYTES) {
+      decoder.feed(data.subarray(at, at + INPUT_BYTES))
+      // libzstd takes the last byte of a frame only when it has returned all of the frame's output.
+      while (decoder.hasInput) yield decoder.next()
+    }
+    if (!decoder.isBetweenFrames) throw undecodable('zstd', 'truncated frame')
+  } finally {
+    if (decoder.isSound && decoder.memoryBytes <= KEEP_MEMORY_BYTES) idle = decoder
+  }
+}

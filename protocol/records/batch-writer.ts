@@ -1,0 +1,109 @@
+import { Compressor, type CompressorOptions } from '../compression/compressor.ts'
+import { decompressInPieces } from '../compression/index.ts'
+import type { Steps } from '../steps.ts'
+import { BATCH_OVERHEAD, BatchField, type BatchView, NO_TIMESTAMP } from './batch.ts'
+import { type BatchHeader, finishBatch } from './build.ts'
+import type { Int64 } from './integers.ts'
+import { PieceInput } from './piece-input.ts'
+import { MAX_SMALL_TIMESTAMP, type RecordView } from './record-view.ts'
+import { sizeOfVarint, writeExactVarlong, writeVarint, writeVarlong } from './varint.ts'
+
+const MAX_LENGTH_BYTES = 5
+/** The fields of a record before its key. */
+const FRONT = Buffer.alloc(32)
+
+export interface BatchWriterOptions extends CompressorOptions {
+  /** In ms; stored as the base timestamp (KIP-534). */
+  deleteHorizonMs?: Int64 | undefined
+}
+
+/** Builds a v2 batch from records of a walk. Copies their keys, values and headers as bytes, and compresses in pieces. */
+export class BatchWriter {
+  readonly #records: Compressor
+  readonly #hasDeleteHorizon: boolean
+  #baseTimestamp: Int64 | undefined
+  #maxTimestamp: Int64 = NO_TIMESTAMP
+  #count = 0
+  #lastOffsetDelta = -1
+
+  constructor({ deleteHorizonMs, ...options }: BatchWriterOptions) {
+    this.#records = new Compressor(options)
+    this.#hasDeleteHorizon = deleteHorizonMs !== undefined
+    this.#baseTimestamp = deleteHorizonMs
+  }
+
+  get recordCount(): number {
+    return this.#count
+  }
+
+  /** Adds the record that a walk is visiting. @param offsetDelta default: the next one */
+  add(record: RecordView, offsetDelta = this.#count): void {
+    const { keyBytes, keyStart, keyEnd, valueLength } = record
+    FRONT[MAX_LENGTH_BYTES] = 0
+    let end = this.#writeTimestampDelta(record, MAX_LENGTH_BYTES + 1)
+    end = writeVarint(FRONT, offsetDelta, end)
+    end = writeVarint(FRONT, keyBytes === null ? -1 : keyEnd - keyStart, end)
+    const storedLength = Math.max(valueLength, -1)
+    const size = end - MAX_LENGTH_BYTES + (keyEnd - keyStart) + sizeOfVarint(storedLength) + record.restBytes
+    const start = MAX_LENGTH_BYTES - sizeOfVarint(size)
+    writeVarint(FRONT, size, start)
+    this.#records.write(FRONT, start, end)
+    if (keyBytes !== null) this.#records.write(keyBytes, keyStart, keyEnd)
+    this.#records.write(FRONT, 0, writeVarint(FRONT, storedLength, 0))
+    record.sink = this.#records
+    this.#maxTimestamp = record.laterTimestamp(this.#maxTimestamp)
+    this.#lastOffsetDelta = offsetDelta
+    this.#count++
+  }
+
+  #writeTimestampDelta(record: RecordView, at: number): number {
+    this.#baseTimestamp ??= record.largeTimestamp ?? record.timestamp
+    const base = this.#baseTimestamp
+    if (record.largeTimestamp === undefined && typeof base === 'number' && Math.abs(base) < MAX_SMALL_TIMESTAMP)
+      return writeVarlong(FRONT, record.timestamp - base, at)
+    return writeExactVarlong(FRONT, record.exactTimestamp() - BigInt(base), at)
+  }
+
+  /** Returns the batch. Call it when the walk has ended. */
+  finish(header: Omit<BatchHeader, keyof BatchWriterOptions | 'maxTimestamp'>): Buffer {
+    const bytes = afterEmptyHeader(this.#records)
+    const baseTimestamp = this.#baseTimestamp ?? NO_TIMESTAMP
+    return finishBatch(bytes, {
+      lastOffsetDelta: this.#lastOffsetDelta,
+      ...header,
+      codec: this.#records.codec,
+      baseTimestamp,
+      maxTimestamp: this.#maxTimestamp,
+      deleteHorizonMs: this.#hasDeleteHorizon ? Number(baseTimestamp) : undefined,
+      recordCount: this.#count,
+    })
+  }
+}
+
+/** Returns the fields of a header that say who has written the batch. */
+export function producerFields({ producerId, producerEpoch, baseSequence, isTransactional, isControl }: BatchView) {
+  return { producerId, producerEpoch, baseSequence, isTransactional, isControl }
+}
+
+/** Returns a v2 batch with the same bytes of records in another codec, at offset 0 and with CreateTime. */
+export function* recompress(batch: BatchView, options: CompressorOptions): Steps<Buffer> {
+  const records = new Compressor(options)
+  const input = new PieceInput(decompressInPieces(batch.codec, batch.recordBytes))
+  try {
+    for (yield* input.fill(1); input.available > 0; yield* input.fill(1)) yield* input.skip(input.available, records)
+  } finally {
+    input.close()
+  }
+  const { lastOffsetDelta, recordCount, maxTimestamp } = batch
+  return finishBatch(afterEmptyHeader(records), {
+    ...producerFields(batch),
+    codec: records.codec,
+    baseTimestamp: batch.buffer.readBigInt64BE(batch.start + BatchField.BASE_TIMESTAMP),
+    maxTimestamp,
+    lastOffsetDelta,
+    recordCount,
+  })
+}
+
+const afterEmptyHeader = (records: Compressor): Buffer =>
+  Buffer.concat([Buffer.alloc(BATCH_OVERHEAD), ...records.finish()])

@@ -1,0 +1,46 @@
+import type { Codec } from '../compression/codec.ts'
+import type { Steps } from '../steps.ts'
+import { BatchField, type BatchView } from './batch.ts'
+import { BatchWriter, producerFields } from './batch-writer.ts'
+import type { Int64 } from './integers.ts'
+import type { RecordView } from './record-view.ts'
+import { walkRecords } from './walk.ts'
+
+export interface FilterOptions {
+  /** In ms (KIP-534). Default: that of the batch, if it has one. */
+  deleteHorizonMs?: number | undefined
+}
+
+/**
+ * Returns a v2 batch with the records for which `keep` returns true; undefined if there are none. The records keep
+ * their offsets and timestamps, and a v2 batch keeps its range of offsets, its leader epoch and its producer.
+ * @throws as `walkRecords`
+ */
+export function* filterRecords(
+  batch: BatchView,
+  keep: (record: RecordView) => boolean,
+  options: FilterOptions = {},
+): Steps<Buffer | undefined> {
+  const deleteHorizonMs = options.deleteHorizonMs ?? deleteHorizonOf(batch)
+  const writer = new BatchWriter({ codec: batch.codec as Codec, deleteHorizonMs })
+  let baseOffset = batch.magic === 2 ? batch.baseOffset : undefined
+  yield* walkRecords(batch, (record) => {
+    if (!keep(record)) return
+    baseOffset ??= record.offset
+    writer.add(record, record.offset - baseOffset)
+  })
+  if (writer.recordCount === 0) return undefined
+  return writer.finish({
+    baseOffset: baseOffset!,
+    ...(batch.magic === 2 && { lastOffsetDelta: batch.lastOffsetDelta }),
+    leaderEpoch: batch.partitionLeaderEpoch,
+    timestampType: batch.timestampType,
+    ...producerFields(batch),
+  })
+}
+
+function deleteHorizonOf(batch: BatchView): Int64 | undefined {
+  if (!batch.hasDeleteHorizon) return undefined
+  if (Number.isSafeInteger(batch.deleteHorizonMs)) return batch.deleteHorizonMs
+  return batch.buffer.readBigInt64BE(batch.start + BatchField.BASE_TIMESTAMP)
+}

@@ -1,0 +1,109 @@
+import type { Steps } from '../steps.ts'
+import { invalidRecord } from './failures.ts'
+import { Cursor } from './varint.ts'
+
+/** Larger pieces are divided, which limits the work of a step. */
+const MAX_STEP_BYTES = 256 * 1024
+/** A piece counts at least this much, since each is a call of the codec. */
+const MIN_STEP_BYTES = 512
+const EMPTY: Buffer = Buffer.alloc(0)
+
+/** Receives the bytes in [start, end), which are valid only during the call. */
+export interface ByteSink {
+  write(bytes: Buffer, start: number, end: number): void
+}
+
+/** Reads bytes that come in pieces, which may end anywhere. Each piece is one step. */
+export class PieceInput {
+  /** The next bytes. Its buffer is valid until the next step. */
+  readonly cursor = new Cursor(EMPTY, 0, 0)
+  readonly #pieces: Iterator<Buffer>
+  /** What the codec has returned last. */
+  #piece = EMPTY
+  /** The current step's part of `#piece` ends here. */
+  #stepEnd = 0
+  /** The position in `#piece` of the cursor's end. Below `#stepEnd` while the cursor reads joined bytes. */
+  #taken = 0
+  /** Bytes of all pieces before `#piece`. */
+  #earlierBytes = 0
+  #isDone = false
+
+  constructor(pieces: Iterator<Buffer>) {
+    this.#pieces = pieces
+  }
+
+  /** Bytes that the cursor has. */
+  get available(): number {
+    return this.cursor.end - this.cursor.at
+  }
+
+  /** Bytes read so far. */
+  get position(): number {
+    return this.#earlierBytes + this.#taken - this.available
+  }
+
+  /** Frees the memory of the codec. */
+  close(): void {
+    this.#pieces.return?.()
+  }
+
+  /** Gives the cursor at least `bytes` bytes, or all that remain. */
+  *fill(bytes: number): Steps<void> {
+    if (this.available >= bytes || this.#isDone || this.#readInPlace(bytes)) return
+    const { cursor } = this
+    const parts = [Buffer.from(cursor.buffer.subarray(cursor.at, cursor.end))]
+    let have = this.available
+    while (have < bytes) {
+      if (this.#taken === this.#stepEnd) {
+        if (!this.#nextStep()) break
+        yield Math.max(this.#stepEnd - this.#taken, MIN_STEP_BYTES)
+        if (have === 0 && this.#readInPlace(bytes)) return
+      }
+      const part = this.#piece.subarray(this.#taken, Math.min(this.#taken + bytes - have, this.#stepEnd))
+      if (part.length > 0) parts.push(Buffer.from(part))
+      this.#taken += part.length
+      have += part.length
+    }
+    this.#point(parts.length === 1 ? parts[0]! : Buffer.concat(parts), 0, have)
+  }
+
+  /** Skips bytes, and passes them to `sink`. @throws ProtocolError INVALID_RECORD if fewer remain */
+  *skip(bytes: number, sink?: ByteSink): Steps<void> {
+    const { cursor } = this
+    for (let left = bytes; left > 0; ) {
+      if (this.available === 0) yield* this.fill(1)
+      const part = Math.min(left, this.available)
+      if (part === 0) throw invalidRecord('truncated record')
+      sink?.write(cursor.buffer, cursor.at, cursor.at + part)
+      cursor.at += part
+      left -= part
+    }
+  }
+
+  /** Points the cursor into the piece if the piece has the next `bytes` bytes. */
+  #readInPlace(bytes: number): boolean {
+    const start = this.#taken - this.available
+    if (start < 0 || this.#stepEnd - start < bytes) return false
+    this.#point(this.#piece, start, this.#stepEnd)
+    this.#taken = this.#stepEnd
+    return true
+  }
+
+  #nextStep(): boolean {
+    if (this.#stepEnd === this.#piece.length) {
+      const next = this.#pieces.next()
+      this.#isDone = next.done === true
+      this.#earlierBytes += this.#stepEnd
+      this.#piece = this.#isDone ? EMPTY : next.value
+      this.#taken = 0
+    }
+    this.#stepEnd = Math.min(this.#taken + MAX_STEP_BYTES, this.#piece.length)
+    return !this.#isDone
+  }
+
+  #point(buffer: Buffer, at: number, end: number): void {
+    this.cursor.buffer = buffer
+    this.cursor.at = at
+    this.cursor.end = end
+  }
+}

@@ -1,0 +1,70 @@
+import { NO_TIMESTAMP } from './batch.ts'
+import type { Int64 } from './integers.ts'
+import type { ByteSink } from './piece-input.ts'
+
+/** Below this, a sum or difference of two timestamps is exact as a number, and so is its zigzag form. */
+export const MAX_SMALL_TIMESTAMP = 2 ** 50
+
+/** The fields of a record up to the length of its value. A walk uses one such object for all records. */
+export class RecordView {
+  /** Position among the records of the batch. */
+  index = -1
+  offset = 0
+  /** In ms; -1 for none. Rounded beyond 2^53. */
+  timestamp = NO_TIMESTAMP
+  /** The timestamp if it may have been rounded. */
+  largeTimestamp: bigint | undefined = undefined
+  /** True if the batch or message says that its timestamp is LogAppendTime. */
+  isStamped = false
+  /** The key is in [keyStart, keyEnd) of these bytes, which are valid only during the visit. Null without a key. */
+  keyBytes: Buffer | null = null
+  keyStart = 0
+  keyEnd = 0
+  /** Negative without a value. */
+  valueLength = -1
+  /** Size of the record without its length field, uncompressed. */
+  size = 0
+  /** Size of the value and the headers, as a v2 record has them. */
+  restBytes = 0
+  /** Set by a visitor that wants these `restBytes` bytes; they are written after it has returned. */
+  sink: ByteSink | undefined = undefined
+
+  get hasValue(): boolean {
+    return this.valueLength >= 0
+  }
+
+  exactTimestamp(): bigint {
+    return this.largeTimestamp ?? BigInt(this.timestamp)
+  }
+
+  /** Returns the timestamp or `other`, whichever is later. */
+  laterTimestamp(other: Int64): Int64 {
+    const own = this.largeTimestamp ?? this.timestamp
+    return own > other ? own : other
+  }
+
+  /** Sets the timestamp to the int64 at `at`. */
+  readTimestamp(buffer: Buffer, at: number): void {
+    this.setTimestamp(buffer.readBigInt64BE(at))
+  }
+
+  setTimestamp(exact: bigint): void {
+    this.timestamp = Number(exact)
+    this.largeTimestamp = Math.abs(this.timestamp) < MAX_SMALL_TIMESTAMP ? undefined : exact
+  }
+}
+
+/** Returns false to end the walk. */
+// biome-ignore lint/suspicious/noConfusingVoidType: most visitors return nothing
+export type RecordVisitor = (record: RecordView) => boolean | void
+
+export interface WalkOptions {
+  /**
+   * Also checks what a walk otherwise skips: that value and headers have the record's size, and that no key is larger
+   * than MAX_COMPRESSED_KEY_BYTES. The visitor cannot set a `sink` then.
+   */
+  verify?: boolean
+}
+
+/** A walk has each key in memory as a whole, so the keys that a producer may send in a compressed batch are limited. */
+export const MAX_COMPRESSED_KEY_BYTES = 16 * 1024 * 1024

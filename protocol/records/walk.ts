@@ -1,0 +1,184 @@
+import { decompressInPieces } from '../compression/index.ts'
+import type { Steps } from '../steps.ts'
+import { BatchField, type BatchView, TimestampType } from './batch.ts'
+import { invalidRecord, keyTooLarge } from './failures.ts'
+import { PieceInput } from './piece-input.ts'
+import { headerKeyLength, sizeDiffers, skipHeaders } from './record.ts'
+import {
+  MAX_COMPRESSED_KEY_BYTES,
+  MAX_SMALL_TIMESTAMP,
+  RecordView,
+  type RecordVisitor,
+  type WalkOptions,
+} from './record-view.ts'
+import { Cursor } from './varint.ts'
+import { walkMessages } from './walk-legacy.ts'
+
+const MAX_VARINT_BYTES = 5
+/** Length, attributes, timestamp delta, offset delta and key length. */
+const MAX_BYTES_BEFORE_KEY = 26
+
+/**
+ * Visits the records of a batch of any format and codec in order. Decompresses in pieces, and creates no object for a
+ * record or header, so that the memory does not depend on the size of the records.
+ *
+ * @returns whether all records were visited
+ * @throws ProtocolError INVALID_RECORD or CORRUPT_MESSAGE for malformed records; errors of `decompressInPieces`
+ */
+export function walkRecords(
+  batch: BatchView,
+  visit: RecordVisitor,
+  { verify = false }: WalkOptions = {},
+): Steps<boolean> {
+  return batch.magic === 2 ? new BatchWalk(batch, visit, verify).run() : walkMessages(batch, visit, verify)
+}
+
+class BatchWalk {
+  readonly #batch: BatchView
+  readonly #visit: RecordVisitor
+  readonly #verify: boolean
+  readonly #input: PieceInput
+  readonly #record = new RecordView()
+  readonly #baseOffset: number
+  readonly #baseTimestamp: number
+  readonly #count: number
+  #isStopped = false
+
+  constructor(batch: BatchView, visit: RecordVisitor, verify: boolean) {
+    this.#batch = batch
+    this.#visit = visit
+    this.#verify = verify
+    this.#input = new PieceInput(decompressInPieces(batch.codec, batch.recordBytes))
+    this.#baseOffset = batch.baseOffset
+    this.#baseTimestamp = batch.baseTimestamp
+    this.#count = batch.recordCount
+    this.#record.isStamped = batch.timestampType === TimestampType.LOG_APPEND_TIME
+    if (this.#record.isStamped) this.#record.readTimestamp(batch.buffer, batch.start + BatchField.MAX_TIMESTAMP)
+  }
+
+  *run(): Steps<boolean> {
+    const input = this.#input
+    try {
+      while (this.#hasNext()) {
+        yield* input.fill(MAX_VARINT_BYTES)
+        this.#wholeRecords()
+        if (this.#hasNext()) yield* this.#dividedRecord()
+      }
+      if (this.#isStopped) return false
+      yield* input.fill(1)
+      if (input.available > 0) throw invalidRecord('unexpected bytes after the last record')
+      return true
+    } finally {
+      input.close()
+    }
+  }
+
+  #hasNext(): boolean {
+    return this.#record.index + 1 < this.#count && !this.#isStopped
+  }
+
+  /** Visits the records that the cursor has as a whole: nearly all, so this is no generator. */
+  #wholeRecords(): void {
+    const { cursor } = this.#input
+    const record = this.#record
+    while (this.#hasNext() && cursor.end - cursor.at >= MAX_VARINT_BYTES) {
+      const start = cursor.at
+      const size = cursor.varint()
+      if (size > cursor.end - cursor.at) {
+        cursor.at = start
+        return
+      }
+      this.#visitNext(cursor, size)
+      const end = cursor.at + record.restBytes
+      if (this.#verify) {
+        if (record.valueLength > 0) cursor.skip(record.valueLength)
+        skipHeaders(cursor)
+        if (cursor.at !== end) throw sizeDiffers(size, size + cursor.at - end)
+      } else {
+        record.sink?.write(cursor.buffer, cursor.at, end)
+        cursor.at = end
+      }
+    }
+  }
+
+  /** Visits a record that may continue in later pieces. */
+  *#dividedRecord(): Steps<void> {
+    const input = this.#input
+    const record = this.#record
+    yield* input.fill(MAX_BYTES_BEFORE_KEY)
+    yield* input.fill(MAX_BYTES_BEFORE_KEY + this.#peekKeyLength() + MAX_VARINT_BYTES)
+    this.#visitNext(input.cursor, input.cursor.varint())
+    if (this.#isStopped) return
+    if (!this.#verify) return yield* input.skip(record.restBytes, record.sink)
+    const end = input.position + record.restBytes
+    yield* input.skip(record.valueLength)
+    yield* this.#skipDividedHeaders()
+    if (input.position !== end) throw sizeDiffers(record.size, record.size + input.position - end)
+  }
+
+  #peekKeyLength(): number {
+    const { buffer, at, end } = this.#input.cursor
+    const ahead = new Cursor(buffer, at, end)
+    const size = ahead.varint()
+    ahead.byte()
+    ahead.varlong()
+    ahead.varint()
+    const length = Math.max(ahead.varint(), 0)
+    if (length > size) throw sizeDiffers(size, length)
+    if (this.#verify && this.#batch.isCompressed && length > MAX_COMPRESSED_KEY_BYTES)
+      throw keyTooLarge(length, MAX_COMPRESSED_KEY_BYTES)
+    return length
+  }
+
+  *#skipDividedHeaders(): Steps<void> {
+    const input = this.#input
+    const { cursor } = input
+    yield* input.fill(MAX_VARINT_BYTES)
+    const count = cursor.varint()
+    if (count < 0) throw invalidRecord(`a record with ${count} headers`)
+    // Keys and values alternate.
+    for (let field = 0; field < 2 * count; field++) {
+      if (input.available < MAX_VARINT_BYTES) yield* input.fill(MAX_VARINT_BYTES)
+      const length = field % 2 === 0 ? headerKeyLength(cursor) : cursor.varint()
+      if (length > input.available) yield* input.skip(length)
+      else if (length > 0) cursor.at += length
+    }
+  }
+
+  /** Reads the fields between the length of a record and its value, and calls the visitor. */
+  #visitNext(cursor: Cursor, size: number): void {
+    const record = this.#record
+    const start = cursor.at
+    cursor.byte()
+    this.#readTimestamp(cursor)
+    record.offset = this.#baseOffset + cursor.varint()
+    const keyLength = cursor.varint()
+    record.keyBytes = keyLength < 0 ? null : cursor.buffer
+    record.keyStart = cursor.at
+    if (keyLength > 0) cursor.skip(keyLength)
+    record.keyEnd = cursor.at
+    record.valueLength = cursor.varint()
+    record.size = size
+    record.restBytes = size - (cursor.at - start)
+    // The number of headers takes at least one byte.
+    if (record.restBytes <= Math.max(record.valueLength, 0)) throw invalidRecord(`a record exceeds its ${size} bytes`)
+    record.index++
+    record.sink = undefined
+    if (this.#visit(record) === false) this.#isStopped = true
+  }
+
+  #readTimestamp(cursor: Cursor): void {
+    const record = this.#record
+    const start = cursor.at
+    const delta = cursor.varlong()
+    if (record.isStamped) return
+    if (Math.abs(delta) + Math.abs(this.#baseTimestamp) < MAX_SMALL_TIMESTAMP) {
+      record.timestamp = this.#baseTimestamp + delta
+      record.largeTimestamp = undefined
+      return
+    }
+    cursor.at = start
+    const base = this.#batch.buffer.readBigInt64BE(this.#batch.start + BatchField.BASE_TIMESTAMP)
+    record.setTimestamp(BigInt.asIntN(64, base + cursor.exactVarlong()))
+  }
+}

@@ -1,0 +1,13 @@
+/**
+ * Long work without I/O, divided so that its caller can do other work in between. Each step yields the number of bytes
+ * that it has read or decompressed. Leaving a `for` loop over the steps, or calling `return`, frees their memory.
+ */
+export type Steps<Result> = Generator<number, Result, void>
+
+/** Runs all steps at once. */
+export function runSteps<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next()
+    if (step.done) return step.value
+  }
+}

@@ -1,0 +1,174 @@
+import { Codec, codecOf } from '../../protocol/compression/index.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { type BatchView, NO_TIMESTAMP, TimestampType } from '../../protocol/records/batch.ts'
+import { BatchWriter, producerFields, recompress } from '../../protocol/records/batch-writer.ts'
+import { checkTimestamp } from '../../protocol/records/build.ts'
+import { RecordLimitError } from '../../protocol/records/failures.ts'
+import type { Int64 } from '../../protocol/records/integers.ts'
+import { scanRecords } from '../../protocol/records/record.ts'
+import { MAX_SMALL_TIMESTAMP, type RecordView } from '../../protocol/records/record-view.ts'
+import { walkRecords } from '../../protocol/records/walk.ts'
+import type { Steps } from '../../protocol/steps.ts'
+import { REQUEST_LIMITS } from '../base/request-limits.ts'
+import { isCompacted, type TopicConfig } from './topic-config.ts'
+
+/** Index of an invalid record in its batch, and what is wrong with it (KIP-467). */
+export interface RecordError {
+  batchIndex: number
+  message: string
+}
+
+/** Some records of the batch are invalid. Nothing was appended. */
+export class RecordValidationError extends ProtocolError {
+  readonly recordErrors: readonly RecordError[]
+
+  constructor(code: ErrorCode, message: string, recordErrors: readonly RecordError[]) {
+    super(code, message)
+    this.recordErrors = recordErrors
+  }
+}
+
+/** The records that a producer has sent are valid. */
+export interface CheckedRecords {
+  readonly maxTimestamp: Int64
+  /** The batch to store instead, if the records needed another codec or format. */
+  readonly rewritten: Buffer | undefined
+}
+
+/** Number of record errors repeated in the summary, as in Apache Kafka. */
+const MAX_LISTED_ERRORS = 3
+const NO_KEY = 'a compacted topic needs a key in every record'
+
+/** Returns the result for an uncompressed batch that is valid and stored as it is; otherwise undefined. */
+export function checkPlainBatch(batch: BatchView, config: TopicConfig, nowMs: number): CheckedRecords | undefined {
+  if (batch.isCompressed || targetCodec(Codec.NONE, config) !== Codec.NONE) return undefined
+  if (batch.timestampType === TimestampType.LOG_APPEND_TIME) return undefined
+  const { minTimestamp, maxTimestamp, hasNullKey } = scanRecords(batch)
+  const [earliest, latest] = timestampBounds(config, nowMs)
+  if (minTimestamp < earliest || maxTimestamp > latest || (hasNullKey && isCompacted(config))) return undefined
+  const isExact = Math.abs(batch.baseTimestamp) + maxTimestamp < MAX_SMALL_TIMESTAMP
+  return isExact ? { maxTimestamp, rewritten: undefined } : undefined
+}
+
+/**
+ * Checks the records of one v2 batch or of several legacy messages, and converts them to the topic's codec and to v2.
+ * @throws ProtocolError, RecordValidationError
+ */
+export function* checkRecords(sent: readonly BatchView[], config: TopicConfig, nowMs: number): Steps<CheckedRecords> {
+  const check = new RecordCheck(config, nowMs)
+  let sentCodec: number = Codec.NONE
+  for (const entry of sent) {
+    if (entry.isCompressed) sentCodec = entry.codec
+    const maxSize = entry.isCompressed ? config['max.decompressed.message.bytes'] : Number.POSITIVE_INFINITY
+    const { baseOffset } = entry
+    yield* walkRecords(entry, (record) => check.visit(record, baseOffset, maxSize), { verify: true })
+  }
+  check.ensureValid()
+  const codec = targetCodec(sentCodec, config)
+  const { maxTimestamp } = check
+  if (sent[0]!.magic < 2 || codec !== sentCodec)
+    return { maxTimestamp, rewritten: yield* rewrite(sent, check, codec, config) }
+  if (codec !== Codec.NONE && !check.isDense)
+    throw new ProtocolError(
+      ErrorCode.UNKNOWN_SERVER_ERROR,
+      'the offsets in the compressed batch are not consecutive from 0',
+    )
+  return { maxTimestamp, rewritten: undefined }
+}
+
+/** Checks keys, timestamps and sizes, one record at a time. */
+class RecordCheck {
+  maxTimestamp: Int64 = NO_TIMESTAMP
+  minTimestamp = 0
+  /** Offset deltas are 0, 1, 2, ... */
+  isDense = true
+  readonly #needsKeys: boolean
+  readonly #isCreateTime: boolean
+  readonly #earliest: number
+  readonly #latest: number
+  readonly #errors: RecordError[] = []
+  #errorCount = 0
+  #hasWrongTime = false
+  #index = 0
+
+  constructor(config: TopicConfig, nowMs: number) {
+    this.#needsKeys = isCompacted(config)
+    this.#isCreateTime = config['message.timestamp.type'] === 'CreateTime'
+    const [earliest, latest] = timestampBounds(config, nowMs)
+    this.#earliest = earliest
+    this.#latest = latest
+  }
+
+  visit(record: RecordView, baseOffset: number, maxSize: number): void {
+    const { timestamp, size } = record
+    if (size > maxSize) {
+      const message = `a record decompresses to ${size} bytes, more than max.decompressed.message.bytes (${maxSize})`
+      throw new RecordLimitError(ErrorCode.INVALID_RECORD, message)
+    }
+    this.maxTimestamp = record.laterTimestamp(this.maxTimestamp)
+    if (timestamp < this.minTimestamp) this.minTimestamp = timestamp
+    if (record.offset - baseOffset !== this.#index) this.isDense = false
+    if (this.#needsKeys && record.keyBytes === null) {
+      this.#addError(NO_KEY)
+    } else if (this.#isCreateTime && timestamp !== NO_TIMESTAMP) {
+      if (timestamp < this.#earliest || timestamp > this.#latest) this.#addTimeError(this.#outOfRange(timestamp))
+    } else if (record.isStamped) {
+      this.#addTimeError('a producer may not set the timestamp type LogAppendTime')
+    }
+    this.#index++
+  }
+
+  #outOfRange(timestamp: number): string {
+    return `timestamp ${timestamp} is out of range: must be between ${this.#earliest} and ${this.#latest}`
+  }
+
+  #addTimeError(message: string): void {
+    this.#hasWrongTime = true
+    this.#addError(message)
+  }
+
+  #addError(message: string): void {
+    if (this.#errorCount++ < REQUEST_LIMITS.recordErrors) this.#errors.push({ batchIndex: this.#index, message })
+  }
+
+  ensureValid(): void {
+    const errors = this.#errors
+    if (errors.length === 0) return
+    if (this.#hasWrongTime)
+      throw new RecordValidationError(ErrorCode.INVALID_TIMESTAMP, 'some records have invalid timestamps', errors)
+    const listed = errors
+      .slice(0, MAX_LISTED_ERRORS)
+      .map(({ batchIndex, message }) => `record ${batchIndex}: ${message}`)
+    const count = `${this.#errorCount} record ${this.#errorCount === 1 ? 'error' : 'errors'}`
+    throw new RecordValidationError(ErrorCode.INVALID_RECORD, `${count}: ${listed.join('; ')}`, errors)
+  }
+}
+
+/** Returns the accepted range of timestamps, inclusive. */
+function timestampBounds(config: TopicConfig, nowMs: number): [earliest: number, latest: number] {
+  const latest = nowMs + config['message.timestamp.after.max.ms']
+  return [nowMs - config['message.timestamp.before.max.ms'], Math.min(latest, Number.MAX_SAFE_INTEGER)]
+}
+
+/** Returns the codec to store: the topic's compression.type, or the producer's codec. */
+function targetCodec(sent: number, config: TopicConfig): Codec {
+  const type = config['compression.type']
+  return type === 'producer' ? (sent as Codec) : codecOf(type)
+}
+
+function levelOf(codec: Codec, config: TopicConfig): number | undefined {
+  if (codec === Codec.GZIP) return config['compression.gzip.level']
+  return codec === Codec.ZSTD ? config['compression.zstd.level'] : undefined
+}
+
+/** Returns one v2 batch with consecutive offsets. Stops as soon as the batch is too large. */
+function* rewrite(sent: readonly BatchView[], check: RecordCheck, codec: Codec, config: TopicConfig): Steps<Buffer> {
+  checkTimestamp(check.minTimestamp)
+  const first = sent[0]!
+  const options = { codec, level: levelOf(codec, config), maxBytes: config['max.message.bytes'] }
+  const isUnchanged = first.timestampType === TimestampType.CREATE_TIME && !first.hasDeleteHorizon
+  if (first.magic === 2 && check.isDense && isUnchanged) return yield* recompress(first, options)
+  const writer = new BatchWriter(options)
+  for (const entry of sent) yield* walkRecords(entry, (record) => writer.add(record))
+  return writer.finish(producerFields(first))
+}
