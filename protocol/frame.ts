@@ -1,6 +1,7 @@
 import { type Api, apiByKey } from './api/index.ts'
 import { DecodeError } from './errors.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from './header.ts'
+import { REQUEST_LIMITS } from './request-limits.ts'
 import { Reader } from './wire/reader.ts'
 import { Writer } from './wire/writer.ts'
 
@@ -15,7 +16,7 @@ export interface RequestFrame {
   readonly version: number
   readonly correlationId: number
   readonly clientId: string | null
-  /** Positioned at the first byte of the body. */
+  /** Positioned at the first byte of the body. Refuses more elements than REQUEST_LIMITS allows. */
   readonly body: Reader
 }
 
@@ -40,6 +41,7 @@ export function encodeRequest<A extends Api>(
 /** @throws DecodeError, also for an unknown API key */
 export function decodeRequestHeader(frame: Buffer): RequestFrame {
   const body = new Reader(frame)
+  body.limits = REQUEST_LIMITS
   const key = body.int16()
   const version = body.int16()
   const api = apiByKey(key)

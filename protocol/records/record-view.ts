@@ -61,10 +61,7 @@ export type RecordVisitor = (record: RecordView) => boolean | void
 export interface WalkOptions {
   /**
    * Also checks what a walk otherwise skips: that value and headers have the record's size, and that no key is larger
-   * than MAX_COMPRESSED_KEY_BYTES. The visitor cannot set a `sink` then.
+   * than REQUEST_LIMITS allows. The visitor cannot set a `sink` then.
    */
   verify?: boolean
 }
-
-/** A walk has each key in memory as a whole, so the keys that a producer may send in a compressed batch are limited. */
-export const MAX_COMPRESSED_KEY_BYTES = 16 * 1024 * 1024

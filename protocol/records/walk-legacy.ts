@@ -1,5 +1,6 @@
 import { crc32 } from '../checksum.ts'
 import { decompressInPieces } from '../compression/index.ts'
+import { REQUEST_LIMITS } from '../request-limits.ts'
 import type { Steps } from '../steps.ts'
 import {
   BatchView,
@@ -13,7 +14,7 @@ import {
 import { corrupt, invalidRecord, keyTooLarge } from './failures.ts'
 import { readInt32 } from './integers.ts'
 import { type ByteSink, PieceInput } from './piece-input.ts'
-import { MAX_COMPRESSED_KEY_BYTES, RecordView, type RecordVisitor } from './record-view.ts'
+import { RecordView, type RecordVisitor } from './record-view.ts'
 
 const LENGTH_BYTES = 4
 const NO_HEADERS = Buffer.from([0])
@@ -100,7 +101,8 @@ class MessageWalk implements ByteSink {
     if (this.#input.available < keyAt) throw invalidRecord('truncated message')
     const length = Math.max(readInt32(buffer, at + keyAt - LENGTH_BYTES), 0)
     if (keyAt + length + LENGTH_BYTES > size) throw invalidRecord(`a key of ${length} bytes in a message of ${size}`)
-    if (this.#verify && length > MAX_COMPRESSED_KEY_BYTES) throw keyTooLarge(length, MAX_COMPRESSED_KEY_BYTES)
+    if (this.#verify && length > REQUEST_LIMITS.compressedKeyBytes)
+      throw keyTooLarge(length, REQUEST_LIMITS.compressedKeyBytes)
     return length
   }
 

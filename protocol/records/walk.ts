@@ -1,16 +1,11 @@
 import { decompressInPieces } from '../compression/index.ts'
+import { REQUEST_LIMITS } from '../request-limits.ts'
 import type { Steps } from '../steps.ts'
 import { BatchField, type BatchView, TimestampType } from './batch.ts'
 import { invalidRecord, keyTooLarge } from './failures.ts'
 import { PieceInput } from './piece-input.ts'
 import { headerKeyLength, sizeDiffers, skipHeaders } from './record.ts'
-import {
-  MAX_COMPRESSED_KEY_BYTES,
-  MAX_SMALL_TIMESTAMP,
-  RecordView,
-  type RecordVisitor,
-  type WalkOptions,
-} from './record-view.ts'
+import { MAX_SMALL_TIMESTAMP, RecordView, type RecordVisitor, type WalkOptions } from './record-view.ts'
 import { Cursor } from './varint.ts'
 import { walkMessages } from './walk-legacy.ts'
 
@@ -125,8 +120,8 @@ class BatchWalk {
     ahead.varint()
     const length = Math.max(ahead.varint(), 0)
     if (length > size) throw sizeDiffers(size, length)
-    if (this.#verify && this.#batch.isCompressed && length > MAX_COMPRESSED_KEY_BYTES)
-      throw keyTooLarge(length, MAX_COMPRESSED_KEY_BYTES)
+    if (this.#verify && this.#batch.isCompressed && length > REQUEST_LIMITS.compressedKeyBytes)
+      throw keyTooLarge(length, REQUEST_LIMITS.compressedKeyBytes)
     return length
   }
 

@@ -1,6 +1,7 @@
 import { EncodeError } from '../errors.ts'
 import { Writer } from '../wire/writer.ts'
 import { DecoderSource } from './decoder-source.ts'
+import { EncodedArray } from './encoded-array.ts'
 import { EncoderSource } from './encoder-source.ts'
 import { interpretEncoder } from './interpret.ts'
 import type { Decoder, Encoder, Layout } from './message.ts'
@@ -36,6 +37,7 @@ export function compileEncoder(layout: Layout): Encoder<unknown> {
   const entry = source.struct(layout.struct, layout.flexible)
   const write = evaluate(source.text(entry, 'encode'), {
     Writer,
+    EncodedArray,
     EMPTY_BYTES,
     lengthOf,
     notInVersion,

@@ -9,7 +9,7 @@ import {
   type Type,
 } from './types.ts'
 
-/** Source text of an encoder. Free variables: Writer, EMPTY_BYTES, lengthOf, notInVersion; parameter: `w`, a writer. */
+/** Source text of an encoder. Its free variables are those of `compileEncoder`; parameter: `w`, a writer. */
 export class EncoderSource extends Source {
   struct(struct: StructType, flexible: boolean): string {
     return this.function('struct', struct, () => {
@@ -82,7 +82,7 @@ w.tagged(${spec.tag}, t)
   #array(element: Type, flexible: boolean): string {
     return this.function('array', element, () => {
       const write = this.#type('w', 'a[i]', element, flexible, false)
-      return `(w, a) {\nconst n = lengthOf(a)\n${this.#length('w', 'n', flexible)}\nfor (let i = 0; i < n; i++) ${write}\n}`
+      return `(w, a) {\nconst n = lengthOf(a)\nif (n === 0 && a instanceof EncodedArray) return a.writeTo(w, ${flexible})\n${this.#length('w', 'n', flexible)}\nfor (let i = 0; i < n; i++) ${write}\n}`
     })
   }
 

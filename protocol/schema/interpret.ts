@@ -1,6 +1,7 @@
 import { DecodeError, EncodeError } from '../errors.ts'
 import type { Reader } from '../wire/reader.ts'
 import { Writer } from '../wire/writer.ts'
+import { EncodedArray } from './encoded-array.ts'
 import type { Decoder, Encoder, Layout } from './message.ts'
 import { defaultOf, type FieldSpec, isOptional, isPresent, minBytes, type StructType, type Type } from './types.ts'
 
@@ -179,6 +180,7 @@ function arrayWriter(element: Type, version: number, flexible: boolean, nullable
   const write = typeWriter(element, version, flexible, false)
   return (writer, value) => {
     if (!Array.isArray(value) && !(nullable && value === null)) throw new EncodeError(`${value} is not an array`)
+    if (value instanceof EncodedArray) return value.writeTo(writer, flexible)
     const length = value?.length ?? -1
     if (flexible) writer.compactArrayLength(length)
     else writer.arrayLength(length)

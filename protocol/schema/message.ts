@@ -1,6 +1,6 @@
 import { DecodeError, EncodeError } from '../errors.ts'
 import type { Reader } from '../wire/reader.ts'
-import type { Writer } from '../wire/writer.ts'
+import { Writer } from '../wire/writer.ts'
 import { canGenerateCode, compileDecoder, compileEncoder } from './compile.ts'
 import { interpretDecoder, interpretEncoder } from './interpret.ts'
 import { type Fields, type InputOf, StructType, type ValueOf } from './types.ts'
@@ -42,6 +42,7 @@ export class Message<F extends Fields> {
   readonly struct: StructType
   readonly #decoders: (Decoder<ValueOf<F>> | undefined)[] = []
   readonly #encoders: (Encoder<InputOf<F>> | undefined)[] = []
+  readonly #elementEncoders = new Map<string, Encoder<unknown>>()
 
   constructor(name: string, options: MessageOptions, fields: F) {
     this.name = name
@@ -66,6 +67,25 @@ export class Message<F extends Fields> {
   encode(writer: Writer, version: number, value: InputOf<F>): void {
     const encoder = this.#encoders[version] ?? this.#makeEncoder(version)
     encoder(writer, value)
+  }
+
+  /** Encodes elements of the array of structs `field`, for an `EncodedArray`. */
+  encodeElements(field: string, version: number, elements: readonly unknown[]): Buffer {
+    const key = `${field} ${version}`
+    let encoder = this.#elementEncoders.get(key)
+    if (encoder === undefined) {
+      const type = this.struct.fields.find(([name]) => name === field)?.[1].type
+      if (type?.kind !== 'array' || type.element.kind !== 'struct')
+        throw new EncodeError(`${this.name} has no array of structs ${field}`)
+      encoder = (canGenerateCode() ? compileEncoder : interpretEncoder)({
+        ...this.layout(version),
+        struct: type.element,
+      })
+      this.#elementEncoders.set(key, encoder)
+    }
+    const writer = new Writer()
+    for (const element of elements) encoder(writer, element)
+    return writer.finishContiguous()
   }
 
   layout(version: number): Layout {

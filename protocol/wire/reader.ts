@@ -13,6 +13,12 @@ const INT64 = new DataView(new ArrayBuffer(8))
 /** Long.MAX_VALUE, which Java programs send for "no limit", is read as this: greater than any offset or timestamp. */
 export const INT53_UNBOUNDED = 2 ** 63
 
+export interface ElementLimits {
+  readonly elements: number
+  /** Elements times the bytes of the longest string. */
+  readonly elementTextBytes: number
+}
+
 /**
  * Reads Kafka's primitive types (protocol guide, "Protocol Primitive Types") from a range of a buffer.
  * Every read is checked against the bytes that remain and throws DecodeError; byte values are slices, not copies.
@@ -23,6 +29,11 @@ export class Reader {
   position: number
   /** One past the last byte that may be read. */
   readonly end: number
+  /** Elements of the arrays that have begun so far, and tagged fields. */
+  elements = 0
+  /** Checked before the elements of an array are read. */
+  limits: ElementLimits | undefined
+  #longestText = 0
 
   constructor(buffer: Buffer, position = 0, end = buffer.length) {
     this.buffer = buffer
@@ -194,6 +205,7 @@ export class Reader {
 
   /** Reads the size of a tagged field. Returns the position where the field ends, for `endTag`. */
   beginTag(): number {
+    this.#count(1)
     const size = this.uvarint()
     if (size > this.end - this.position) this.#underflow(size)
     return this.position + size
@@ -239,11 +251,24 @@ export class Reader {
     if (count * (elementSize || 1) > most) {
       throw new DecodeError(`array of ${count} elements does not fit in ${this.end - this.position} bytes`)
     }
+    if (count > 0) this.#count(count)
     return count
+  }
+
+  #count(elements: number): void {
+    this.elements += elements
+    const { limits } = this
+    if (limits === undefined) return
+    if (this.elements > limits.elements) throw new DecodeError(`more than ${limits.elements} elements in arrays`)
+    if (this.elements * this.#longestText > limits.elementTextBytes) {
+      const found = `${this.elements} elements in arrays and a string of ${this.#longestText} bytes`
+      throw new DecodeError(`${found}; the limit for their product is ${limits.elementTextBytes}`)
+    }
   }
 
   #text(length: number): string {
     const at = this.#take(length)
+    if (length > this.#longestText) this.#longestText = length
     return length === 0 ? '' : this.buffer.toString('utf8', at, at + length)
   }
 

@@ -30,7 +30,10 @@ export const describeProducers = (services: Services) =>
         throttleTimeMs: 0,
         topics: topics.map(({ name, partitionIndexes }) => {
           const refusal = refusalOf(services, name, mayRead)
-          return { name, partitions: partitionIndexes.map((index) => describe(services, name, index, refusal)) }
+          return {
+            name,
+            partitions: [...new Set(partitionIndexes)].map((index) => describe(services, name, index, refusal)),
+          }
         }),
       }
     },

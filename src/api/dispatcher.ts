@@ -25,6 +25,8 @@ import {
   type RequestContext,
 } from './handler.ts'
 import { createHandlers } from './handlers.ts'
+import { inParts } from './in-parts.ts'
+import { withElementBudget } from './large-requests.ts'
 import { ReleaseLimits } from './release-limits.ts'
 import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
@@ -67,8 +69,9 @@ export class Dispatcher {
       handler.forwarded && this.#forwarding !== undefined
         ? this.#forwarding.handle(handler, request, incoming, context)
         : this.#run(handler, request, context)
+    respond = inParts(respond, this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
-    respond = throttled(withErrorResponses(respond, logger))
+    respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services.timers))
     return requests === undefined ? respond : recorded(respond, requests, clock)
   }
 

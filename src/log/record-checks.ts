@@ -8,8 +8,8 @@ import type { Int64 } from '../../protocol/records/integers.ts'
 import { scanRecords } from '../../protocol/records/record.ts'
 import { MAX_SMALL_TIMESTAMP, type RecordView } from '../../protocol/records/record-view.ts'
 import { walkRecords } from '../../protocol/records/walk.ts'
+import { REQUEST_LIMITS } from '../../protocol/request-limits.ts'
 import type { Steps } from '../../protocol/steps.ts'
-import { REQUEST_LIMITS } from '../base/request-limits.ts'
 import { isCompacted, type TopicConfig } from './topic-config.ts'
 
 /** Index of an invalid record in its batch, and what is wrong with it (KIP-467). */

@@ -7,7 +7,7 @@ import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply 
 import { release, type SlabPool } from '../base/slabs.ts'
 import type { Clock, Timer, Timers } from '../base/time.ts'
 import type { RequestBudget, UnsentBytes } from './budget.ts'
-import { FrameError, FrameReader } from './frames.ts'
+import { FrameError, FrameReader, MAX_ALLOCATION_FACTOR } from './frames.ts'
 import { Outbox } from './outbox.ts'
 
 /** Maximum number of pipelined requests that a connection runs at the same time. */
@@ -99,7 +99,7 @@ export class Connection implements ClientConnection {
   #countedUnsent = 0
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
-  /** Bytes of the budget that the incomplete frame uses. */
+  /** Bytes of the budget that a frame uses until its header is decoded. */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []
   #bytesInFlight = 0
@@ -273,10 +273,10 @@ export class Connection implements ClientConnection {
       else this.#frames.limit(saslBytes, 'sasl.server.max.receive.size')
       const size = this.#frames.nextSize()
       if (size === undefined) return 'needs data'
-      if (this.#admittedBytes === undefined && !this.#options.budget.take(size, this)) return 'blocked'
+      if (this.#frames.bufferedBytes < size) return this.#awaitRest(size)
+      if (!this.#options.budget.take(size, this)) return 'blocked'
       this.#admittedBytes = size
-      const frame = this.#frames.take()
-      if (frame === undefined) return 'needs data'
+      const frame = this.#frames.take()!
       if (authenticator?.takesToken) {
         this.#next = { frame }
         this.#admittedBytes = undefined
@@ -293,6 +293,15 @@ export class Connection implements ClientConnection {
       this.#drain()
       return 'blocked'
     }
+  }
+
+  /** Reserves the memory of an incomplete frame, once more of it has arrived than any connection may read ahead. */
+  #awaitRest(size: number): Step {
+    const arrived = this.#frames.bufferedBytes
+    if (arrived < MAX_BYTES_READ_AHEAD) return 'needs data'
+    return this.#options.budget.reserve(Math.min(size, arrived * MAX_ALLOCATION_FACTOR), this)
+      ? 'needs data'
+      : 'blocked'
   }
 
   #run(slot: Slot, answered: () => Reply | Promise<Reply>): void {

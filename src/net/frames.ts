@@ -4,7 +4,7 @@ import { hold, release, type SlabPool } from '../base/slabs.ts'
 export const SIZE_BYTES = 4
 
 /** A frame gets its buffer when a quarter has arrived, so memory stays below 4 times the received bytes. */
-const MAX_ALLOCATION_FACTOR = 4
+export const MAX_ALLOCATION_FACTOR = 4
 /** Bytes read from a connection at once, so that others get their turn. */
 const MAX_READ_BYTES = 1024 * 1024
 

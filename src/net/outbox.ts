@@ -36,7 +36,9 @@ export class Outbox {
     } else {
       const size = Buffer.allocUnsafe(SIZE_BYTES)
       size.writeInt32BE(bytes, 0)
-      this.#chunks.push(size, ...chunks)
+      this.#chunks.push(size)
+      // A long response has more chunks than a call can have arguments.
+      for (const chunk of chunks) this.#chunks.push(chunk)
     }
   }
 

@@ -336,22 +336,32 @@ t.test('queued.max.request.bytes limits the requests of all connections together
   t.equal(answered, 6)
 })
 
-t.test('a closed connection releases its part of queued.max.request.bytes', async (t) => {
+t.test('clients that announce large requests and send nothing use none of queued.max.request.bytes', async (t) => {
   const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
-  const [half, waits, other] = [await connect(), await connect(), await connect()]
-  half.send(smallRequest(API_KEY.PRODUCE, 1, 2000).subarray(0, 100))
+  for (let count = 0; count < 3; count++) (await connect()).send(Buffer.from([0x05, 0, 0, 0]))
   await settle()
-  waits.send(smallRequest(API_KEY.PRODUCE, 2, 100))
-  other.send(smallRequest(API_KEY.PRODUCE, 3, 100))
+  ;(await connect()).send(smallRequest(API_KEY.PRODUCE, 1, 1_000_000))
   await settle()
-  t.equal(held.length, 0)
-  waits.socket.destroy()
+  t.equal(held.length, 1)
+})
+
+t.test('an incomplete request holds up only other incomplete ones, until its connection closes', async (t) => {
+  const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
+  const [half, waits, small] = [await connect(), await connect(), await connect()]
+  const large = smallRequest(API_KEY.PRODUCE, 2, 400_000)
+  const send = async (client: typeof half, bytes: Buffer) => {
+    client.send(bytes)
+    await settle()
+  }
+  await send(half, large.subarray(0, 100_000))
+  await send(waits, large.subarray(0, 100_000))
+  await send(waits, large.subarray(100_000))
+  await send(small, smallRequest(API_KEY.PRODUCE, 3, 100))
+  const started = () => held.map(({ request }) => request.header.correlationId)
+  t.same(started(), [3])
   half.socket.destroy()
   await settle()
-  t.same(
-    held.map(({ request }) => request.header.correlationId),
-    [3],
-  )
+  t.same(started(), [3, 2])
 })
 
 t.test('the buffer of a request is reused after a successful response, if its API allows it', async (t) => {

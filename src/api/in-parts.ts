@@ -1,0 +1,144 @@
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { BROKER_LIMITS, REQUEST_LIMITS } from '../../protocol/request-limits.ts'
+import { EncodedArray } from '../../protocol/schema/encoded-array.ts'
+import { Slices } from '../base/slices.ts'
+import type { DecodedRequest, Respond } from './respond.ts'
+import type { Services } from './services.ts'
+
+/** The array of a request whose elements are answered independently, and the array of their answers. */
+type Division = readonly [asked: string, answered: string, elementsInPart: number]
+
+/**
+ * The requests that can be divided. Where the answer to one element can be large, a part has one element, and the
+ * answer to a repeated element is reused.
+ */
+export const DIVISIONS: Readonly<Record<string, Division>> = {
+  MetadataRequest: ['topics', 'topics', 2048],
+  FindCoordinatorRequest: ['coordinatorKeys', 'coordinators', 2048],
+  OffsetFetchRequest: ['groups', 'groups', 1],
+  DescribeGroupsRequest: ['groups', 'groups', 1],
+  DescribeConfigsRequest: ['resources', 'results', 1],
+  DescribeProducersRequest: ['topics', 'topics', 1],
+  DescribeTransactionsRequest: ['transactionalIds', 'transactionStates', 1],
+  ConsumerGroupDescribeRequest: ['groupIds', 'groups', 1],
+  ShareGroupDescribeRequest: ['groupIds', 'groups', 1],
+  StreamsGroupDescribeRequest: ['groupIds', 'groups', 1],
+  DescribeShareGroupOffsetsRequest: ['groups', 'groups', 1],
+}
+
+/** A request with at most this many elements is never divided. */
+const MAX_UNDIVIDED = 8
+/** Smaller answers are cheaper to compute again than to remember. */
+const MIN_REUSED_BYTES = 1024
+/** Smaller answers are joined into chunks of this size. */
+const CHUNK_BYTES = 64 * 1024
+
+type Struct = Record<string, unknown>
+
+/** The encoded answers to a part of a request. */
+interface Part {
+  readonly count: number
+  readonly bytes: Buffer
+}
+
+/** Bytes of the responses that are being built. */
+interface Building {
+  bytes: number
+}
+
+/**
+ * Answers a long request in parts, and serves other clients in between. Each part is encoded at once, so that only
+ * bytes stay in memory, and the size of the response is known before it grows further.
+ */
+export function inParts(respond: Respond, services: Services): Respond {
+  const building: Building = { bytes: 0 }
+  return (decoded) => {
+    const division = DIVISIONS[decoded.handler.request.name]
+    const asked = division && ((decoded.request as Struct)[division[0]] as unknown[] | null)
+    // A fault joins its own answers with the handler's, and needs them as objects.
+    if (!asked || asked.length <= Math.max(division[2], MAX_UNDIVIDED) || services.faults?.isEmpty === false)
+      return respond(decoded)
+    return new DividedResponse(services, decoded, division, building).build(respond, asked)
+  }
+}
+
+class DividedResponse {
+  readonly #services: Services
+  readonly #decoded: DecodedRequest
+  readonly #division: Division
+  readonly #building: Building
+  readonly #answers = new EncodedArray()
+  #unjoined: Buffer[] = []
+  #unjoinedBytes = 0
+  #bytes = 0
+
+  constructor(services: Services, decoded: DecodedRequest, division: Division, building: Building) {
+    this.#services = services
+    this.#decoded = decoded
+    this.#division = division
+    this.#building = building
+  }
+
+  async build(respond: Respond, asked: readonly unknown[]): Promise<unknown> {
+    const { handler, request, context } = this.#decoded
+    const [askedField, answeredField, size] = this.#division
+    const slices = new Slices(this.#services)
+    const reused = new Map<string | undefined, Part>()
+    let response: Struct = {}
+    try {
+      for (let start = 0; start < asked.length && context.connection.isOpen !== false; start += size) {
+        const elements = asked.slice(start, start + size)
+        const key = size === 1 ? JSON.stringify(elements) : undefined
+        let part = reused.get(key)
+        if (part === undefined) {
+          response = (await respond({
+            ...this.#decoded,
+            request: { ...(request as Struct), [askedField]: elements },
+          })) as Struct
+          const answers = response[answeredField] as readonly unknown[]
+          part = {
+            count: answers.length,
+            bytes: handler.response.encodeElements(answeredField, context.apiVersion, answers),
+          }
+          if (key !== undefined && part.bytes.length >= MIN_REUSED_BYTES) reused.set(key, part)
+        }
+        this.#add(part)
+        if (slices.isOver) await slices.pause(0)
+      }
+    } finally {
+      this.#building.bytes -= this.#bytes
+    }
+    this.#join()
+    return { ...response, [answeredField]: this.#answers }
+  }
+
+  #add({ count, bytes }: Part): void {
+    this.#bytes += bytes.length
+    this.#building.bytes += bytes.length
+    if (this.#bytes > REQUEST_LIMITS.responseBytes)
+      this.#refuse(ErrorCode.INVALID_REQUEST, `its response exceeds ${REQUEST_LIMITS.responseBytes} bytes`)
+    if (this.#building.bytes > BROKER_LIMITS.responseBytes)
+      this.#refuse(ErrorCode.REQUEST_TIMED_OUT, `the responses being built exceed ${BROKER_LIMITS.responseBytes} bytes`)
+    this.#answers.count += count
+    if (bytes.length >= MIN_REUSED_BYTES) {
+      this.#join()
+      this.#answers.chunks.push(bytes)
+      return
+    }
+    this.#unjoined.push(bytes)
+    this.#unjoinedBytes += bytes.length
+    if (this.#unjoinedBytes >= CHUNK_BYTES) this.#join()
+  }
+
+  #join(): void {
+    if (this.#unjoined.length > 0) this.#answers.chunks.push(Buffer.concat(this.#unjoined))
+    this.#unjoined = []
+    this.#unjoinedBytes = 0
+  }
+
+  #refuse(code: ErrorCode, reason: string): never {
+    const { handler, context } = this.#decoded
+    this.#services.logger.warn(`${handler.request.name} of client ${context.clientId} refused: ${reason}`)
+    throw new ProtocolError(code, reason)
+  }
+}
