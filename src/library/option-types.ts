@@ -1,9 +1,16 @@
 import type { RecordToProduce } from '../instruments/controls.ts'
+import type { TokenJudge } from '../security/oauth/token-judge.ts'
 
 // Part of the declarations of the package, which must not import the types of the broker's configuration.
 
 /** Configs by Kafka's keys. Numbers and booleans are converted to text. */
 export type Config = Readonly<Record<string, string | number | boolean>>
+
+/** How clients log in. */
+export interface SaslOptions {
+  /** Judges the tokens of OAUTHBEARER, which may be any text, such as the signed URL of a managed Kafka. */
+  oauthbearer: TokenJudge
+}
 
 /** Options of a topic that the broker creates at its start. */
 export interface TopicOptions {

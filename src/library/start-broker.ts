@@ -19,7 +19,8 @@ import {
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
-import type { Config, Topics } from './option-types.ts'
+import type { Config, SaslOptions, Topics } from './option-types.ts'
+import { saslConfig } from './sasl-option.ts'
 
 export interface BrokerOptions {
   /** Default 0: the operating system chooses. */
@@ -37,11 +38,13 @@ export interface BrokerOptions {
   asVersion?: string
   /** Port on loopback where other processes control the broker over HTTP; 0: a free port. Default: none. */
   controls?: number
+  /** Makes clients log in. Default: they do not. */
+  sasl?: SaslOptions
   /** Default error. The log goes to standard error. */
   logLevel?: LogLevel
 }
 
-const OPTIONS = ['port', 'host', 'dataDir', 'config', 'topics', 'nodeId', 'asVersion', 'controls', 'logLevel']
+const OPTIONS = ['port', 'host', 'dataDir', 'config', 'topics', 'nodeId', 'asVersion', 'controls', 'sasl', 'logLevel']
 
 /** A broker in this process. */
 export interface RunningBroker extends TestControls, AsyncDisposable {
@@ -68,10 +71,12 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const setup = setUp({
     flags: {
+      ...saslConfig(options.sasl),
       ...configTexts('config', config),
       ...asVersionSetting(options.asVersion),
       ...controlsSettings(options.controls),
     },
+    judgeToken: options.sasl?.oauthbearer,
     logLevel,
     topics: topicsToCreate(topics),
     ...(port === undefined ? {} : { port }),

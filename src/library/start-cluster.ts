@@ -18,7 +18,8 @@ import {
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
-import type { Config, Topics } from './option-types.ts'
+import type { Config, SaslOptions, Topics } from './option-types.ts'
+import { saslConfig } from './sasl-option.ts'
 
 export interface ClusterOptions {
   /** Number of nodes, each a broker and a controller. Default 3. */
@@ -42,11 +43,13 @@ export interface ClusterOptions {
    * Nodes 2 to N answer the same requests on the following ports. Default: none.
    */
   controls?: number
+  /** Makes clients log in. Default: they do not. */
+  sasl?: SaslOptions
   /** Default error. The log goes to standard error. */
   logLevel?: LogLevel
 }
 
-const OPTIONS = ['brokers', 'port', 'dataDir', 'config', 'racks', 'topics', 'asVersion', 'controls', 'logLevel']
+const OPTIONS = ['brokers', 'port', 'dataDir', 'config', 'racks', 'topics', 'asVersion', 'controls', 'sasl', 'logLevel']
 
 export interface RunningCluster extends TestControls, AsyncDisposable {
   /** `host:port` of all nodes, separated by commas, for the bootstrap setting of clients. */
@@ -78,6 +81,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   checkLogLevel(logLevel)
   const flags = {
     ...TEST_TIMES,
+    ...saslConfig(options.sasl),
     ...configTexts('config', config),
     ...asVersionSetting(options.asVersion),
     ...controlsSettings(options.controls),
@@ -93,7 +97,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     port,
     dataDir: resolve(dataDir),
     logLevel,
-    options: { flags },
+    options: { flags, judgeToken: options.sasl?.oauthbearer },
     controlsLogger: warningLogger,
     ...(racks === undefined ? {} : { racks }),
   }

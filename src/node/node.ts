@@ -129,7 +129,7 @@ export class Node {
     const sasl = nodeSasl(this.#setup.config, this.#listeners, !this.hasOtherNodes)
     this.#sasl = sasl
     this.#connectors = nodeConnectors(this.#system, sasl, this.#logger)
-    this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image)
+    this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
     if (!this.#setup.dataDirs.includes(metadataDir))

@@ -1,4 +1,4 @@
-import { type Logger, silentLogger } from '../base/logger.ts'
+import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { Random } from '../base/random.ts'
 import { readUrl } from '../base/system/read-url.ts'
@@ -14,7 +14,6 @@ import { SECURITY_PROTOCOLS, securityProtocolOf } from '../net/listener.ts'
 import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
 import { OAuthBearerClient } from '../security/oauth/client.ts'
 import { judgeOf } from '../security/oauth/judges.ts'
-import type { TokenJudge } from '../security/oauth/token-judge.ts'
 import { saslClient } from '../security/sasl-client.ts'
 import { SaslServer } from '../security/sasl-server.ts'
 import {
@@ -29,8 +28,9 @@ import {
   settingKey,
 } from '../security/sasl-settings.ts'
 import { tokenLogins } from '../security/token-logins.ts'
-import { ConfigError, type ResolvedConfig } from './config/config.ts'
+import { ConfigError } from './config/config.ts'
 import type { NodeListeners } from './config/listeners.ts'
+import type { NodeSetup } from './config/options.ts'
 
 /** Interval of the warning that another node rejects this one. */
 const REFUSALS_MS = 10_000
@@ -57,10 +57,9 @@ export interface NodeConnectors {
  * @param alone there is no other node in the configuration, so credentials for connections to others may be missing
  */
 export function nodeSasl(
-  { values, given, ofListeners }: ResolvedConfig,
+  { values, given, ofListeners, judgeToken }: NodeSetup['config'],
   listeners: NodeListeners,
   alone: boolean,
-  judgeToken?: TokenJudge,
 ): NodeSasl {
   const source: SaslSource = { values, given: ofListeners, judgeToken }
   const usesSasl = (name: string) =>
@@ -119,7 +118,7 @@ export function saslServer(
   system: System,
   { listeners, tokenSecret }: NodeSasl,
   image: () => MetadataImage | undefined,
-  logger: Logger = silentLogger,
+  logger: Logger,
 ): SaslServer | undefined {
   if (listeners.size === 0) return undefined
   const ports = { clock: system.clock, timers: system.timers, logger, readUrl }

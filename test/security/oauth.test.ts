@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
+import kafkajs from 'kafkajs'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { silentLogger } from '../../src/base/logger.ts'
@@ -105,6 +106,21 @@ t.test('unsigned tokens pass only if their validator is named', async (t) => {
     logIn(t, broker.port, { 'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': jaas(more) })
   await t.resolves((await as('unsecuredLoginListClaim_scope=",other,kafka"')).send(API_KEY.METADATA, { topics: [] }))
   await t.rejects(as(''), /insufficient_scope/)
+})
+
+t.test('a function of the test judges the tokens of a broker and of a cluster', async (t) => {
+  const sasl = { oauthbearer: async (token: string) => token === 'signed-url' && 'alice' }
+  for (const running of [await startBroker({ sasl }), await startCluster({ brokers: 2, sasl, topics: ['orders'] })]) {
+    t.teardown(() => running.stop())
+    const describeWith = async (value: string) => {
+      const login = { mechanism: 'oauthbearer', oauthBearerProvider: async () => ({ value }) } as const
+      const brokers = running.bootstrapServers.split(',')
+      const admin = new kafkajs.Kafka({ brokers, sasl: login, logLevel: 0, retry: { retries: 0 } }).admin()
+      return admin.connect().then(admin.describeCluster).finally(admin.disconnect)
+    }
+    t.equal((await describeWith('signed-url')).clusterId, running.clusterId)
+    await t.rejects(describeWith('other'))
+  }
 })
 
 t.test('the reason of a refusal does not contain the token', async (t) => {

@@ -22,6 +22,7 @@ const EVERY_OPTION = [
     logLevel: 'error',
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')) },
+  { sasl: { oauthbearer: () => 'alice' } },
 ]
 
 /** Runs a client in another process, which has the real time. */

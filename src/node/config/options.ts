@@ -3,6 +3,7 @@ import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
+import type { TokenJudge } from '../../security/oauth/token-judge.ts'
 import type { NodeHooks } from '../hooks.ts'
 import type { NodeComponents } from '../node-components.ts'
 import { clusterIdByConfig } from './cluster-id.ts'
@@ -22,12 +23,14 @@ export interface StartOptions {
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
+  /** Set by a test in place of the configuration keys of OAUTHBEARER. */
+  judgeToken?: TokenJudge | undefined
   logLevel?: LogLevel
   logFormat?: 'text' | 'json'
 }
 
 export interface NodeSetup {
-  readonly config: ResolvedConfig
+  readonly config: ResolvedConfig & Pick<StartOptions, 'judgeToken'>
   readonly topics: readonly TopicToCreate[]
   readonly clusterId: string | undefined
   /** Cluster id of a new node if `clusterId` is not set; undefined for a random one. */
@@ -67,7 +70,7 @@ export function setUp(options: StartOptions): NodeSetup {
   const config = temporary ? resolveConfig({ ...sources, flags }) : asked
   const dirs = config.values['log.dirs'] ?? [config.values['log.dir']]
   return {
-    config,
+    config: { ...config, judgeToken: options.judgeToken },
     ...processSetup(options),
     freshClusterId: clusterIdByConfig(config.values),
     dataDirs: dirs.map((dir) => resolve(String(dir))),
