@@ -11,6 +11,8 @@ export class Slices {
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #sliceMs: number
+  /** Factor for the time of a slice. Above 1, `rest` leaves others only one turn of the event loop. */
+  urgency = 1
   #startMs: number
   /** Time of the last other work that `rest` has noticed. */
   #othersMs = Number.NEGATIVE_INFINITY
@@ -29,13 +31,14 @@ export class Slices {
 
   /** True when the current slice has taken its time; call `pause` then. */
   get isOver(): boolean {
-    return this.#clock.monotonicMs() - this.#startMs >= this.#sliceMs
+    return this.#clock.monotonicMs() - this.#startMs >= this.#sliceMs * this.urgency
   }
 
   /** Lets the event loop do other work, and pauses if there was any lately. Then the next slice begins. */
   async rest(): Promise<void> {
     // The first step ends this turn of the event loop, so that the second one takes a whole turn.
     await this.#soon()
+    if (this.urgency > 1) return this.begin()
     const restingMs = this.#clock.monotonicMs()
     await this.#soon()
     const nowMs = this.#clock.monotonicMs()

@@ -66,15 +66,16 @@ export class Flusher {
 
   /**
    * Adds segments whose indexes were rebuilt. Below the recovery point, and after a clean stop, no start rebuilds them
-   * again, so they must survive a power failure.
+   * again, so they must survive a power failure. Closed segments are flushed as after a roll: compaction waits for that.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return
     for (const segment of segments) this.#ended.add(segment)
     this.#dirUnsynced = true
     const firstUntrusted = this.#log.segments.holding(this.#recoveryPoint)?.baseOffset ?? 0
-    if (segments[0]!.baseOffset >= firstUntrusted) return
-    this.flush(0).catch(() => {
+    const closedEnd = this.#log.segments.active.baseOffset
+    if (segments[0]!.baseOffset >= firstUntrusted && this.#recoveryPoint >= closedEnd) return
+    this.flush(closedEnd).catch(() => {
       // The failure has taken the log offline.
     })
   }

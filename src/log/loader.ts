@@ -387,7 +387,7 @@ class Loader {
       dir: this.#dir,
       logStartOffset,
     })
-    this.#drop(this.#segments.all)
+    this.#drop([...this.#segments.all])
     this.#snapshots.removeWhere(() => true)
     this.#epochs.clear()
     this.#producers.clear(logStartOffset)

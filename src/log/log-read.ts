@@ -3,6 +3,7 @@ import { readMessages } from '../../protocol/records/legacy.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { lend } from '../base/slabs.ts'
 import { eachBatch, headerAt, type Reading } from './disk-reader.ts'
+import { countWhile } from './index-file.ts'
 import type { OffsetPosition } from './offset-index.ts'
 import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
@@ -172,8 +173,11 @@ export function abortedTransactions(
   const indexed = segment.offsetIndex.firstAtPosition(position + bytes)
   const upperBound = indexed?.offset ?? next?.baseOffset ?? logEndOffset
   const found: AbortedTransaction[] = []
-  for (let at: Segment | undefined = segment; at !== undefined; at = segments.next(at)) {
-    for (const { producerId, firstOffset, lastOffset, lastStableOffset } of at.txnIndex.entries()) {
+  for (const { txnIndex } of segments.withAbortsFrom(segment)) {
+    const entries = txnIndex.entries()
+    const ended = countWhile(entries.length, (i) => entries[i]!.lastOffset < fetchOffset)
+    for (let i = ended; i < entries.length; i++) {
+      const { producerId, firstOffset, lastOffset, lastStableOffset } = entries[i]!
       if (lastOffset >= fetchOffset && firstOffset < upperBound) found.push({ producerId, firstOffset })
       if (lastStableOffset >= upperBound) return found
     }

@@ -515,10 +515,10 @@ export class Log {
     return this.#state.guard(() => this.#truncator.removeOldest(count))
   }
 
-  /** Removes the segments that retention no longer keeps. Returns their total size. */
-  applyRetention(): number {
+  /** Removes the segments that retention no longer keeps, or about `maxSegments` of them. Returns their total size. */
+  applyRetention(maxSegments = Number.POSITIVE_INFINITY): number {
     this.#state.ensureOnline()
-    return this.#state.guard(() => this.#retention.apply())
+    return this.#state.guard(() => this.#retention.apply(maxSegments))
   }
 
   // Moving the log to another directory

@@ -1,6 +1,7 @@
 import type { Disk } from '../base/disk.ts'
 import { writeInPlace } from '../base/replace-file.ts'
 import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from './file-names.ts'
+import { countWhile } from './index-file.ts'
 
 /** The `.snapshot` files of a log by offset: the producer state when the log ended there. */
 export class SnapshotFiles {
@@ -47,13 +48,20 @@ export class SnapshotFiles {
   /** Writes without a sync: the flush of the records below syncs the file, and a checksum reveals a partial one. */
   write(offset: number, bytes: Buffer): void {
     writeInPlace(this.#disk, this.path(offset), bytes)
-    if (this.#offsets.includes(offset)) return
-    this.#offsets.push(offset)
-    this.#offsets.sort((a, b) => a - b)
+    if (!this.#has(offset)) this.#offsets.splice(this.#below(offset), 0, offset)
+  }
+
+  /** Returns the number of snapshots below `offset`. */
+  #below(offset: number): number {
+    return countWhile(this.#offsets.length, (i) => this.#offsets[i]! < offset)
+  }
+
+  #has(offset: number): boolean {
+    return this.#offsets[this.#below(offset)] === offset
   }
 
   async sync(offset: number): Promise<void> {
-    if (!this.#offsets.includes(offset)) return
+    if (!this.#has(offset)) return
     const file = this.#disk.open(this.path(offset))
     try {
       await file.syncAsync()
@@ -63,17 +71,17 @@ export class SnapshotFiles {
   }
 
   remove(offset: number): void {
-    if (!this.#offsets.includes(offset)) return
+    if (!this.#has(offset)) return
     this.#disk.remove(this.path(offset))
-    this.#offsets = this.#offsets.filter((known) => known !== offset)
+    this.#offsets.splice(this.#below(offset), 1)
   }
 
   /** Renames the snapshot of a segment that is being deleted; `removeMarked` follows later. */
   markDeleted(offset: number): void {
-    if (!this.#offsets.includes(offset)) return
+    if (!this.#has(offset)) return
     const path = this.path(offset)
     this.#disk.rename(path, path + DELETED_SUFFIX)
-    this.#offsets = this.#offsets.filter((known) => known !== offset)
+    this.#offsets.splice(this.#below(offset), 1)
   }
 
   removeMarked(offset: number): void {

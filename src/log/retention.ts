@@ -6,6 +6,9 @@ import type { Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
 import { isDeleted } from './topic-config.ts'
 
+/** The clock of a producer may be so far ahead without a warning. */
+const CLOCK_SKEW_MS = 60_000
+
 /** Decides about the oldest segment; `next` is undefined for the active one. */
 type IsOld = (segment: Segment, next: Segment | undefined) => boolean
 
@@ -18,6 +21,7 @@ export class Retention {
   readonly #log: LogState
   readonly #roller: Roller
   readonly #truncator: LogTruncator
+  #warnedOf: Segment | undefined
 
   constructor(log: LogState, roller: Roller, truncator: LogTruncator) {
     this.#log = log
@@ -25,42 +29,70 @@ export class Retention {
     this.#truncator = truncator
   }
 
-  /** Returns the number of bytes removed. */
-  apply(): number {
+  /**
+   * Returns the number of bytes removed.
+   *
+   * @param maxSegments limit for each of the three reasons
+   */
+  apply(maxSegments: number): number {
     const { logStartOffset, config, dir } = this.#log
-    const unreachable = this.#remove((_, next) => next !== undefined && next.baseOffset <= logStartOffset)
+    const unreachable = this.#remove(maxSegments, (_, next) => next !== undefined && next.baseOffset <= logStartOffset)
     return isDeleted(config) && !isFutureDir(dir)
-      ? unreachable + this.#removeExcess() + this.#removeExpired()
+      ? unreachable + this.#removeExcess(maxSegments) + this.#removeExpired(maxSegments)
       : unreachable
   }
 
   /** Removes as many segments as leave at least retention.bytes. */
-  #removeExcess(): number {
+  #removeExcess(maxSegments: number): number {
     const { segments, config } = this.#log
     const limit = config['retention.bytes']
     if (limit < 0) return 0
     let excess = segments.all.reduce((sum, segment) => sum + segment.sizeBytes, 0) - limit
-    return this.#remove((segment) => {
+    return this.#remove(maxSegments, (segment) => {
       excess -= segment.sizeBytes
       return excess >= 0
     })
   }
 
-  #removeExpired(): number {
+  #removeExpired(maxSegments: number): number {
     const { environment, config } = this.#log
     const limit = config['retention.ms']
     if (limit < 0) return 0
-    return this.#remove((segment) => ageMs(environment.clock, segment.largestTimestampMs) > limit)
+    const bytes = this.#remove(maxSegments, (segment) => ageMs(environment.clock, segment.largestTimestampMs) > limit)
+    this.#warnOfFutureTimestamp()
+    return bytes
   }
 
-  #remove(isOld: IsOld): number {
+  #warnOfFutureTimestamp(): void {
+    const { segments, environment, dir } = this.#log
+    const { first } = segments
+    const { timestamp } = first.maxTimestamp
+    if (first === this.#warnedOf || timestamp <= environment.clock.wallMs() + CLOCK_SKEW_MS) return
+    this.#warnedOf = first
+    environment.logger.warn(
+      'a segment contains future timestamps; retention.ms removes nothing until they have passed',
+      {
+        dir,
+        baseOffset: first.baseOffset,
+        timestamp,
+      },
+    )
+  }
+
+  #remove(maxSegments: number, isOld: IsOld): number {
     const { segments, highWatermark, logEndOffset } = this.#log
     const { all } = segments
     let count = 0
     for (const [index, segment] of all.entries()) {
       const next = all[index + 1]
       const isEmpty = next === undefined && segment.sizeBytes === 0
-      if (isEmpty || (next?.baseOffset ?? logEndOffset) > highWatermark || !isOld(segment, next)) break
+      if (
+        count === maxSegments ||
+        isEmpty ||
+        (next?.baseOffset ?? logEndOffset) > highWatermark ||
+        !isOld(segment, next)
+      )
+        break
       count++
     }
     if (count === all.length) this.#roller.roll(logEndOffset)

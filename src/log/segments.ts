@@ -1,9 +1,14 @@
 import { assert } from '../base/assert.ts'
+import { countWhile } from './index-file.ts'
 import type { Segment } from './segment.ts'
+
+const hasAborts = (segment: Segment): boolean => segment.txnIndex.entries().length > 0
 
 /** Segments of a log in order; never empty once the log is open. The last one is active: it takes the appends. */
 export class Segments {
   readonly #segments: Segment[] = []
+  /** Closed segments with aborted transactions; undefined until it is needed, and after segments have left. */
+  #withAborts: Segment[] | undefined
 
   get all(): readonly Segment[] {
     return this.#segments
@@ -31,6 +36,7 @@ export class Segments {
       last === undefined || last.baseOffset < segment.baseOffset,
       'the new segment does not begin above the last one',
     )
+    if (last !== undefined && this.#withAborts !== undefined && hasAborts(last)) this.#withAborts.push(last)
     this.#segments.push(segment)
   }
 
@@ -48,27 +54,33 @@ export class Segments {
     return this.#segments.slice(Math.max(0, this.#after(offset) - 1))
   }
 
+  /** Yields the segments from `first` on that may have markers of aborted transactions. */
+  *withAbortsFrom(first: Segment): Generator<Segment, void, undefined> {
+    this.#withAborts ??= this.#segments.slice(0, -1).filter(hasAborts)
+    const closed = this.#withAborts
+    const skipped = countWhile(closed.length, (i) => closed[i]!.baseOffset < first.baseOffset)
+    for (let i = skipped; i < closed.length; i++) yield closed[i]!
+    yield this.active
+  }
+
+  /** Removes adjacent segments. */
   remove(segments: readonly Segment[]): void {
-    const gone = new Set(segments)
-    const kept = this.#segments.filter((segment) => !gone.has(segment))
-    this.#segments.length = 0
-    this.#segments.push(...kept)
+    this.#withAborts = undefined
+    if (segments.length === 0) return
+    const first = this.#segments.indexOf(segments[0]!)
+    assert(first >= 0, 'the removed segments are not in the log')
+    this.#segments.splice(first, segments.length)
   }
 
   /** Puts a segment in the place of adjacent ones. */
   replace(old: readonly Segment[], segment: Segment): void {
     const first = this.#segments.indexOf(old[0]!)
     assert(first >= 0, 'the replaced segments are not in the log')
+    this.#withAborts = undefined
     this.#segments.splice(first, old.length, segment)
   }
 
   #after(offset: number): number {
-    let [low, high] = [0, this.#segments.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#segments[middle]!.baseOffset <= offset) low = middle + 1
-      else high = middle
-    }
-    return low
+    return countWhile(this.#segments.length, (i) => this.#segments[i]!.baseOffset <= offset)
   }
 }

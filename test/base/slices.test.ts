@@ -36,3 +36,10 @@ t.test('slices leave time for other work while there is any', async (t) => {
   for (let i = 0; i < 200; i++) await slices.rest()
   t.ok(pauses.length < 110, 'until there was none for a while')
 })
+
+t.test('urgent work does not pause for other work', async (t) => {
+  const { slices, pauses } = slicesWith([0, 5, 5, 5])
+  slices.urgency = 2
+  for (let i = 0; i < 3; i++) await slices.rest()
+  t.same(pauses, [])
+})

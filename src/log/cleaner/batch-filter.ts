@@ -1,8 +1,9 @@
-import type { Codec } from '../../../protocol/compression/codec.ts'
-import { type BatchView, TimestampType } from '../../../protocol/records/batch.ts'
-import { buildBatch, emptyBatchLike } from '../../../protocol/records/build.ts'
-import { readMessages } from '../../../protocol/records/legacy.ts'
-import { inflateRecords, readRecords, visitKeys } from '../../../protocol/records/record.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { emptyBatchLike } from '../../../protocol/records/build.ts'
+import { filterRecords } from '../../../protocol/records/filter.ts'
+import type { RecordView } from '../../../protocol/records/record-view.ts'
+import { walkRecords } from '../../../protocol/records/walk.ts'
+import type { Steps } from '../../../protocol/steps.ts'
 import type { ProducerEntry } from '../producer-entry.ts'
 import type { KeyOffsets } from './key-offsets.ts'
 import type { TransactionTracker } from './transaction-tracker.ts'
@@ -23,61 +24,35 @@ export interface FilterOptions {
 /**
  * Returns what compaction keeps of a batch; undefined for nothing. Tombstones, and markers whose transaction has no
  * records left, are removed in two steps (KIP-534): the first compaction stores a time in their batch, and one after
- * that time removes them, so that slow consumers see them.
+ * that time removes them, so that slow consumers see them. Messages of an old format become a v2 batch (KIP-724),
+ * since only that can store the time.
  */
-export function filterBatch(batch: BatchView, options: FilterOptions): Buffer | undefined {
+export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
   const mustStay = isLastOfProducer(batch, options.producers) || batch.nextOffset === options.end
   const isDue = batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
   if (canDiscard && (isDue || !batch.isControl)) return mustStay ? emptyBatchLike(batch) : undefined
-  if (batch.magic !== 2) return convertMessages(batch, options)
-  const body = inflateRecords(batch)
-  const kept: number[] = []
-  let keepsTombstone = false
-  const keep = (offset: number, bytes: Buffer | null, start: number, end: number, hasValue: boolean): boolean => {
-    const isOld = !isCurrent(options, offset, bytes, start, end)
-    const isExpired = isDue && !hasValue && offset < options.keysEnd
-    if (!batch.isControl && (isOld || isExpired)) return true
-    kept.push(offset)
-    keepsTombstone ||= !hasValue
-    return true
+  const stays = (record: RecordView): boolean => {
+    if (batch.isControl || record.offset >= options.keysEnd) return true
+    return isNewest(record, options.keys) && (record.hasValue || !isDue)
   }
-  visitKeys(batch, keep, body)
-  if (kept.length === 0) return mustStay ? emptyBatchLike(batch) : undefined
-  const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
-  const newHorizonMs = needsHorizon ? horizonOf(options) : undefined
-  if (kept.length === batch.recordCount && newHorizonMs === undefined) return batch.bytes
-  const stays = new Set(kept)
-  const records = [...readRecords(batch, {}, body)].filter(({ offset }) => stays.has(offset))
-  return buildBatch({
-    baseOffset: batch.baseOffset,
-    lastOffsetDelta: batch.lastOffsetDelta,
-    leaderEpoch: batch.partitionLeaderEpoch,
-    codec: batch.codec as Codec,
-    timestampType: batch.timestampType,
-    ...(batch.timestampType === TimestampType.LOG_APPEND_TIME && { maxTimestamp: batch.maxTimestamp }),
-    producerId: batch.producerId,
-    producerEpoch: batch.producerEpoch,
-    baseSequence: batch.baseSequence,
-    isTransactional: batch.isTransactional,
-    isControl: batch.isControl,
-    deleteHorizonMs: batch.hasDeleteHorizon ? batch.deleteHorizonMs : newHorizonMs,
-    records: records.map(({ offset, ...record }) => ({ ...record, offsetDelta: offset - batch.baseOffset })),
+  let kept = 0
+  let keepsTombstone = false
+  yield* walkRecords(batch, (record) => {
+    if (!stays(record)) return
+    kept++
+    keepsTombstone ||= !record.hasValue
   })
+  if (kept === 0) return mustStay && batch.magic === 2 ? emptyBatchLike(batch) : undefined
+  const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
+  const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
+  if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
+  return yield* filterRecords(batch, stays, { deleteHorizonMs })
 }
 
-/**
- * Returns whether no later record of the range has the same key, which is in [start, end) of `bytes`. Records without a
- * key are removed.
- */
-function isCurrent(
-  { keys, keysEnd }: FilterOptions,
-  offset: number,
-  bytes: Buffer | null,
-  start?: number,
-  end?: number,
-): boolean {
-  return offset >= keysEnd || (bytes !== null && offset >= keys.get(bytes, start, end))
+/** Returns whether no later record of the range has the same key. Records without a key are removed. */
+function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: RecordView, keys: KeyOffsets): boolean {
+  return bytes !== null && offset >= keys.get(bytes, start, end)
 }
 
 /**
@@ -87,26 +62,6 @@ function isCurrent(
 function horizonOf({ nowMs, deleteRetentionMs }: FilterOptions): number | undefined {
   const horizonMs = nowMs + deleteRetentionMs
   return Number.isSafeInteger(horizonMs) ? horizonMs : undefined
-}
-
-/** Returns what remains of messages of an old format as a v2 batch (KIP-724), since only that can expire tombstones. */
-function convertMessages(entry: BatchView, options: FilterOptions): Buffer | undefined {
-  const kept = readMessages(entry).filter(({ offset, key }) => isCurrent(options, offset, key))
-  const [first] = kept
-  if (first === undefined) return undefined
-  return buildBatch({
-    baseOffset: first.offset,
-    codec: entry.codec as Codec,
-    timestampType: entry.timestampType,
-    ...(entry.timestampType === TimestampType.LOG_APPEND_TIME && { maxTimestamp: entry.maxTimestamp }),
-    deleteHorizonMs: kept.some(({ value }) => value === null) ? horizonOf(options) : undefined,
-    records: kept.map(({ offset, timestamp, key, value }) => ({
-      timestamp,
-      key,
-      value,
-      offsetDelta: offset - first.offset,
-    })),
-  })
 }
 
 /**

@@ -1,11 +1,8 @@
-import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
-import { readMessages } from '../../../protocol/records/legacy.ts'
-import { visitKeys } from '../../../protocol/records/record.ts'
-import { hold, release } from '../../base/slabs.ts'
-import type { Slices } from '../../base/slices.ts'
+import type { RecordView } from '../../../protocol/records/record-view.ts'
+import { walkRecords } from '../../../protocol/records/walk.ts'
+import type { Steps } from '../../../protocol/steps.ts'
 import { ageMs } from '../../base/time.ts'
-import { eachBatch } from '../disk-reader.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
 import type { Flusher } from '../flusher.ts'
 import type { LogState } from '../log-state.ts'
@@ -15,6 +12,7 @@ import type { Segment } from '../segment.ts'
 import { segmentBytes } from '../topic-config.ts'
 import type { AbortedTxn } from '../txn-index.ts'
 import { type FilterOptions, filterBatch } from './batch-filter.ts'
+import { BatchReader, type Pace } from './batch-reader.ts'
 import { KeyOffsets } from './key-offsets.ts'
 import { TransactionTracker } from './transaction-tracker.ts'
 
@@ -24,27 +22,20 @@ export interface CompactionPlan {
   readonly from: number
   /** Base offset of the first segment that stays as it is. */
   readonly to: number
-  /** Share of the bytes below `to` that have not been compacted. */
+  /** Bytes below `to` that have not been compacted. */
+  readonly dirtyBytes: number
+  /** Their share of all bytes below `to`. */
   readonly dirtyRatio: number
   /** Whether a record has waited for longer than max.compaction.lag.ms. */
   readonly isOverdue: boolean
 }
 
-export interface CompactionResources {
-  readonly slices: Slices
+export interface CompactionResources extends Pace {
   /** Memory for the keys; the rest of the log waits for another compaction. */
   readonly maxKeyBytes: number
   readonly loadFactor: number
-  readonly maxBytesPerSecond: number
 }
 
-/** The log was truncated, moved or closed while it was being compacted. */
-export class CompactionCancelled extends Error {
-  override name = 'CompactionCancelled'
-}
-
-/** As much as a slice can take: it may end after any batch, and the rest of the bytes are read again. */
-const READ_BYTES = 128 * 1024
 /** Largest offset of a segment relative to its base. */
 const MAX_OFFSETS = 2 ** 31 - 1
 
@@ -82,7 +73,7 @@ export class Compaction {
     const maxLagMs = config['max.compaction.lag.ms']
     const isOverdue =
       added > 0 && dirty.some((segment) => segment.firstTimestamp() > 0 && age(segment.firstTimestamp()) > maxLagMs)
-    return { from, to, dirtyRatio: added === 0 ? 0 : added / (compacted + added), isOverdue }
+    return { from, to, dirtyBytes: added, dirtyRatio: added === 0 ? 0 : added / (compacted + added), isOverdue }
   }
 
   /**
@@ -91,7 +82,7 @@ export class Compaction {
   async run({ from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
     const { maxKeyBytes: maxBytes, loadFactor } = resources
     const reader = new BatchReader(this.#log, resources)
-    const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor })
+    const keys = new KeyOffsets({ records: to - from, maxBytes, loadFactor }, this.#log.environment.random.bytes(16))
     await keys.usePages(resources.slices)
     reader.ensureUnchanged()
     const keysEnd = await this.#readKeys(reader, keys, from, to)
@@ -109,18 +100,14 @@ export class Compaction {
     const { segments } = this.#log
     const transactions = new TransactionTracker(this.#aborted(from, to))
     let end = from
-    const addKey = (offset: number, bytes: Buffer | null, start?: number, keyEnd?: number): boolean => {
-      if (bytes === null || offset < from) return true
-      if (!keys.set(offset, bytes, start, keyEnd)) return false
+    const addKey = ({ offset, keyBytes, keyStart, keyEnd }: RecordView): boolean => {
+      if (keyBytes === null || offset < from) return true
+      if (!keys.set(offset, keyBytes, keyStart, keyEnd)) return false
       end = offset + 1
       return true
     }
-    const addKeys = (batch: BatchView): boolean => {
-      if (batch.magic === 2) return visitKeys(batch, addKey)
-      return readMessages(batch).every(({ offset, key }) => addKey(offset, key))
-    }
-    const add = (batch: BatchView): boolean => {
-      if (!transactions.canDiscard(batch) && !batch.isControl && !addKeys(batch)) return false
+    function* add(batch: BatchView): Steps<boolean> {
+      if (!transactions.canDiscard(batch) && !batch.isControl && !(yield* walkRecords(batch, addKey))) return false
       end = Math.max(end, batch.nextOffset)
       return true
     }
@@ -176,12 +163,9 @@ export class Compaction {
     target.removeLeftovers()
     target.create()
     const copied: Buffer[] = []
-    const copy = (batch: BatchView): boolean => {
-      const kept = filterBatch(batch, filter)
-      if (kept === undefined) return true
-      copied.push(kept)
-      // Usually a part of the buffer that is being read, and written after the slice.
-      hold(kept)
+    function* copy(batch: BatchView): Steps<boolean> {
+      const kept = yield* filterBatch(batch, filter)
+      if (kept !== undefined) copied.push(kept)
       return true
     }
     const write = (): number => {
@@ -189,7 +173,7 @@ export class Compaction {
       for (const batch of copied) target.append(BatchView.at(batch), config['index.interval.bytes'])
       const bytes = target.sizeBytes - position
       if (bytes > 0) target.write(position, copied, bytes)
-      copied.splice(0).forEach(release)
+      copied.length = 0
       return bytes
     }
     for (const segment of group) await reader.read(segment, 0, copy, write)
@@ -231,69 +215,5 @@ export class Compaction {
     return found
   }
 }
-
-/** Reads segments in slices, and makes sure that the log stays as it was at the beginning. */
-class BatchReader {
-  readonly #log: LogState
-  readonly #resources: CompactionResources
-  readonly #layoutVersion: number
-  /** Pause for the bytes read and written so far, which the limit per second asks for. */
-  #owedMs = 0
-
-  constructor(log: LogState, resources: CompactionResources) {
-    this.#log = log
-    this.#resources = resources
-    this.#layoutVersion = log.layoutVersion
-  }
-
-  /** @throws CompactionCancelled */
-  ensureUnchanged(): void {
-    if (this.#log.isClosed || this.#log.layoutVersion !== this.#layoutVersion) throw new CompactionCancelled()
-  }
-
-  /**
-   * Calls `visit` with each batch from `position` on, until it returns false.
-   *
-   * @param write called after each slice; returns the number of bytes written
-   * @returns whether the segment was read to its end
-   */
-  async read(
-    segment: Segment,
-    position: number,
-    visit: (batch: BatchView) => boolean,
-    write: () => number = () => 0,
-  ): Promise<boolean> {
-    const { slices, maxBytesPerSecond } = this.#resources
-    const { slabs } = this.#log.environment
-    const end = segment.writtenBytes
-    let isStopped = false
-    for (let at = position; at < end && !isStopped; ) {
-      const start = at
-      const visitInSlice = (batch: BatchView, found: number): boolean => {
-        // The event loop was free while the file was read.
-        if (found === start) slices.begin()
-        else if (slices.isOver) return false
-        if (!batch.verifyCrc()) throw damaged(segment, found)
-        isStopped = !visit(batch)
-        return !isStopped
-      }
-      at = await segment.readLending(eachBatch(start, end, visitInSlice, READ_BYTES), slabs)
-      this.ensureUnchanged()
-      if (at === start && !isStopped) throw damaged(segment, at)
-      this.#owedMs += (1000 * (at - start + write())) / maxBytesPerSecond
-      if (this.#owedMs >= 1) {
-        await slices.pause(this.#owedMs)
-        this.#owedMs = 0
-      } else {
-        await slices.rest()
-      }
-      this.ensureUnchanged()
-    }
-    return !isStopped
-  }
-}
-
-const damaged = (segment: Segment, position: number) =>
-  new ProtocolError(ErrorCode.CORRUPT_MESSAGE, `${segment.path} is damaged at position ${position}`)
 
 const sizeOf = (segments: readonly Segment[]): number => segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)

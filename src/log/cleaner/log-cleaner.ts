@@ -1,3 +1,4 @@
+import path from 'node:path'
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { DiskError, isDiskFull } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
@@ -6,11 +7,25 @@ import { Slices } from '../../base/slices.ts'
 import type { LogEnvironment } from '../environment.ts'
 import type { Log } from '../log.ts'
 import type { LogConfig } from '../log-config.ts'
-import { isCompacted } from '../topic-config.ts'
-import { CompactionCancelled } from './compaction.ts'
+import { isCompacted, segmentBytes } from '../topic-config.ts'
+import { CompactionCancelled } from './batch-reader.ts'
+import type { CompactionPlan } from './compaction.ts'
 
-/** Short, since a compaction can take minutes, in which each request may have to wait for a slice. */
+/** Without a backlog. Short, since a compaction can take minutes, in which each request may have to wait for a slice. */
 const SLICE_MS = 0.25
+/** Segments that retention removes in one go. Each takes about half a millisecond. */
+const SEGMENTS_AT_A_TIME = 8
+
+/** What the last search for a log to compact has found. */
+export interface CleanerMetrics {
+  /** Bytes in closed segments that wait for a compaction. */
+  dirtyBytes: number
+  maxDirtyRatio: number
+  /** Logs with damaged records, and their dirty bytes, by log directory. */
+  readonly uncleanable: Map<string, { partitions: number; bytes: number }>
+}
+
+const noMetrics = (): CleanerMetrics => ({ dirtyBytes: 0, maxDirtyRatio: 0, uncleanable: new Map() })
 
 export interface LogCleanerOptions {
   readonly environment: LogEnvironment
@@ -36,6 +51,9 @@ export class LogCleaner {
   readonly #options: LogCleanerOptions
   /** Logs with damaged records, which are not compacted until the next start. */
   readonly #damaged = new WeakSet<Log>()
+  metrics = noMetrics()
+  /** Dirty bytes of the logs that were due at the last search, beyond one segment of each. */
+  #backlogBytes = 0
   /** Undefined while no compaction runs or waits. */
   #lastTurn: Promise<void> | undefined
 
@@ -106,14 +124,37 @@ export class LogCleaner {
     const { environment } = this.#options
     const slices = new Slices(environment)
     const due: { log: Log; dirtyRatio: number }[] = []
+    const metrics = noMetrics()
+    let backlogBytes = 0
     for (const log of [...this.#options.logs()]) {
       if (slices.isOver) await slices.pause()
-      if (!isCompacted(log.config) || !this.#canCompact(log) || this.#damaged.has(log)) continue
-      const { dirtyRatio, isOverdue } = log.compaction.plan()
-      if (dirtyRatio > 0 && (isOverdue || dirtyRatio > log.config['min.cleanable.dirty.ratio']))
-        due.push({ log, dirtyRatio })
+      const plan = isCompacted(log.config) && this.#canCompact(log) ? this.#plan(log) : undefined
+      if (plan === undefined) continue
+      const { dirtyBytes, dirtyRatio, isOverdue } = plan
+      metrics.dirtyBytes += dirtyBytes
+      if (this.#damaged.has(log)) {
+        const { partitions = 0, bytes = 0 } = metrics.uncleanable.get(path.dirname(log.dir)) ?? {}
+        metrics.uncleanable.set(path.dirname(log.dir), { partitions: partitions + 1, bytes: bytes + dirtyBytes })
+        continue
+      }
+      metrics.maxDirtyRatio = Math.max(metrics.maxDirtyRatio, dirtyRatio)
+      if (dirtyRatio === 0 || (!isOverdue && dirtyRatio <= log.config['min.cleanable.dirty.ratio'])) continue
+      due.push({ log, dirtyRatio })
+      backlogBytes += Math.max(0, dirtyBytes - segmentBytes(log.config))
     }
+    this.metrics = metrics
+    this.#backlogBytes = backlogBytes
     return due.sort((one, other) => other.dirtyRatio - one.dirtyRatio).map(({ log }) => log)
+  }
+
+  /** Reads files, and returns undefined if that fails. */
+  #plan(log: Log): CompactionPlan | undefined {
+    try {
+      return log.compaction.plan()
+    } catch (error) {
+      this.#failed(log, error)
+      return undefined
+    }
   }
 
   #canCompact(log: Log): boolean {
@@ -125,14 +166,16 @@ export class LogCleaner {
     const { topic, partition } = log
     const before = log.sizeBytes
     if (!this.#canCompact(log)) return false
-    const plan = log.compaction.plan()
-    if (plan.dirtyRatio === 0) return false
+    const plan = this.#plan(log)
+    if (plan === undefined || plan.dirtyRatio === 0) return false
+    const untouchedBytes = bytesFrom(log, plan.to)
     try {
       await log.compaction.run(plan, {
         slices: new Slices(environment, SLICE_MS),
         maxKeyBytes: config['log.cleaner.dedupe.buffer.size'],
         loadFactor: config['log.cleaner.io.buffer.load.factor'],
         maxBytesPerSecond: config['log.cleaner.io.max.bytes.per.second'],
+        backlogBytes: () => this.#backlogBytes + Math.max(0, bytesFrom(log, plan.to) - untouchedBytes),
       })
     } catch (error) {
       this.#failed(log, error)
@@ -171,7 +214,7 @@ export class LogCleaner {
       if (slices.isOver) await slices.pause()
       if (!isReady(log) || isCompacted(log.config) !== compacted) continue
       try {
-        const removed = log.applyRetention()
+        const removed = await applyRetention(log, slices)
         bytes += removed
         if (removed > 0) partitions++
       } catch (error) {
@@ -182,6 +225,24 @@ export class LogCleaner {
     if (partitions > 0) logger.info('removed old segments', { partitions, bytes })
     return false
   }
+}
+
+async function applyRetention(log: Log, slices: Slices): Promise<number> {
+  let bytes = 0
+  while (isReady(log)) {
+    const removed = log.applyRetention(SEGMENTS_AT_A_TIME)
+    if (removed === 0) break
+    bytes += removed
+    if (slices.isOver) await slices.pause()
+  }
+  return bytes
+}
+
+/** Returns the size of the segments that begin at `offset` or later. */
+function bytesFrom({ segments }: Log, offset: number): number {
+  let bytes = 0
+  for (let i = segments.length - 1; i >= 0 && segments[i]!.baseOffset >= offset; i--) bytes += segments[i]!.sizeBytes
+  return bytes
 }
 
 const isReady = ({ isClosed, hasTopicConfig }: Log): boolean => !isClosed && hasTopicConfig

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
-import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { type BatchView, batches, writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
@@ -309,4 +309,39 @@ t.test('a damaged record leaves the log as it is', async (t) => {
   const before = w.file('00000000000000000000.log')
   await t.rejects(compact(w), { message: `${path} is damaged at position ${before.length / 2}` })
   t.same(w.file('00000000000000000000.log'), before)
+})
+
+t.test('a due tombstone beyond the keys that fit into memory stays, since older records of its key may', async (t) => {
+  const w = new LogWorld(COMPACT)
+  put(w, 'a=1 b=1 c=1')
+  const records = [{ timestamp: NOW_MS, key: Buffer.from('a'), value: null }]
+  w.log.appendAsFollower(buildBatch({ baseOffset: 3, leaderEpoch: 0, deleteHorizonMs: NOW_MS - 1, records }), {
+    leaderEpoch: 0,
+  })
+  await compact(w, { maxKeyBytes: 24 * 3 })
+  t.equal(w.log.compactedTo, 2)
+  t.equal(content(w), '0:a=1 1:b=1 2:c=1 3:a=')
+})
+
+t.test('the headers of a kept record are copied as bytes, also if they are no valid UTF-8', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const record = { timestamp: NOW_MS, key: Buffer.from('k'), value: Buffer.from('v') }
+  const bytes = buildBatch({ leaderEpoch: 0, records: [record, { ...record, headers: [{ key: 'h', value: null }] }] })
+  bytes[bytes.length - 2] = 0xff
+  writeBatchCrc(bytes, 0, bytes.length)
+  w.log.appendAsFollower(bytes, { leaderEpoch: 0 })
+  await compact(w)
+  t.equal(content(w), '1:k=v')
+  t.same(stored(w)[0]!.bytes.subarray(-4), bytes.subarray(-4))
+})
+
+t.test('the share of a compaction grows with its backlog', async (t) => {
+  const urgencyAt = async (backlogBytes: number) => {
+    const w = new LogWorld(COMPACT)
+    const { slices } = w
+    put(w, 'a=1 a=2')
+    await compact(w, { slices, backlogBytes: () => backlogBytes })
+    return slices.urgency
+  }
+  t.same([await urgencyAt(0), await urgencyAt(8 * 2 ** 20), await urgencyAt(2 ** 40)], [1, 9, 64])
 })

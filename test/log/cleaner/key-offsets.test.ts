@@ -1,25 +1,26 @@
 import t from 'tap'
-import { hash128, KeyOffsets } from '../../../src/log/cleaner/key-offsets.ts'
+import { KeyHash } from '../../../src/log/cleaner/key-hash.ts'
+import { KeyOffsets } from '../../../src/log/cleaner/key-offsets.ts'
 
-t.test('the hash is MurmurHash3 with 128 bits', async (t) => {
-  // Computed with mmh3 5 (Python): struct.unpack('<4i', mmh3.hash_bytes(key, 0, x64arch=False)).
-  const known: [string, number[]][] = [
-    ['', [0, 0, 0, 0]],
-    ['k', [-984672080, 61861424, 61861424, 61861424]],
-    ['orders-17', [1344479086, 533530211, 1839918687, 1249823337]],
-    ['0123456789abcdef', [-75676663, 917426954, 1219304859, 1462451197]],
-    ['group-1,orders,12 and more bytes', [725276923, -1903224311, -1882747551, 1435222377]],
-  ]
-  const hash = new Int32Array(4)
-  for (const [key, expected] of known) {
-    const bytes = Buffer.from(`<${key}>`)
-    hash128(bytes, 1, bytes.length - 1, hash)
-    t.same([...hash], expected, key)
+const SECRET = Buffer.from('00112233445566778899aabbccddeeff', 'hex')
+
+function hashOf(key: Buffer, secret = SECRET): string {
+  const hash = new KeyHash(secret)
+  hash.compute(Buffer.concat([Buffer.from('<'), key, Buffer.from('>')]), 1, key.length + 1)
+  return Buffer.from(hash.words.buffer).toString('hex')
+}
+
+t.test('the hash is Chaskey-12, and depends on the secret', async (t) => {
+  // The published test vectors: the first 8 bytes of the tag of the bytes 0, 1, 2, ..., by their number.
+  const known = { 0: 'dd3e1849d6824555', 15: '6a3ee3d35c043397', 16: 'd13970d7be9b2350', 63: 'fc7f9df7991b87bc' }
+  for (const [length, tag] of Object.entries(known)) {
+    t.equal(hashOf(Buffer.from(Array.from({ length: Number(length) }, (_, i) => i))).slice(0, 16), tag)
   }
+  t.not(hashOf(Buffer.from('k')), hashOf(Buffer.from('k'), Buffer.alloc(16)))
 })
 
 t.test('the table has the last offset of each key, up to its size', async (t) => {
-  const keys = new KeyOffsets({ records: 1000, maxBytes: 24 * 100, loadFactor: 0.9 })
+  const keys = new KeyOffsets({ records: 1000, maxBytes: 24 * 100, loadFactor: 0.9 }, SECRET)
   for (let i = 0; i < 90; i++) t.ok(keys.set(i, Buffer.from(`key ${i}`)))
   t.equal(keys.count, 90)
   t.notOk(keys.set(90, Buffer.from('another')))
@@ -28,7 +29,7 @@ t.test('the table has the last offset of each key, up to its size', async (t) =>
 })
 
 t.test('a repeated key replaces its offset', async (t) => {
-  const keys = new KeyOffsets({ records: 3, maxBytes: 1_000_000, loadFactor: 0.9 })
+  const keys = new KeyOffsets({ records: 3, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
   keys.set(0, Buffer.from('a'))
   keys.set(1, Buffer.from('b'))
   keys.set(2, Buffer.from('a'))

@@ -145,3 +145,67 @@ t.test('a log is not compacted while it is copied to another directory', async (
   await w.time.run(BACKOFF_MS)
   t.equal(log.compactedTo, 8)
 })
+
+t.test('a log is compacted after a kill that came before the checkpoint of its roll', async (t) => {
+  const w = await World.start()
+  w.fill(w.create('a'), 'xx')
+  w.logs.abandon()
+  w.disk.crash('written')
+  w.logs = await w.open()
+  const log = w.create('a')
+  log.highWatermark = log.logEndOffset
+  await w.time.run(BACKOFF_MS)
+  t.equal(log.compactedTo, 2)
+})
+
+t.test('a disk that fails while a compaction is planned takes its directory offline', async (t) => {
+  const w = await World.start()
+  w.fill(w.create('a'), 'xx')
+  await w.logs.shutdown()
+  w.logs = await w.open()
+  w.create('a')
+  w.disk.open = () => {
+    throw new DiskError('EIO', 'broken')
+  }
+  t.equal(await w.logs.cleaner.compactDirtiest(), false)
+  t.notOk(w.logs.dirs[0]!.isOnline)
+})
+
+t.test('the metrics have the dirty bytes, and the logs that cannot be compacted', async (t) => {
+  const w = await World.start()
+  const log = w.create('a')
+  w.fill(log, 'xx')
+  w.disk.open(log.segments[0]!.path).write(65, [Buffer.from('!!')])
+  await w.time.run(2 * BACKOFF_MS)
+  const bytes = log.sizeBytes
+  t.same(w.logs.cleaner.metrics.dirtyBytes, bytes)
+  t.same([...w.logs.cleaner.metrics.uncleanable.values()], [{ partitions: 1, bytes }])
+})
+
+t.test('a timestamp in the future that holds up retention is reported once', async (t) => {
+  const w = await World.start()
+  const log = w.create('a', {})
+  const nowMs = w.time.wallMs()
+  const records = [{ timestamp: nowMs + 3_000_000, key: null, value: null }]
+  log.appendAsLeader(buildBatch({ records }), { leaderEpoch: 0, origin: 'client', nowMs })
+  await w.logs.cleaner.removeOldSegments()
+  await w.logs.cleaner.removeOldSegments()
+  t.match(w.warnings, [[/future timestamps/, { baseOffset: 0 }]])
+  t.equal(w.warnings.length, 1)
+})
+
+t.test('retention removes many segments in slices', async (t) => {
+  const w = await World.start()
+  const log = w.create('a', { 'retention.bytes': 0 })
+  for (let i = 0; i < 100; i++) w.fill(log, 'x')
+  await w.time.settle()
+  let workedMs = 0
+  const monotonicMs = w.time.monotonicMs.bind(w.time)
+  w.time.monotonicMs = () => monotonicMs() + workedMs
+  w.disk.hook = () => void workedMs++
+  const removing = w.logs.cleaner.removeOldSegments()
+  t.ok(log.segments.length > 80, `${log.segments.length} are left after the first turn`)
+  await w.time.run(1000)
+  await removing
+  t.equal(log.segments.length, 1)
+})

@@ -1,0 +1,141 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import type { Steps } from '../../../protocol/steps.ts'
+import { hold, release } from '../../base/slabs.ts'
+import type { Slices } from '../../base/slices.ts'
+import { headerAt, type Reading } from '../disk-reader.ts'
+import type { LogState } from '../log-state.ts'
+import type { Segment } from '../segment.ts'
+
+/** The log was truncated, moved or closed while it was being compacted. */
+export class CompactionCancelled extends Error {
+  override name = 'CompactionCancelled'
+}
+
+export interface Pace {
+  readonly slices: Slices
+  readonly maxBytesPerSecond: number
+  /** Returns how far the cleaner is behind the producers. Default: 0. */
+  backlogBytes?(): number
+}
+
+/** Without a backlog. Longer slices would need several reads, each of which waits for a turn of the event loop. */
+const READ_BYTES = 128 * 1024
+const MAX_READ_BYTES = 2 * 1024 * 1024
+/** For each multiple of this backlog a slice takes once more its usual time. */
+const BACKLOG_STEP_BYTES = 1024 * 1024
+const MAX_URGENCY = 64
+
+/** Reads segments in slices that grow with the backlog, and makes sure that the log stays as it was at the beginning. */
+export class BatchReader {
+  readonly #log: LogState
+  readonly #pace: Pace
+  readonly #layoutVersion: number
+  /** Pause for the bytes read and written so far, which the limit per second asks for. */
+  #owedMs = 0
+
+  constructor(log: LogState, pace: Pace) {
+    this.#log = log
+    this.#pace = pace
+    this.#layoutVersion = log.layoutVersion
+    this.#adjustUrgency()
+  }
+
+  /** @throws CompactionCancelled */
+  ensureUnchanged(): void {
+    if (this.#log.isClosed || this.#log.layoutVersion !== this.#layoutVersion) throw new CompactionCancelled()
+  }
+
+  /**
+   * Runs the steps of `visit` for each batch from `position` on, until they return false.
+   *
+   * @param write called before the bytes of the visited batches are reused; returns the number of bytes written
+   * @returns whether the segment was read to its end
+   */
+  async read(
+    segment: Segment,
+    position: number,
+    visit: (batch: BatchView) => Steps<boolean>,
+    write: () => number = () => 0,
+  ): Promise<boolean> {
+    const end = segment.writtenBytes
+    for (let at = position; at < end; ) {
+      const length = Math.min(READ_BYTES * this.#adjustUrgency(), MAX_READ_BYTES)
+      const window = await segment.readLending(readWindow(at, end, length), this.#log.environment.slabs)
+      try {
+        this.ensureUnchanged()
+        const bytes = await this.#visitAll(window, visit, (found) => damaged(segment, at + found))
+        if (bytes === undefined) return false
+        at += bytes
+        this.#owedMs += (1000 * (bytes + write())) / this.#pace.maxBytesPerSecond
+      } finally {
+        release(window)
+      }
+      await this.#rest()
+    }
+    return true
+  }
+
+  /** Returns the size of the whole batches in `window`; undefined if `visit` has stopped. */
+  async #visitAll(
+    window: Buffer,
+    visit: (batch: BatchView) => Steps<boolean>,
+    damagedAt: (position: number) => Error,
+  ): Promise<number | undefined> {
+    const { slices } = this.#pace
+    const steps = visitBatches(window, visit, damagedAt)
+    // The event loop was free while the file was read.
+    slices.begin()
+    try {
+      for (let step = steps.next(); ; step = steps.next()) {
+        if (step.done) return step.value
+        if (slices.isOver) await this.#rest()
+      }
+    } finally {
+      steps.return(undefined)
+    }
+  }
+
+  #adjustUrgency(): number {
+    const backlogBytes = this.#pace.backlogBytes?.() ?? 0
+    this.#pace.slices.urgency = Math.min(1 + Math.floor(backlogBytes / BACKLOG_STEP_BYTES), MAX_URGENCY)
+    return this.#pace.slices.urgency
+  }
+
+  async #rest(): Promise<void> {
+    const { slices } = this.#pace
+    const owedMs = this.#owedMs
+    if (owedMs >= 1) this.#owedMs = 0
+    await (owedMs >= 1 ? slices.pause(owedMs) : slices.rest())
+    this.ensureUnchanged()
+  }
+}
+
+/** Reads `length` bytes, or the first batch if that is larger. The caller must release the result. */
+function* readWindow(position: number, end: number, length: number): Reading<Buffer> {
+  let window = yield { position, length: Math.min(length, end - position) }
+  const size = headerAt(window, 0)?.sizeInBytes ?? 0
+  if (size > window.length && size <= end - position) window = yield { position, length: size }
+  hold(window)
+  return window
+}
+
+function* visitBatches(
+  window: Buffer,
+  visit: (batch: BatchView) => Steps<boolean>,
+  damagedAt: (position: number) => Error,
+): Steps<number | undefined> {
+  let at = 0
+  for (let batch = headerAt(window, 0); batch !== undefined && batch.end <= window.length; ) {
+    if (!batch.verifyCrc()) throw damagedAt(at)
+    if (!(yield* visit(batch))) return undefined
+    yield batch.sizeInBytes
+    at = batch.end
+    batch = headerAt(window, at)
+  }
+  if (at === 0) throw damagedAt(0)
+  return at
+}
+
+const damaged = (segment: Segment, position: number) =>
+  new ProtocolError(ErrorCode.CORRUPT_MESSAGE, `${segment.path} is damaged at position ${position}`)
