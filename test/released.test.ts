@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../protocol/api/index.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { type BatchView, batches } from '../protocol/records/batch.ts'
+import { AbortedTransactions } from '../protocol/records/aborted-transactions.ts'
+import { batches } from '../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../protocol/records/record.ts'
 import { startBroker } from '../src/library/start-broker.ts'
 import { startCluster } from '../src/library/start-cluster.ts'
@@ -32,20 +33,6 @@ const TOPIC = 2
 const SET_FOR_TOPIC = 1
 const EARLIEST = -2
 const READ_COMMITTED = 1
-
-/** Returns a function that is called for each batch of a Fetch response in order, and tells if it was aborted. */
-function abortFilter(
-  aborted: readonly { producerId: number | bigint; firstOffset: number | bigint }[],
-): (batch: BatchView) => boolean {
-  const open = new Set(aborted)
-  return (batch) => {
-    const transaction = [...open].find(
-      ({ producerId, firstOffset }) => Number(producerId) === batch.producerId && firstOffset <= batch.lastOffset,
-    )
-    if (transaction !== undefined && batch.isControl) open.delete(transaction)
-    return transaction !== undefined
-  }
-}
 
 /** A client that finds leaders and coordinators through one node. */
 class Reader {
@@ -95,9 +82,9 @@ class Reader {
         const { responses } = await wire.send(API_KEY.FETCH, 11, { ...request, isolationLevel: READ_COMMITTED })
         const { errorCode, records, lastStableOffset, abortedTransactions } = responses[0]!.partitions[0]!
         if (errorCode !== ErrorCode.NONE) throw new Error(`${topic}-${partition}: error ${errorCode}`)
-        const isAborted = abortFilter(abortedTransactions ?? [])
+        const aborted = new AbortedTransactions(abortedTransactions ?? [])
         for (const batch of batches(records ?? Buffer.alloc(0))) {
-          if (!isAborted(batch) && !batch.isControl)
+          if (!aborted.has(batch) && !batch.isControl)
             found.push(...[...readRecords(batch)].filter(({ offset }) => offset >= fetchOffset))
           fetchOffset = batch.nextOffset
         }

@@ -18,6 +18,7 @@ import { readPropertiesFile } from '../../src/node/config/config.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { Node } from '../../src/node/node.ts'
 import { banner } from '../../src/process/banner.ts'
+import { nodeAddresses } from '../../src/process/ready-line.ts'
 import type { SocketEvent } from './socket-thread.ts'
 
 /** Above this number of writes in the thread pool, the event loop writes itself. */
@@ -82,4 +83,4 @@ const node = new Node(system, setup, createLogger(), (error) => {
   throw error
 })
 await node.start()
-process.stdout.write(banner(node, setup, performance.now()))
+process.stdout.write(banner(node, nodeAddresses(node, setup.config.values), setup))

@@ -1,21 +1,81 @@
 import type { DecodedRecord } from '../../protocol/records/record.ts'
 import { toRecordJson } from '../base/record-json.ts'
+import { CommandError } from './command-error.ts'
+import { unescapedBytes } from './escapes.ts'
 
 export interface OutputOptions {
   json: boolean
+  format: string | undefined
   keySeparator: string | undefined
 }
 
-type Format = (record: DecodedRecord, partition: number) => Buffer
-
-const LINE_END = Buffer.from('\n')
-
-/** Formats records as lines: unchanged bytes, or JSON. */
-export function recordFormat(topic: string, { json, keySeparator }: OutputOptions): Format {
-  if (json) return (record, partition) => Buffer.from(`${JSON.stringify(toRecordJson(topic, partition, record))}\n`)
-  if (keySeparator === undefined) return ({ value }) => Buffer.concat([value ?? EMPTY, LINE_END])
-  const separator = Buffer.from(keySeparator)
-  return ({ key, value }) => Buffer.concat([key ?? EMPTY, separator, value ?? EMPTY, LINE_END])
+interface Source {
+  readonly topic: string
+  readonly partition: number
 }
 
-const EMPTY = Buffer.alloc(0)
+type Field = (record: DecodedRecord, source: Source) => Buffer | string | number | null
+
+const value: Field = (record) => record.value
+const valueLength: Field = (record) => record.value?.length ?? -1
+const timestamp: Field = (record) => record.timestamp
+
+/** The tokens of kcat's format strings; `v`, `V` and `d` are those of rpk. */
+const FIELDS: Readonly<Record<string, Field>> = {
+  t: (_, { topic }) => topic,
+  p: (_, { partition }) => partition,
+  o: ({ offset }) => offset,
+  T: timestamp,
+  d: timestamp,
+  k: ({ key }) => key,
+  K: ({ key }) => key?.length ?? -1,
+  s: value,
+  v: value,
+  S: valueLength,
+  V: valueLength,
+  R: (record) => {
+    const length = Buffer.alloc(4)
+    length.writeInt32BE(record.value?.length ?? -1)
+    return length
+  },
+  h: ({ headers }) =>
+    Buffer.concat(
+      headers.flatMap(({ key, value }, index) => [`${index > 0 ? ',' : ''}${key}=`, value ?? 'NULL'].map(bytesOf)),
+    ),
+  '%': () => '%',
+}
+
+export const FORMAT_TOKENS =
+  '%t topic, %p partition, %o offset, %T timestamp, %k key, %s value, %K and %S their lengths, %h headers, %% a percent sign'
+
+const bytesOf = (printed: ReturnType<Field>): Buffer =>
+  Buffer.isBuffer(printed) ? printed : Buffer.from(String(printed ?? ''))
+
+export type RecordFormat = (record: DecodedRecord, source: Source) => Buffer
+
+/** Returns the function that prints a record: its bytes in a line or in a format, or JSON. Throws CommandError. */
+export function recordFormat({ json, format, keySeparator }: OutputOptions): RecordFormat {
+  if (format !== undefined && (json || keySeparator !== undefined))
+    throw new CommandError(
+      `--format cannot be combined with --${json ? 'json' : 'key-separator'}: leave out one of them.`,
+    )
+  if (json)
+    return (record, { topic, partition }) => Buffer.from(`${JSON.stringify(toRecordJson(topic, partition, record))}\n`)
+  const fields = parseFormat(
+    format ?? (keySeparator === undefined ? '%s\n' : `%k${keySeparator.replaceAll('%', '%%')}%s\n`),
+  )
+  return (record, source) => Buffer.concat(fields.map((field) => bytesOf(field(record, source))))
+}
+
+function parseFormat(format: string): Field[] {
+  // Every second part is a token without its percent sign.
+  return format.split(/%(.?)/su).flatMap((part, index) => {
+    if (index % 2 === 0) {
+      const bytes = unescapedBytes(part)
+      return bytes.length === 0 ? [] : () => bytes
+    }
+    const field = FIELDS[part]
+    if (field === undefined) throw new CommandError(`--format has the unknown token %${part}: use ${FORMAT_TOKENS}.`)
+    return field
+  })
+}

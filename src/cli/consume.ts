@@ -1,38 +1,40 @@
 import type { CommandModule } from 'yargs'
 import { type Client, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
-import { type OutputOptions, recordFormat } from './consume-output.ts'
-import { type Start, type StartArguments, startOf, startPositions } from './consume-start.ts'
+import { FORMAT_TOKENS, type OutputOptions, type RecordFormat, recordFormat } from './consume-output.ts'
+import { type Range, type RangeArguments, rangeOf, startPositions } from './consume-range.ts'
 import { GroupMember } from './group-member.ts'
-import { progress } from './lines.ts'
-import { type BootstrapArguments, bootstrapServer, requireTopic } from './options.ts'
+import { type BootstrapArguments, bootstrapServer } from './options.ts'
+import { progress } from './progress.ts'
 import { isOutputClosed, writeOut } from './standard-output.ts'
 import { stopSignal } from './stop-signal.ts'
-import { namedPartitions } from './topic-partitions.ts'
+import { namedPartitions, partitionKey } from './topic-partitions.ts'
 import { TopicReader } from './topic-reader.ts'
 
 /** How long a member without partitions waits before it checks for a rebalance again. */
 const IDLE_MS = 200
 
-interface ConsumeArguments extends BootstrapArguments, StartArguments, OutputOptions {
-  topic: string
+interface ConsumeArguments extends BootstrapArguments, RangeArguments, OutputOptions {
+  topics: string[]
   partition: number | undefined
   group: string | undefined
   maxMessages: number
 }
 
-/** `odradek consume TOPIC`: prints records to standard output, one per line. */
+/** `odradek consume TOPIC...`: prints records to standard output, one per line. */
 export const consumeCommand: CommandModule = {
-  command: 'consume [topic]',
+  command: 'consume [topics..]',
   describe: 'print records, one per line',
   builder: (yargs) =>
     yargs
       .options(bootstrapServer)
-      .positional('topic', {
+      .positional('topics', {
         type: 'string',
-        describe: 'name of the topic, or some of its partitions such as orders:0,2',
+        array: true,
+        alias: 'topic',
+        describe: 'names of topics, or some partitions such as orders:0,2',
       })
-      .check(requireTopic, false)
+      .check(({ topics }) => topics?.length !== 0 || 'Missing: the name of a topic', false)
       .option('from-beginning', { type: 'boolean', default: false, describe: 'start at the oldest record' })
       .option('offset', {
         alias: 'o',
@@ -42,7 +44,16 @@ export const consumeCommand: CommandModule = {
       .option('timestamp', {
         alias: 't',
         type: 'string',
-        describe: 'start at this time: 2026-01-31T18:30:00 (UTC), or milliseconds since 1970',
+        describe: 'start at this time: 2026-01-31T18:30:00 (UTC), -2h for two hours ago, or milliseconds since 1970',
+      })
+      .option('until', {
+        type: 'string',
+        describe: 'like --exit, but stop before the first record at or after this time',
+      })
+      .option('read-committed', {
+        type: 'boolean',
+        default: false,
+        describe: 'leave out the records of aborted and open transactions',
       })
       .option('partition', { type: 'number', describe: 'read only this partition' })
       .option('group', {
@@ -68,6 +79,11 @@ export const consumeCommand: CommandModule = {
         type: 'string',
         describe: 'print the key and this text before each value',
       })
+      .option('format', {
+        alias: 'f',
+        type: 'string',
+        describe: `text to print for each record, such as '%k: %s\\n'; ${FORMAT_TOKENS}`,
+      })
       .option('json', {
         alias: 'J',
         type: 'boolean',
@@ -75,45 +91,53 @@ export const consumeCommand: CommandModule = {
         describe: 'print records as JSON; values that are not UTF-8 become base64, marked by valueEncoding',
       }),
   handler: async (args) => {
-    const options = args as unknown as ConsumeArguments
-    const start = startOf(options)
+    const options = { ...args, exit: args.exit || args.until !== undefined } as unknown as ConsumeArguments
+    const range = rangeOf(options)
+    const printer = new Printer(options)
     await withClient(options.bootstrapServer, (client) =>
-      options.group === undefined ? consume(client, start, options) : consumeInGroup(client, start, options),
+      (options.group === undefined ? consume : consumeInGroup)(client, range, printer, options),
     )
   },
 }
 
-async function consume(client: Client, start: Start, options: ConsumeArguments): Promise<void> {
-  const { topic, partition } = options
-  const partitions = await namedPartitions(client, [partition === undefined ? topic : `${topic}:${partition}`])
-  const reader = new TopicReader(client, partitions, await startPositions(client, partitions, start))
-  const printer = new Printer(partitions[0]!.topic, options)
+async function consume(client: Client, range: Range, printer: Printer, options: ConsumeArguments): Promise<void> {
+  const { topics, partition } = options
+  const partitions = await namedPartitions(
+    client,
+    topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`)),
+  )
+  const reader = new TopicReader(client, await startPositions(client, partitions, range), range.isolationLevel)
   while (!printer.isDone(reader)) await printer.print(reader)
   printer.summarize()
 }
 
 /** Commits offsets only after their records have been written to standard output. */
-async function consumeInGroup(client: Client, start: Start, options: ConsumeArguments): Promise<void> {
-  const { topic, partition, group } = options
-  if (partition !== undefined || topic.includes(':'))
-    throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only the topic.')
-  const all = await namedPartitions(client, [topic])
-  const member = new GroupMember(client, group!, topic)
-  const printer = new Printer(topic, options)
+async function consumeInGroup(
+  client: Client,
+  range: Range,
+  printer: Printer,
+  options: ConsumeArguments,
+): Promise<void> {
+  const { topics, partition, group } = options
+  if (partition !== undefined || topics.some((topic) => topic.includes(':')))
+    throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only topics.')
+  const all = await namedPartitions(client, topics)
+  const member = new GroupMember(client, group!, [...new Set(topics)])
   const stop = stopSignal()
   let isWarned = false
   try {
     while (stop.signal === undefined) {
       const assigned = await Promise.race([member.join(), stop.received])
       if (assigned === undefined) break
-      const committed = new Map(assigned.map((one) => [one.partition, one.committed]))
-      const partitions = all.filter((one) => committed.has(one.partition))
-      if (!isWarned && isStartNamed(options) && assigned.some((one) => one.committed !== undefined)) {
+      const committed = new Map(assigned.map((one) => [partitionKey(one), one.committed]))
+      const partitions = all.filter((one) => committed.has(partitionKey(one)))
+      const continued = assigned.find((one) => one.committed !== undefined)
+      if (!isWarned && isStartNamed(options) && continued !== undefined) {
         isWarned = true
-        process.stderr.write(`${startIgnored(group!, topic)}\n`)
+        process.stderr.write(`${startIgnored(group!, continued.topic)}\n`)
       }
-      const positions = await startPositions(client, partitions, start, committed)
-      const reader = new TopicReader(client, partitions, positions)
+      const positions = await startPositions(client, partitions, range, committed)
+      const reader = new TopicReader(client, positions, range.isolationLevel)
       while (!member.mustRejoin && stop.signal === undefined) {
         if (printer.isDone(reader)) return
         const before = positions.map(({ offset }) => offset)
@@ -138,15 +162,13 @@ const startIgnored = (group: string, topic: string): string =>
 
 /** Prints records up to --max-messages, and counts them. */
 class Printer {
-  readonly #topic: string
-  readonly #format: ReturnType<typeof recordFormat>
+  readonly #format: RecordFormat
   readonly #exit: boolean
   #left: number
   #printed = 0
 
-  constructor(topic: string, options: ConsumeArguments) {
-    this.#topic = topic
-    this.#format = recordFormat(topic, options)
+  constructor(options: ConsumeArguments) {
+    this.#format = recordFormat(options)
     this.#exit = options.exit
     this.#left = options.maxMessages
   }
@@ -160,8 +182,7 @@ class Printer {
     for (const { position, records, next } of await reader.read()) {
       const wanted = records.filter(({ offset }) => !this.#exit || offset < position.end)
       const chosen = wanted.slice(0, this.#left)
-      if (chosen.length > 0)
-        await writeOut(Buffer.concat(chosen.map((record) => this.#format(record, position.partition))))
+      if (chosen.length > 0) await writeOut(Buffer.concat(chosen.map((record) => this.#format(record, position))))
       if (isOutputClosed()) return
       this.#left -= chosen.length
       this.#printed += chosen.length
@@ -173,6 +194,6 @@ class Printer {
   }
 
   summarize(): void {
-    progress(`${this.#printed} records read from ${this.#topic}`, { last: true })
+    progress(`${this.#printed} records read`, { last: true })
   }
 }

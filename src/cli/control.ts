@@ -14,7 +14,12 @@ export const controlCommand: CommandModule = {
   describe: 'make a broker under test misbehave, set its clock, see and reset what it holds',
   builder: (yargs) =>
     ROUTES.reduce(addOperation, yargs)
-      .option('at', { type: 'string', default: 'localhost:9404', describe: 'where the broker takes these, --controls' })
+      .option('at', {
+        type: 'string',
+        default: process.env.ODRADEK_CONTROLS || 'localhost:9404',
+        defaultDescription: '$ODRADEK_CONTROLS, or localhost:9404',
+        describe: 'address of the controls of the broker',
+      })
       .option('token', { type: 'string', describe: 'odradek.controls.token of the broker' })
       .demandCommand(1, `Missing command: control ${ROUTES.map(({ command }) => command).join(', ')}.`),
   handler: () => {},
@@ -55,10 +60,6 @@ const hostAndPort = (at: string): string =>
     .replace(/^http:\/\//, '')
     .replace(/\/$/, '')
     .replace(/^\d+$/, 'localhost:$&')
-
-/** Keeps yargs from taking a negative duration for options, so that the broker can say what is wrong with it. */
-export const withNegativeDurations = (args: readonly string[]): string[] =>
-  args.map((word) => (args[0] === 'control' && /^-[\d.]+[a-z]/i.test(word) ? ` ${word}` : word))
 
 /** Sends the request, and prints the response. */
 async function ask({ method, path, query, body }: Route, args: ControlArguments): Promise<void> {

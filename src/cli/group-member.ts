@@ -7,6 +7,7 @@ import { CommandError } from './command-error.ts'
 import { assignRanges, encodeSubscription } from './group-assignment.ts'
 import { committedOffsets } from './group-info.ts'
 import { partitionsOf } from './group-members.ts'
+import { nestedInTopics } from './topic-partitions.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**
@@ -30,21 +31,21 @@ const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ])
 
-/** Member of a classic consumer group, subscribed to one topic. */
+/** Member of a classic consumer group. */
 export class GroupMember {
   readonly #client: Client
   readonly #groupId: string
-  readonly #topic: string
+  readonly #topics: string[]
   #coordinator: Connection | undefined
   #memberId = ''
   #generationId = -1
   #heartbeat: Timer | undefined
   #mustRejoin = false
 
-  constructor(client: Client, groupId: string, topic: string) {
+  constructor(client: Client, groupId: string, topics: string[]) {
     this.#client = client
     this.#groupId = groupId
-    this.#topic = topic
+    this.#topics = topics
   }
 
   /** True once the partitions of the last `join` may belong to another member. */
@@ -53,7 +54,7 @@ export class GroupMember {
   }
 
   /** Joins the group and returns the assigned partitions with their committed offsets. */
-  async join(): Promise<{ partition: number; committed: number | undefined }[]> {
+  async join(): Promise<{ topic: string; partition: number; committed: number | undefined }[]> {
     this.#heartbeat?.cancel()
     for (;;) {
       this.#coordinator = await this.#client.coordinator(this.#groupId)
@@ -63,17 +64,18 @@ export class GroupMember {
       this.#scheduleHeartbeat()
       const committed = await committedOffsets(this.#coordinator, this.#groupId)
       return partitionsOf({ memberAssignment: assignment })
-        .filter(({ topic }) => topic === this.#topic)
-        .map(({ partition }) => ({
+        .filter(({ topic }) => this.#topics.includes(topic))
+        .map(({ topic, partition }) => ({
+          topic,
           partition,
-          committed: committed.find((one) => one.topic === this.#topic && one.partition === partition)?.offset,
+          committed: committed.find((one) => one.topic === topic && one.partition === partition)?.offset,
         }))
     }
   }
 
   /** Returns undefined if the member must send JoinGroup again. */
   async #joinOnce(coordinator: Connection): Promise<Buffer | undefined> {
-    const metadata = encodeSubscription([this.#topic])
+    const metadata = encodeSubscription(this.#topics)
     const joined = await coordinator.send(
       API_KEY.JOIN_GROUP,
       {
@@ -105,15 +107,14 @@ export class GroupMember {
     return this.#needsRejoin(synced.errorCode) ? undefined : synced.assignment
   }
 
-  async commit(offsets: readonly { partition: number; offset: number }[]): Promise<void> {
+  async commit(offsets: readonly { topic: string; partition: number; offset: number }[]): Promise<void> {
     if (offsets.length === 0) return
     const { groupId, generationId, memberId } = this.#identity()
-    const partitions = offsets.map(({ partition, offset }) => ({
+    const topics = nestedInTopics(offsets, ({ partition, offset }) => ({
       partitionIndex: partition,
       committedOffset: offset,
       committedMetadata: '',
     }))
-    const topics = [{ name: this.#topic, partitions }]
     const request = { groupId, generationIdOrMemberEpoch: generationId, memberId, topics }
     const answer = await this.#coordinator!.send(API_KEY.OFFSET_COMMIT, request, { version: COMMIT_VERSION })
     for (const { errorCode } of answer.topics.flatMap(({ partitions }) => partitions)) {

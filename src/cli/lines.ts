@@ -1,22 +1,99 @@
-/** Splits a byte stream into lines without their line ends. Lines stay bytes, so that any encoding passes unchanged. */
-export async function* linesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer[], void, void> {
-  let rest: Buffer = Buffer.alloc(0)
-  for await (const chunk of stream) {
-    const data = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
-    const lines: Buffer[] = []
-    let start = 0
-    for (let end = data.indexOf(0x0a); end >= 0; end = data.indexOf(0x0a, start)) {
-      const carriage = end > start && data[end - 1] === 0x0d
-      lines.push(data.subarray(start, carriage ? end - 1 : end))
-      start = end + 1
-    }
-    rest = data.subarray(start)
-    if (lines.length > 0) yield lines
+import { CommandError } from './command-error.ts'
+
+const LF = 0x0a
+const CR = 0x0d
+/** The default of socket.request.max.bytes, so no broker accepts a longer line. */
+const MAX_LINE_BYTES = 100 * 1024 * 1024
+/** Input without an LF in so many bytes has lines that end with CR alone, if it has a CR. */
+const FIRST_LINE_BYTES = 16 * 1024 * 1024
+/** Bytes at the start of the input by which its encoding is recognized. */
+const SAMPLE_BYTES = 4096
+
+type Chunks = AsyncIterable<Buffer>
+
+/**
+ * Splits standard input into lines without their line ends: LF, CRLF, or CR in input that has no LF. A byte-order mark
+ * is removed, and UTF-16 that has such a mark becomes UTF-8. All other bytes pass unchanged. Throws CommandError.
+ */
+export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, void> {
+  let lineEnd: number | undefined
+  let held: Buffer[] = []
+  let heldBytes = 0
+  const take = (): Buffer[] => {
+    const data = Buffer.concat(held)
+    lineEnd ??= data.includes(LF) || !data.includes(CR) ? LF : CR
+    const { lines, rest } = split(data, lineEnd)
+    held = [rest]
+    heldBytes = rest.length
+    return lines
   }
-  if (rest.length > 0) yield [rest]
+  for await (const chunk of withoutMark(stream)) {
+    held.push(chunk)
+    heldBytes += chunk.length
+    if (chunk.includes(lineEnd ?? LF) || (lineEnd === undefined && heldBytes > FIRST_LINE_BYTES)) yield take()
+    if (heldBytes > MAX_LINE_BYTES) throw unreadable('a line is longer than 100 MiB, which no broker accepts')
+  }
+  const lines = take()
+  yield heldBytes > 0 ? [...lines, ...held] : lines
 }
 
-/** Overwrites the progress line on the terminal. Prints nothing if standard error is not a terminal. */
-export function progress(text: string, { last = false } = {}): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}${last ? '\n' : ''}`)
+function split(data: Buffer, lineEnd: number): { lines: Buffer[]; rest: Buffer } {
+  const lines: Buffer[] = []
+  let start = 0
+  for (let end = data.indexOf(lineEnd); end >= 0; end = data.indexOf(lineEnd, start)) {
+    lines.push(data.subarray(start, end > start && data[end - 1] === CR ? end - 1 : end))
+    start = end + 1
+  }
+  return { lines, rest: data.subarray(start) }
+}
+
+const unreadable = (reason: string) => new CommandError(`Standard input cannot be read: ${reason}.`)
+
+type Decode = (chunk: Buffer, isLast?: boolean) => Buffer
+
+async function* withoutMark(stream: Chunks): Chunks {
+  let decode: Decode | undefined
+  let start: Buffer = Buffer.alloc(0)
+  for await (const chunk of stream) {
+    if (decode !== undefined) {
+      yield decode(chunk)
+      continue
+    }
+    start = Buffer.concat([start, chunk])
+    // The longest mark has four bytes. A shorter line that was typed must not wait for them.
+    if (start.length < 4 && !start.includes(LF)) continue
+    decode = decoderOf(start)
+    yield decode(start)
+  }
+  yield decode === undefined ? decoderOf(start)(start, true) : decode(Buffer.alloc(0), true)
+}
+
+function decoderOf(start: Buffer): Decode {
+  const mark = start.toString('hex', 0, 4)
+  if (mark === 'fffe0000' || mark === '0000feff') throw unreadable('it is UTF-32 text; save it as UTF-8')
+  if (mark.startsWith('fffe')) return utf16Decoder('utf-16le')
+  if (mark.startsWith('feff')) return utf16Decoder('utf-16be')
+  if (isUnmarkedUtf16(start.subarray(0, SAMPLE_BYTES)))
+    throw unreadable('it is UTF-16 text without a byte-order mark; save it as UTF-8')
+  const markBytes = mark.startsWith('efbbbf') ? 3 : 0
+  return (chunk) => (chunk === start ? chunk.subarray(markBytes) : chunk)
+}
+
+function utf16Decoder(encoding: string): Decode {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  return (chunk, isLast) => {
+    try {
+      return Buffer.from(decoder.decode(chunk, { stream: !isLast }))
+    } catch {
+      throw unreadable('its byte-order mark says UTF-16, but it is not valid UTF-16; save it as UTF-8')
+    }
+  }
+}
+
+/** Recognizes a line end of two bytes, among characters of which most are ASCII. */
+function isUnmarkedUtf16(sample: Buffer): boolean {
+  const units = Buffer.from(sample.subarray(0, sample.length & ~1))
+  return [units.toString('utf16le'), units.swap16().toString('utf16le')].some(
+    (text) => /[\r\n]/.test(text) && /\w/.test(text) && text.replace(/[^\t\r\n -~]/g, '').length > text.length / 2,
+  )
 }

@@ -14,6 +14,9 @@ import {
 /** Special timestamps of ListOffsets. */
 export const OFFSET_OF = { LATEST: -1, EARLIEST: -2, MAX_TIMESTAMP: -3 } as const
 
+export const ISOLATION = { READ_UNCOMMITTED: 0, READ_COMMITTED: 1 } as const
+export type IsolationLevel = (typeof ISOLATION)[keyof typeof ISOLATION]
+
 export interface FoundOffset {
   /** -1 if all records are older than the requested time. */
   readonly offset: number
@@ -28,8 +31,9 @@ export async function offsetsAt(
   client: Client,
   partitions: readonly LedPartition[],
   timestamp: number,
+  isolationLevel?: IsolationLevel,
 ): Promise<Map<string, FoundOffset>> {
-  const { found, failed } = await tryOffsetsAt(client, partitions, timestamp)
+  const { found, failed } = await tryOffsetsAt(client, partitions, timestamp, isolationLevel)
   if (failed.length > 0) throw new CommandError(failed.join('\n'))
   return found
 }
@@ -39,6 +43,7 @@ export async function tryOffsetsAt(
   client: Client,
   partitions: readonly LedPartition[],
   timestamp: number,
+  isolationLevel: IsolationLevel = ISOLATION.READ_UNCOMMITTED,
 ): Promise<{ found: Map<string, FoundOffset>; failed: string[] }> {
   const found = new Map<string, FoundOffset>()
   const failed: string[] = []
@@ -50,7 +55,7 @@ export async function tryOffsetsAt(
     const leader = await client.broker(leaderId)
     const { topics } = await leader.send(API_KEY.LIST_OFFSETS, {
       replicaId: -1,
-      isolationLevel: 0,
+      isolationLevel,
       topics: nestedInTopics(led, ({ partition }) => ({ partitionIndex: partition, timestamp })),
     })
     for (const { name: topic, partitions } of topics) {

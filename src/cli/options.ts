@@ -13,7 +13,8 @@ export const bootstrapServer = {
   'bootstrap-server': {
     alias: ['b', 'bootstrap-servers', 'brokers'],
     type: 'string',
-    default: 'localhost:9092',
+    default: () => process.env.ODRADEK_BOOTSTRAP_SERVER || 'localhost:9092',
+    defaultDescription: '$ODRADEK_BOOTSTRAP_SERVER, or localhost:9092',
     describe: 'host:port of one or more brokers, comma-separated',
   },
   'command-config': {
@@ -57,10 +58,6 @@ function timeoutOf(text: unknown): number | undefined {
     throw new CommandError(`--timeout ${text}: must be from 1 ms to 24 days.`)
   return timeoutMs
 }
-
-/** Checks that a topic is given as an argument or with --topic: yargs cannot require an optional positional. */
-export const requireTopic = ({ topic }: { topic?: unknown }): true | string =>
-  (topic !== undefined && topic !== '') || 'Missing: the name of a topic'
 
 /** Splits the `key=value` given to an option. Throws CommandError. */
 export function keyValue(option: string, pair: string): [key: string, value: string] {

@@ -1,21 +1,29 @@
 import type { CommandModule } from 'yargs'
-import { API_KEY } from '../../protocol/api/index.ts'
 import { Codec } from '../../protocol/compression/index.ts'
-import { buildBatch, type RecordInput } from '../../protocol/records/build.ts'
-import { partitionOfKey } from '../../protocol/records/partitioner.ts'
-import { type Client, check, type TopicMetadata, withClient } from './client.ts'
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import type { PlacedRecord } from '../base/record-file.ts'
+import { type Client, type TopicMetadata, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
-import { linesOf, progress } from './lines.ts'
-import { type BootstrapArguments, bootstrapServer, keyValue, requireTopic } from './options.ts'
+import { linesOf } from './lines.ts'
+import { type BootstrapArguments, bootstrapServer, keyValue } from './options.ts'
+import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
+import { progress } from './progress.ts'
+import { BATCH_BYTES, RecordProducer } from './record-producer.ts'
 import { parseTopicPartitions } from './topic-partitions.ts'
 
-/** Approximate size of a batch. */
-const BATCH_BYTES = 256 * 1024
+/** Text is sent when so much has been read: enough for full batches of several partitions. */
+const HELD_TEXT_BYTES = 16 * BATCH_BYTES
+/** JSON is checked up to this size before the first record is sent, so that a broken file writes nothing. */
+const HELD_JSON_BYTES = 64 * 1024 * 1024
+/** How long records wait for more input from a pipe, such as that of `tail -f`. */
+const LINGER_MS = 1000
 const CODECS = { none: Codec.NONE, gzip: Codec.GZIP, snappy: Codec.SNAPPY, lz4: Codec.LZ4, zstd: Codec.ZSTD } as const
 const ACKS = { 0: 0, 1: 1, all: -1 } as const
 
 interface ProduceArguments extends BootstrapArguments {
-  topic: string
+  topic: string | undefined
+  json: boolean
+  repartition: boolean
   keySeparator: string | undefined
   partition: number | undefined
   codec: keyof typeof CODECS
@@ -30,9 +38,30 @@ export const produceCommand: CommandModule = {
   builder: (yargs) =>
     yargs
       .options(bootstrapServer)
-      .positional('topic', { type: 'string', describe: 'name of the topic' })
-      .check(requireTopic, false)
-      .option('key-separator', { alias: 'K', type: 'string', describe: 'text between key and value in each line' })
+      .positional('topic', {
+        type: 'string',
+        describe: 'name of the topic; with --json, by default that of each record',
+      })
+      .check(
+        ({ topic, json }) => Boolean(topic || (json && topic === undefined)) || 'Missing: the name of a topic',
+        false,
+      )
+      .option('json', {
+        alias: 'J',
+        type: 'boolean',
+        default: false,
+        describe: 'read records as consume --json prints them',
+      })
+      .option('repartition', {
+        type: 'boolean',
+        default: false,
+        describe: 'with --json: ignore the partitions of the records, and choose by their keys',
+      })
+      .option('key-separator', {
+        alias: 'K',
+        type: 'string',
+        describe: 'text between key and value in each line, such as : or \\t',
+      })
       .option('partition', { type: 'number', describe: 'write only to this partition' })
       .option('codec', {
         alias: 'z',
@@ -57,95 +86,72 @@ export const produceCommand: CommandModule = {
       }),
   handler: async (args) => {
     const options = args as unknown as ProduceArguments
-    await withClient(options.bootstrapServer, (client) => produce(client, options))
+    if (options.json && options.keySeparator !== undefined)
+      throw new CommandError('--key-separator cannot be combined with --json: leave out one of them.')
+    const parser = options.json ? new JsonLines() : new TextLines(options.keySeparator)
+    await withClient(options.bootstrapServer, (client) => produce(client, parser, options))
   },
 }
 
-async function produce(client: Client, options: ProduceArguments): Promise<void> {
-  const { topic: name, partition } = targetOf(options)
-  const [topic] = await client.topics([name], { create: true })
-  if (!topic) throw new CommandError(`Topic ${name} does not exist.`)
-  if (partition !== undefined && !topic.partitions.some(({ partitionIndex }) => partitionIndex === partition)) {
-    throw new CommandError(`Topic ${topic.name} has no partition ${partition}; it has ${topic.partitions.length}.`)
+async function produce(client: Client, parser: LineParser, options: ProduceArguments): Promise<void> {
+  const producer = new RecordProducer(client, { acks: ACKS[options.acks], codec: CODECS[options.codec] })
+  const add = await recordRouter(client, producer, options)
+  const maxHeldBytes = options.json ? HELD_JSON_BYTES : HELD_TEXT_BYTES
+  try {
+    for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
+      await add((lines ?? []).flatMap((line) => parser.parse(line)))
+      if (lines === undefined || producer.heldBytes >= maxHeldBytes) await producer.flush()
+    }
+    await add(parser.finish())
+    await producer.flush()
+  } catch (error) {
+    // An unfinished read would keep the process alive.
+    process.stdin.destroy()
+    if (!(error instanceof ExpectedError)) throw error
+    throw new CommandError(`${error.message}\nRecords written before this error: ${producer.sent}.`, { cause: error })
   }
-  const parse = recordParser(options)
-  const batches = new Map<number, { records: RecordInput[]; bytes: number }>()
-  let sent = 0
-  let round = 0
+  progress(`${producer.sent} records written`, { last: true })
+}
 
-  const flush = async (): Promise<void> => {
-    const pending = [...batches]
-    batches.clear()
-    for (const [index, { records }] of pending) {
-      await send(client, topic, index, records, options)
-      sent += records.length
-      progress(`${sent} records`)
+/** Returns a function that gives records their topic, partition and headers, and adds them to the producer. */
+async function recordRouter(client: Client, producer: RecordProducer, options: ProduceArguments) {
+  const target = targetOf(options)
+  const headers = options.header.map((pair) => {
+    const [key, value] = keyValue('header', pair)
+    return { key, value: Buffer.from(value) }
+  })
+  const topics = new Map<string, TopicMetadata>()
+  const lookUp = async (name: string): Promise<TopicMetadata> => {
+    const [topic] = await client.topics([name], { create: true })
+    if (!topic) throw new CommandError(`Topic ${name} does not exist.`)
+    if ((target.partition ?? 0) < 0 || (target.partition ?? 0) >= topic.partitions.length)
+      throw new CommandError(`Topic ${name} has no partition ${target.partition}; it has ${topic.partitions.length}.`)
+    topics.set(name, topic)
+    return topic
+  }
+  if (target.topic !== undefined) await lookUp(target.topic)
+  return async (records: readonly PlacedRecord[]): Promise<void> => {
+    for (const record of records) {
+      const name = target.topic ?? record.topic
+      if (name === undefined) throw new CommandError(`${record.place} has no "topic": name a topic after produce.`)
+      const topic = topics.get(name) ?? (await lookUp(name))
+      const partition = target.partition ?? (options.repartition ? undefined : record.partition)
+      if (partition !== undefined && partition >= topic.partitions.length)
+        throw new CommandError(
+          `${record.place}: topic ${name} has no partition ${partition}; it has ${topic.partitions.length}. ` +
+            'Add partitions with odradek topics alter, or give --repartition.',
+        )
+      producer.add(topic, { ...record, partition, headers: [...record.headers, ...headers] })
     }
   }
-  for await (const lines of linesOf(process.stdin)) {
-    for (const line of lines) {
-      const record = parse(line)
-      const index =
-        partition ??
-        (record.key ? partitionOfKey(record.key, topic.partitions.length) : round++ % topic.partitions.length)
-      const batch = batches.get(index) ?? { records: [], bytes: 0 }
-      batch.records.push(record)
-      batch.bytes += line.length
-      batches.set(index, batch)
-      if (batch.bytes >= BATCH_BYTES) await flush()
-    }
-    // Typed lines are sent at once, piped lines in full batches.
-    if (process.stdin.isTTY) await flush()
-  }
-  await flush()
-  progress(`${sent} records written to ${topic.name}`, { last: true })
 }
 
 /** `orders:2` is the same as --partition 2. */
-function targetOf({ topic: text, partition }: ProduceArguments): { topic: string; partition: number | undefined } {
+function targetOf({ topic: text, partition }: ProduceArguments): Pick<ProduceArguments, 'topic' | 'partition'> {
+  if (text === undefined) return { topic: undefined, partition }
   const { topic, partitions } = parseTopicPartitions(text)
   if (partitions === 'all') return { topic, partition }
   if (partitions.length > 1 || partition !== undefined)
     throw new CommandError(`${text}: only one partition can be named; write ${topic}:${partitions[0]}.`)
   return { topic, partition: partitions[0] }
 }
-
-function recordParser({ keySeparator, header }: ProduceArguments): (line: Buffer) => RecordInput {
-  const headers = header.map((pair) => {
-    const [key, value] = keyValue('header', pair)
-    return { key, value: Buffer.from(value) }
-  })
-  return (line) => {
-    const timestamp = Date.now()
-    const at = keySeparator === undefined ? -1 : line.indexOf(keySeparator)
-    if (keySeparator === undefined || at < 0) return { timestamp, key: null, value: line, headers }
-    return { timestamp, key: line.subarray(0, at), value: line.subarray(at + Buffer.byteLength(keySeparator)), headers }
-  }
-}
-
-async function send(
-  client: Client,
-  topic: TopicMetadata,
-  index: number,
-  records: RecordInput[],
-  options: ProduceArguments,
-): Promise<void> {
-  const leaderId = topic.partitions.find(({ partitionIndex }) => partitionIndex === index)?.leaderId ?? -1
-  const leader = await client.broker(leaderId)
-  const batch = buildBatch({ records, codec: CODECS[options.codec] })
-  const body = {
-    acks: ACKS[options.acks],
-    timeoutMs: client.timeoutMs,
-    topicData: [{ name: topic.name, partitionData: [{ index, records: batch }] }],
-  }
-  if (body.acks === 0) return leader.sendOneWay(API_KEY.PRODUCE, body, { version: PRODUCE_VERSION })
-  const { responses } = await leader.send(API_KEY.PRODUCE, body, { version: PRODUCE_VERSION })
-  const answer = responses[0]?.partitionResponses[0]
-  check(answer?.errorCode ?? 0, `Topic ${topic.name}, partition ${index}`, answer?.errorMessage)
-}
-
-/**
- * Produce version that names topics instead of topic ids. Later versions add leader hints (KIP-951) and transactions
- * (KIP-890).
- */
-const PRODUCE_VERSION = 9

@@ -1,11 +1,11 @@
 import yargs, { type Argv } from 'yargs'
 import { VERSION } from '../node/version.ts'
 import { aclsCommand } from './acls.ts'
+import { checkValues, prepareWords } from './arguments.ts'
 import { clusterCommand } from './cluster.ts'
-import { CommandError } from './command-error.ts'
 import { configsCommand } from './configs.ts'
 import { consumeCommand } from './consume.ts'
-import { controlCommand, withNegativeDurations } from './control.ts'
+import { controlCommand } from './control.ts'
 import { dumpLogCommand } from './dump-log.ts'
 import { electCommand } from './elect.ts'
 import { groupsCommand } from './groups.ts'
@@ -29,7 +29,7 @@ const NAME = 'odradek'
  * usage.
  */
 export function createProgram(args: readonly string[]): Argv {
-  const program = yargs(withNegativeDurations(args))
+  const program = yargs(prepareWords(args))
     .scriptName(NAME)
     .usage('$0 <command>: a Kafka-wire-compatible broker and its tools')
     .command(startCommand)
@@ -50,9 +50,11 @@ export function createProgram(args: readonly string[]): Argv {
     .command(dumpLogCommand)
     .command(controlCommand)
     .command(healthcheckCommand)
+    .completion('completion', 'print a script that makes bash or zsh complete commands and options')
+    .alias('help', 'h')
     .version(VERSION)
     .strict()
-    .check(checkWholeNumbers)
+    .check(checkValues)
     .middleware(readBootstrap)
     .fail((message, error, usage) => {
       // A YError is that of the parser, such as for an option without its value.
@@ -83,16 +85,3 @@ function currentCommand(program: Argv, usage: unknown) {
     words: parsed === false ? [] : parsed.argv._.map(String),
   }
 }
-
-/** yargs turns text that is not a number into NaN. */
-function checkWholeNumbers(args: Record<string, unknown>): true {
-  for (const [option, value] of Object.entries(args)) {
-    if (option.length === 1 || option === '_') continue
-    if (!(Array.isArray(value) ? value : [value]).every(isWhole))
-      throw new CommandError(`--${option}: expected a whole number.`)
-  }
-  return true
-}
-
-const isWhole = (value: unknown): boolean =>
-  typeof value !== 'number' || Number.isSafeInteger(value) || value === Number.POSITIVE_INFINITY

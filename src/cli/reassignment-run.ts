@@ -6,7 +6,7 @@ import { brokersOf, type ConfigChange, throttleOf, unthrottleOf } from '../contr
 import { byTopic, type Move } from '../controller/balance/view.ts'
 import { type Client, check } from './client.ts'
 import { clusterInfo, reassignments } from './cluster-info.ts'
-import { progress } from './lines.ts'
+import { progress } from './progress.ts'
 
 const POLL_MS = 200
 const BROKER_RESOURCE = 4

@@ -4,7 +4,19 @@ process.stdout.on('error', () => {
   isClosed = true
 })
 
-/** Returns true once the program that reads standard output has ended, as `head` does early. */
+/**
+ * Makes a failed write, such as to a full disk, fail the command. A closed pipe is not a failure: a program that reads
+ * the output, such as `head`, may end early.
+ */
+export function reportOutputFailure(): void {
+  process.stdout.once('error', ({ code, message }: NodeJS.ErrnoException) => {
+    if (code === 'EPIPE') return
+    process.stderr.write(`odradek: Standard output cannot be written: ${message}.\n`)
+    process.exitCode = 1
+  })
+}
+
+/** Returns true once a write to standard output has failed. */
 export const isOutputClosed = (): boolean => isClosed
 
 /** Resolves when standard output has taken the data, or is closed. */

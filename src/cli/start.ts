@@ -2,7 +2,7 @@ import type { CommandModule, Options } from 'yargs'
 import type { LogLevel } from '../base/logger.ts'
 import { LOG_LEVELS } from '../base/logger.ts'
 import { brokerConfig, readPropertiesFile } from '../node/config/config.ts'
-import { parseTopicSpec } from '../node/config/config-sources.ts'
+import { parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
 import { CommandError } from './command-error.ts'
 import { keyValue } from './options.ts'
 
@@ -18,11 +18,13 @@ interface StartArguments {
   asVersion: string | undefined
   set: string[] | undefined
   topic: string[] | undefined
+  seed: string[] | undefined
   nodeId: number | undefined
   metrics: string | undefined
   controls: string | undefined
   brokers: number
   processes: number | undefined
+  owned: boolean
   child: boolean | undefined
   logLevel: LogLevel | undefined
   logFormat: 'text' | 'json' | undefined
@@ -55,6 +57,12 @@ const START_OPTIONS = {
     nargs: 1,
     describe: 'a topic to create, name:partitions[:replication factor]; may be repeated',
   },
+  seed: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'topic=file with records as consume --json prints them, for a topic that never had any; may be repeated',
+  },
   brokers: {
     type: 'number',
     default: 1,
@@ -63,14 +71,18 @@ const START_OPTIONS = {
   processes: {
     type: 'number',
     requiresArg: true,
-    conflicts: ['controls', 'port', 'host'],
+    conflicts: ['seed', 'controls', 'port', 'host'],
     describe: 'number of nodes of a configured cluster to run on this machine, each as a process, to use more cores',
+  },
+  owned: {
+    type: 'boolean',
+    default: false,
+    describe: 'for a program that runs the broker: print one line of JSON when ready, stop when standard input closes',
   },
   child: { type: 'boolean', hidden: true },
   metrics: { type: 'string', describe: 'port on 127.0.0.1, or host:port, that serves GET /metrics and /health' },
   controls: {
     type: 'string',
-    conflicts: 'metrics',
     describe: 'like --metrics; tests also control the broker there: odradek control --help',
   },
   'node-id': { type: 'number', describe: 'id of this node [default: 1]' },
@@ -83,10 +95,7 @@ export const startCommand: CommandModule = {
   command: ['start', '$0'],
   describe: 'run a broker',
   builder: (yargs) => yargs.options(START_OPTIONS),
-  handler: (parsed) => {
-    checkValues(parsed)
-    return start(parsed as unknown as StartArguments)
-  },
+  handler: (args) => start(args as unknown as StartArguments),
 }
 
 /** Resolves when the broker is ready. */
@@ -97,14 +106,14 @@ async function start(args: StartArguments): Promise<void> {
   const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
   const options = {
     file,
+    owned: args.owned,
     environment: process.env,
     flags: {
       ...settings(args.set ?? []),
       ...given(args.asVersion, 'odradek.as.version'),
-      ...given(args.metrics ?? args.controls, 'odradek.admin.listener'),
-      ...(args.controls === undefined ? {} : { 'odradek.controls.enable': 'true' }),
+      ...httpSettings(args),
     },
-    topics: (args.topic ?? []).map(parseTopicSpec),
+    topics: await startTopics(args),
     ...given(args.port, 'port'),
     ...given(args.host, 'host'),
     ...given(args.dataDir, 'dataDir'),
@@ -120,18 +129,34 @@ async function start(args: StartArguments): Promise<void> {
 
 const machineProcesses = () => import('../process/machine-processes.ts')
 
-/** yargs makes an array of a repeated option, false of `--no-option`, and '' of a text option without its value. */
-function checkValues(parsed: Readonly<Record<string, unknown>>): void {
-  for (const [name, { type, array }] of Object.entries<Options>(START_OPTIONS)) {
-    if (type !== 'string' && type !== 'number') continue
-    const values = [parsed[name]].flat()
-    if (values.length > 1 && !array) throw new CommandError(`--${name} is given more than once: leave out all but one.`)
-    if (values.includes(false)) throw new CommandError(`--no-${name} is not an option: leave it out.`)
+/** Returns the topics of --topic and --seed. Reads all seed files, so that a broken one is found before the start. */
+async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArguments): Promise<TopicToCreate[]> {
+  const topics = specs.map(parseTopicSpec)
+  for (const pair of seeds) {
+    const [, name, file] = /^([^=:]+)=(.+)$/s.exec(pair) ?? []
+    if (name === undefined)
+      throw new CommandError(`--seed ${pair}: write it as topic=file, such as orders=orders.jsonl.`)
+    const { seededTopic } = await import('../instruments/seeds.ts')
+    const at = topics.findIndex((topic) => topic.name === name)
+    if (at < 0) topics.push(seededTopic({ name, partitions: -1, replicationFactor: -1, configs: {} }, file!))
+    else topics[at] = seededTopic(topics[at]!, file!)
   }
-  if (parsed.dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
+  return topics
 }
 
-function check({ port, brokers, processes, nodeId, child }: StartArguments): void {
+/** The server of the controls has the metrics too; a second server, without controls, opens at another --metrics. */
+function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
+  if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }
+  const isSeparate = metrics !== undefined && metrics !== controls && metrics !== '0'
+  return {
+    'odradek.admin.listener': controls,
+    'odradek.controls.enable': 'true',
+    ...(isSeparate ? { 'odradek.metrics.listener': metrics } : {}),
+  }
+}
+
+function check({ port, brokers, processes, nodeId, child, dataDir }: StartArguments): void {
+  if (dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
   checkRange('port', port, 0, 65_535)
   checkRange('brokers', brokers, 1, MAX_BROKERS)
   checkRange('processes', processes, 1, MAX_PROCESSES)

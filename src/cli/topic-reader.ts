@@ -1,11 +1,13 @@
-import { API_KEY } from '../../protocol/api/index.ts'
+import { API_KEY, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { AbortedTransactions } from '../../protocol/records/aborted-transactions.ts'
 import { batches } from '../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../protocol/records/record.ts'
 import { PeerError } from '../net/peer.ts'
 import { type Client, check, errorText } from './client.ts'
-import { OFFSET_OF, offsetsAt } from './offsets.ts'
-import { groupBy, type LedPartition, NO_LEADER, partitionText } from './topic-partitions.ts'
+import { CommandError } from './command-error.ts'
+import { type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
+import { groupBy, ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
 
 const MAX_WAIT_MS = 500
 const MAX_BYTES = 32 * 1024 * 1024
@@ -24,10 +26,12 @@ const LEADER_CHANGED: ReadonlySet<number> = new Set([
 ])
 
 export interface Position {
+  readonly topic: string
   readonly partition: number
+  leaderId: number
   /** The next offset to read. */
   offset: number
-  /** End offset of the partition when reading began. */
+  /** Offset at which --exit stops: by default the end of the partition when reading began. */
   readonly end: number
 }
 
@@ -38,19 +42,19 @@ export interface Fetched {
   readonly next: number
 }
 
-/** Reads partitions of one topic from their leaders, and follows leader changes. */
+type Answer = ApiOf<typeof API_KEY.FETCH>['response']['T']['responses'][number]['partitions'][number]
+
+/** Reads partitions from their leaders, and follows leader changes. */
 export class TopicReader {
   readonly positions: readonly Position[]
   readonly #client: Client
-  readonly #topic: string
-  readonly #leaders: Map<number, number>
+  readonly #isolationLevel: IsolationLevel
   /** Set while a partition has no known leader: the cause, and the time after which reading fails. */
   #lost: { readonly error: Error; readonly deadline: number } | undefined
 
-  constructor(client: Client, partitions: readonly LedPartition[], positions: readonly Position[]) {
+  constructor(client: Client, positions: readonly Position[], isolationLevel: IsolationLevel) {
     this.#client = client
-    this.#topic = partitions[0]?.topic ?? ''
-    this.#leaders = new Map(partitions.map(({ partition, leaderId }) => [partition, leaderId]))
+    this.#isolationLevel = isolationLevel
     this.positions = positions
   }
 
@@ -61,8 +65,10 @@ export class TopicReader {
   /** Returns the records that arrive within half a second. The caller advances the positions. */
   async read(): Promise<Fetched[]> {
     if (this.#lost !== undefined) await this.#findLeaders(this.#lost)
-    const byLeader = groupBy(this.positions, ({ partition }) => this.#leaders.get(partition) ?? NO_LEADER)
-    if (byLeader.delete(NO_LEADER)) this.#lose(new Error(errorText(this.#topic, ErrorCode.LEADER_NOT_AVAILABLE)))
+    const byLeader = groupBy(this.positions, ({ leaderId }) => leaderId)
+    const [leaderless] = byLeader.get(NO_LEADER) ?? []
+    if (leaderless) this.#lose(new CommandError(errorText(partitionText(leaderless), ErrorCode.LEADER_NOT_AVAILABLE)))
+    byLeader.delete(NO_LEADER)
     const fetched = await Promise.all([...byLeader].map(([leaderId, positions]) => this.#fetch(leaderId, positions)))
     return fetched.flat()
   }
@@ -73,20 +79,16 @@ export class TopicReader {
 
   async #findLeaders({ error, deadline }: { error: Error; deadline: number }): Promise<void> {
     await this.#client.pause(RETRY_MS)
-    let partitions: { partitionIndex: number; leaderId: number }[] = []
-    try {
-      partitions = (await this.#client.topics([this.#topic]))[0]?.partitions ?? []
-    } catch {
-      throw error
-    }
-    for (const { partitionIndex, leaderId } of partitions) this.#leaders.set(partitionIndex, leaderId)
-    const isLed = this.positions.every(({ partition }) => (this.#leaders.get(partition) ?? NO_LEADER) !== NO_LEADER)
-    if (isLed) this.#lost = undefined
+    const names = [...new Set(this.positions.map(({ topic }) => topic))]
+    const topics = await this.#client.topics(names).catch(() => Promise.reject(error))
+    const leaders = new Map(ledPartitions(topics).map((one) => [partitionKey(one), one.leaderId]))
+    for (const position of this.positions) position.leaderId = leaders.get(partitionKey(position)) ?? NO_LEADER
+    if (this.positions.every(({ leaderId }) => leaderId !== NO_LEADER)) this.#lost = undefined
     else if (Date.now() >= deadline) throw error
   }
 
   async #fetch(leaderId: number, positions: readonly Position[]): Promise<Fetched[]> {
-    const partitions = positions.map(({ partition, offset }) => ({
+    const topics = nestedInTopics(positions, ({ partition, offset }) => ({
       partition,
       fetchOffset: offset,
       partitionMaxBytes: PARTITION_MAX_BYTES,
@@ -95,14 +97,20 @@ export class TopicReader {
       maxWaitMs: MAX_WAIT_MS,
       minBytes: 1,
       maxBytes: MAX_BYTES,
-      topics: [{ topic: this.#topic, partitions }],
+      isolationLevel: this.#isolationLevel,
+      topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
       forgottenTopicsData: [],
     }
     try {
       const leader = await this.#client.broker(leaderId)
       const { responses } = await leader.send(API_KEY.FETCH, request, { version: FETCH_VERSION })
-      const answers = responses[0]?.partitions ?? []
-      return (await Promise.all(answers.map((answer) => this.#fetched(answer, leaderId)))).flat()
+      const byKey = new Map(positions.map((position) => [partitionKey(position), position]))
+      const fetched = responses.flatMap(({ topic, partitions }) =>
+        partitions.map((answer) =>
+          this.#fetched(byKey.get(partitionKey({ topic, partition: answer.partitionIndex }))!, answer),
+        ),
+      )
+      return (await Promise.all(fetched)).flat()
     } catch (error) {
       if (!(error instanceof PeerError)) throw error
       this.#lose(error)
@@ -110,19 +118,15 @@ export class TopicReader {
     }
   }
 
-  async #fetched(
-    answer: { partitionIndex: number; errorCode: number; records: Buffer | null },
-    leaderId: number,
-  ): Promise<Fetched[]> {
-    const { partitionIndex: partition, errorCode, records } = answer
-    const position = this.positions.find((one) => one.partition === partition)!
-    const where = partitionText({ topic: this.#topic, partition })
+  async #fetched(position: Position, answer: Answer): Promise<Fetched[]> {
+    const { errorCode } = answer
+    const where = partitionText(position)
     if (LEADER_CHANGED.has(errorCode)) {
-      this.#lose(new Error(errorText(where, errorCode)))
+      this.#lose(new CommandError(errorText(where, errorCode)))
       return []
     }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      const first = await offsetsAt(this.#client, [{ topic: this.#topic, partition, leaderId }], OFFSET_OF.EARLIEST)
+      const first = await offsetsAt(this.#client, [position], OFFSET_OF.EARLIEST)
       const [start] = [...first.values()]
       if (start !== undefined && start.offset > position.offset) {
         process.stderr.write(`${where}: records before offset ${start.offset} were deleted; continuing from there.\n`)
@@ -131,17 +135,18 @@ export class TopicReader {
       }
     }
     check(errorCode, where)
-    return [{ position, ...decode(records ?? Buffer.alloc(0), position.offset) }]
+    return [{ position, ...decode(answer, position.offset) }]
   }
 }
 
 /** Returns the records from `offset` on; the first batch may begin before it. */
-function decode(data: Buffer, offset: number): { records: DecodedRecord[]; next: number } {
+function decode(answer: Answer, offset: number): { records: DecodedRecord[]; next: number } {
   const records: DecodedRecord[] = []
   let next = offset
-  for (const batch of batches(data)) {
+  const aborted = new AbortedTransactions(answer.abortedTransactions ?? [])
+  for (const batch of batches(answer.records ?? Buffer.alloc(0))) {
     next = Math.max(next, batch.nextOffset)
-    if (batch.isControl) continue
+    if (aborted.has(batch) || batch.isControl) continue
     for (const record of readRecords(batch)) if (record.offset >= offset) records.push(record)
   }
   return { records, next }

@@ -4,6 +4,7 @@ import { planFactor } from '../controller/balance/change-factor.ts'
 import { type Client, check, withClient } from './client.ts'
 import { topicInfos } from './cluster-info.ts'
 import { CommandError } from './command-error.ts'
+import { allowInternalOption, refuseInternal } from './internal-topics.ts'
 import type { BootstrapArguments } from './options.ts'
 import { planView } from './plan-view.ts'
 import { runMoves, startMoves } from './reassignment-run.ts'
@@ -15,6 +16,7 @@ interface AlterArguments extends BootstrapArguments {
   replicationFactor: number | undefined
   throttle: number | undefined
   wait: boolean
+  allowInternal: boolean
 }
 
 export const alterOptions = (yargs: Argv) =>
@@ -27,14 +29,17 @@ export const alterOptions = (yargs: Argv) =>
       describe: 'bytes per second that each broker may send, and receive, for new replicas',
     })
     .option('wait', { type: 'boolean', default: true, describe: 'wait until new replicas are in sync' })
+    .options(allowInternalOption)
 
 /** `odradek topics alter TOPIC`: adds partitions, or changes the replication factor by a reassignment. */
 export async function alterTopics(args: unknown): Promise<void> {
-  const { bootstrapServer, topics, throttle, wait, ...counts } = args as AlterArguments
+  const { bootstrapServer, topics, throttle, wait, allowInternal, ...counts } = args as AlterArguments
   const changes = parseTopics(topics, counts)
   for (const { name, partitions, replicationFactor } of changes)
     if (partitions === undefined && replicationFactor === undefined)
       throw new CommandError(`Nothing to change for topic ${name}: add --partitions N or --replication-factor N.`)
+  const growing = changes.flatMap(({ name, partitions }) => (partitions === undefined ? [] : name))
+  if (!allowInternal) refuseInternal('Adding partitions to', growing)
   await withClient(bootstrapServer, async (client) => {
     for (const { name: topic, partitions, replicationFactor } of changes) {
       if (partitions !== undefined) await addPartitions(client, topic, partitions)

@@ -1,5 +1,6 @@
 import type { Argv } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { check, withClient } from './client.ts'
 import { type BootstrapArguments, keyValue } from './options.ts'
 import { parseTopics } from './topic-specs.ts'
@@ -12,6 +13,7 @@ interface CreateArguments extends BootstrapArguments {
   partitions: number | undefined
   replicationFactor: number | undefined
   config: string[]
+  ifNotExists: boolean
 }
 
 export const createOptions = (yargs: Argv) =>
@@ -25,6 +27,7 @@ export const createOptions = (yargs: Argv) =>
       type: 'number',
       describe: 'replicas of each partition [default: default.replication.factor of the broker]',
     })
+    .option('if-not-exists', { type: 'boolean', default: false, describe: 'succeed also if a topic exists' })
     .option('config', {
       type: 'string',
       array: true,
@@ -35,7 +38,7 @@ export const createOptions = (yargs: Argv) =>
 
 /** `odradek topics create TOPIC`. */
 export async function createTopics(args: unknown): Promise<void> {
-  const { bootstrapServer, topics: texts, config, ...counts } = args as CreateArguments
+  const { bootstrapServer, topics: texts, config, ifNotExists, ...counts } = args as CreateArguments
   const given = config.map((pair) => keyValue('config', pair))
   const topics = parseTopics(texts, counts).map(({ name, configs, partitions, replicationFactor }) => ({
     name,
@@ -49,5 +52,6 @@ export async function createTopics(args: unknown): Promise<void> {
   )
   for (const { name, errorCode } of created.topics)
     if (errorCode === 0) process.stdout.write(`Created topic ${name}.\n`)
-  for (const { name, errorCode, errorMessage } of created.topics) check(errorCode, `Topic ${name}`, errorMessage)
+  for (const { name, errorCode, errorMessage } of created.topics)
+    if (!ifNotExists || errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) check(errorCode, `Topic ${name}`, errorMessage)
 }

@@ -5,7 +5,7 @@ import { type Client, errorText, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { OFFSET_OF, offsetsAt } from './offsets.ts'
 import { type BootstrapArguments, table } from './options.ts'
-import { readJsonFile } from './text-input.ts'
+import { readPartitionFile } from './partition-file.ts'
 import { parseTime } from './times.ts'
 import {
   byTopicAndPartition,
@@ -107,23 +107,7 @@ async function deleteRecords(client: Client, targets: readonly Target[]) {
   return { rows, failed }
 }
 
-interface FilePartition {
-  readonly topic: string
-  readonly partition: number
-  /** -1 deletes all records. */
-  readonly offset: number
-}
-
-function readOffsetFile(path: string): FilePartition[] {
-  const { partitions } = (readJsonFile(path) ?? {}) as { partitions?: unknown }
-  if (!Array.isArray(partitions) || !partitions.every(isFilePartition))
-    throw new CommandError(
-      `${path} has no offsets: write {"partitions": [{"topic": …, "partition": …, "offset": …}], "version": 1}.`,
-    )
-  return partitions
-}
-
-function isFilePartition(value: unknown): value is FilePartition {
-  const { topic, partition, offset } = (value ?? {}) as Record<string, unknown>
-  return typeof topic === 'string' && Number.isSafeInteger(partition) && Number.isSafeInteger(offset)
-}
+const readOffsetFile = (path: string) =>
+  readPartitionFile<{ offset: number }>(path, 'has no offsets', {
+    offset: { expected: 'the first offset to keep, or -1 to delete all records', accepts: Number.isSafeInteger },
+  })

@@ -1,7 +1,9 @@
 import type { Argv, CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { check, type TopicMetadata, withClient } from './client.ts'
+import { allowInternalOption, refuseInternal } from './internal-topics.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { describeTopics, type PartitionFilter } from './topic-description.ts'
 import { alterOptions, alterTopics } from './topics-alter.ts'
@@ -29,8 +31,8 @@ export const topicsCommand: CommandModule = {
         alterTopics,
       )
       .command('truncate [topics..]', 'delete all records, or the oldest', truncateOptions, truncateTopics)
-      .command('delete [topics..]', 'delete topics and their data', someTopics, (args) =>
-        remove(args as unknown as BootstrapArguments & { topics: string[] }),
+      .command('delete [topics..]', 'delete topics and their data', deleteOptions, (args) =>
+        remove(args as unknown as DeleteArguments),
       )
       .demandCommand(1, 'Missing command: topics list, describe, offsets, create, alter, truncate or delete.'),
   handler: () => {},
@@ -73,7 +75,15 @@ async function describe({ bootstrapServer, topics, internal, ...filter }: Descri
   process.stdout.write(text)
 }
 
-async function remove({ bootstrapServer, topics: names }: BootstrapArguments & { topics: string[] }): Promise<void> {
+type DeleteArguments = BootstrapArguments & { topics: string[]; ifExists: boolean; allowInternal: boolean }
+
+const deleteOptions = (yargs: Argv) =>
+  someTopics(yargs)
+    .option('if-exists', { type: 'boolean', default: false, describe: 'succeed also if a topic does not exist' })
+    .options(allowInternalOption)
+
+async function remove({ bootstrapServer, topics: names, ifExists, allowInternal }: DeleteArguments): Promise<void> {
+  if (!allowInternal) refuseInternal('Deleting', names)
   const { responses } = await withClient(bootstrapServer, (client) =>
     client.send(
       API_KEY.DELETE_TOPICS,
@@ -81,7 +91,8 @@ async function remove({ bootstrapServer, topics: names }: BootstrapArguments & {
       { version: 6 },
     ),
   )
-  for (const { name, errorCode, errorMessage } of responses) check(errorCode, `Topic ${name}`, errorMessage)
+  for (const { name, errorCode, errorMessage } of responses)
+    if (!ifExists || errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) check(errorCode, `Topic ${name}`, errorMessage)
 }
 
 const byName = (one: TopicMetadata, other: TopicMetadata): number => (one.name < other.name ? -1 : 1)

@@ -1,6 +1,6 @@
+import { AbortedTransactions } from '../../protocol/records/aborted-transactions.ts'
 import { type BatchView, batches } from '../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../protocol/records/record.ts'
-import type { AbortedTransaction } from '../log/log-read.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { Message, StoredMessage } from './controls.ts'
 
@@ -49,26 +49,6 @@ export async function* committedBatches(
       offset = batch.nextOffset
       if (!transactions.has(batch)) yield batch
     }
-  }
-}
-
-/** The aborted transactions of a read. All its batches must be passed in order. */
-class AbortedTransactions {
-  /** The transactions that begin after the last batch, sorted by first offset. */
-  readonly #later: AbortedTransaction[]
-  readonly #producers = new Set<number>()
-
-  constructor(aborted: readonly AbortedTransaction[]) {
-    this.#later = [...aborted].sort((one, other) => one.firstOffset - other.firstOffset)
-  }
-
-  has(batch: BatchView): boolean {
-    while (this.#later.length > 0 && this.#later[0]!.firstOffset <= batch.lastOffset) {
-      this.#producers.add(this.#later.shift()!.producerId)
-    }
-    // A producer may begin another transaction after its marker, which is the last batch of the aborted transaction.
-    if (batch.isControl) this.#producers.delete(batch.producerId)
-    return batch.isTransactional && this.#producers.has(batch.producerId)
   }
 }
 

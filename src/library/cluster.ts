@@ -10,9 +10,9 @@ import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/co
 import type { TopicToCreate } from '../node/config/config-sources.ts'
 import { type NodeSetup, type StartOptions, setUp } from '../node/config/options.ts'
 import { loopbackHost } from '../node/loopback.ts'
-import { parseAdminListener } from '../node/metrics/admin-server.ts'
+import { movedAdminListeners } from '../node/metrics/admin-server.ts'
 import type { NodeComponents } from '../node/node-components.ts'
-import { nodeDirectory } from '../node/storage/data-dirs.ts'
+import { nodeDirectory, refuseSingleNode } from '../node/storage/data-dirs.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { NodeLinks } from './node-links.ts'
 
@@ -53,6 +53,7 @@ export class Cluster {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
     this.#system = system
     this.#freshClusterId = randomUuid(system.random)
+    refuseSingleNode(setup.dataDir)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
     const common = resolveConfig(setup.options).values
     const links = new NodeLinks(system.network, system.timers)
@@ -150,7 +151,7 @@ function nodeSetup(
     'controller.listener.names': CONTROLLER_LISTENER,
     listeners: `${CLIENT_LISTENER}://${clients},${CONTROLLER_LISTENER}://${controllers}`,
     ...advertisedListener(common, id),
-    ...adminListener(common, id),
+    ...movedAdminListeners(common, (first) => addressOf(first, id)),
     ...(rack === undefined ? {} : { 'broker.rack': rack }),
   }
   // Defaults of a cluster: every source of settings overrides them.
@@ -161,11 +162,6 @@ function nodeSetup(
 
 /** Returns the address of node `id` if that of node 1 is given: the ports of the nodes follow each other. */
 const addressOf = (first: HostPort, id: number): string => formatShifted(first, id - 1)
-
-function adminListener(common: BrokerConfig, id: number) {
-  const first = parseAdminListener(common['odradek.admin.listener'] ?? '')
-  return first && { 'odradek.admin.listener': addressOf(first, id) }
-}
 
 /** Shifts a configured advertised listener to the port of node `id`. @throws ConfigError */
 function advertisedListener(common: BrokerConfig, id: number) {

@@ -1,54 +1,49 @@
-import type { Cluster } from '../library/cluster.ts'
 import { formatHostPort } from '../net/listener.ts'
 import type { NodeSetup } from '../node/config/options.ts'
 import type { Node } from '../node/node.ts'
 import { VERSION } from '../node/version.ts'
+import type { ChildReport } from './child-nodes.ts'
+import type { NodeAddresses } from './ready-line.ts'
 
-/** Returns the text on standard output when the broker is ready: bootstrap address, listeners, data directory. */
-export function banner(broker: Node, setup: NodeSetup, readyMs: number, childLines: readonly string[] = []): string {
-  const [first] = broker.listeners
-  const controller = broker.controllerEndpoint
-  const lines = [
-    `odradek ${VERSION}  node ${broker.nodeId}  cluster ${broker.clusterId}`,
-    ...(first ? [`bootstrap: ${formatHostPort(first.advertised)}`] : []),
+type DataDirs = Pick<NodeSetup, 'dataDirs' | 'temporary'>
+
+/** Returns the text for people when a node is ready: bootstrap address, listeners, data directory. */
+export function banner(node: Node, own: NodeAddresses, data: DataDirs, children: readonly ChildReport[] = []): string {
+  const controller = node.controllerEndpoint
+  return text([
+    `odradek ${VERSION}  node ${node.nodeId}  cluster ${node.clusterId}`,
+    ...addressLine('bootstrap', [own]),
     ...(controller ? [`controller: ${formatHostPort(controller)}`] : []),
-    ...broker.listeners.map(
+    ...node.listeners.map(
       ({ name, bound, advertised }) =>
         `listening ${name} ${bound.map(formatHostPort).join(', ')} -> advertised as ${formatHostPort(advertised)}`,
     ),
-    setup.temporary
-      ? 'data: a temporary directory, removed at exit (keep it with --data-dir)'
-      : `data: ${setup.dataDirs.join(', ')}`,
-    ...adminLine([broker]),
-    ...childLines,
-    `ready in ${Math.round(readyMs)} ms`,
-  ]
-  return `${lines.join('\n')}\n`
-}
-
-/** Returns the line for a further node of `start --processes`, which is this process. */
-export const childLine = (broker: Node): string =>
-  [
-    `node ${broker.nodeId}: ${formatHostPort(broker.listeners[0]!.advertised)}`,
-    `pid ${process.pid}`,
-    ...adminLine([broker]),
-  ].join('  ')
-
-function adminLine(brokers: readonly Node[]): string[] {
-  const urls = brokers.flatMap(({ adminAddress }) =>
-    adminAddress ? `http://${formatHostPort(adminAddress)}/metrics` : [],
-  )
-  return urls.length === 0 ? [] : [`metrics: ${urls.join(', ')}`]
+    dataLine(data),
+    ...addressLine('metrics', [own]),
+    ...addressLine('controls', [own]),
+    ...children.map(({ addresses, pid }) =>
+      [`node ${addresses.id}: ${addresses.bootstrap}`, `pid ${pid}`, ...addressLine('metrics', [addresses])].join('  '),
+    ),
+  ])
 }
 
 /** Returns the text for a cluster in one process. */
-export function clusterBanner(cluster: Cluster, dataDir: string, temporary: boolean, readyMs: number): string {
-  const lines = [
-    `odradek ${VERSION}  nodes ${cluster.nodes.map(({ id }) => id).join(', ')}  cluster ${cluster.clusterId}`,
-    `bootstrap: ${cluster.nodes.map(({ broker }) => formatHostPort(broker!.listeners[0]!.advertised)).join(',')}`,
-    temporary ? 'data: a temporary directory, removed at exit (keep it with --data-dir)' : `data: ${dataDir}`,
-    ...adminLine(cluster.nodes.map(({ broker }) => broker!)),
-    `ready in ${Math.round(readyMs)} ms`,
-  ]
-  return `${lines.join('\n')}\n`
+export function clusterBanner(clusterId: string, nodes: readonly NodeAddresses[], data: DataDirs): string {
+  return text([
+    `odradek ${VERSION}  nodes ${nodes.map(({ id }) => id).join(', ')}  cluster ${clusterId}`,
+    ...addressLine('bootstrap', nodes),
+    dataLine(data),
+    ...addressLine('metrics', nodes),
+    ...addressLine('controls', nodes),
+  ])
+}
+
+const text = (lines: readonly string[]): string => `${lines.join('\n')}\nready in ${Math.round(performance.now())} ms\n`
+
+const dataLine = ({ temporary, dataDirs }: DataDirs): string =>
+  `data: ${temporary ? 'a temporary directory, removed at exit (keep it with --data-dir)' : dataDirs.join(', ')}`
+
+function addressLine(kind: Exclude<keyof NodeAddresses, 'id'>, nodes: readonly NodeAddresses[]): string[] {
+  const addresses = nodes.flatMap((node) => node[kind] ?? [])
+  return addresses.length === 0 ? [] : [`${kind}: ${addresses.join(kind === 'bootstrap' ? ',' : ', ')}`]
 }

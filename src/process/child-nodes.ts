@@ -1,18 +1,26 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import type { Logger } from '../base/logger.ts'
 import type { StartOptions } from '../node/config/options.ts'
+import type { NodeAddresses } from './ready-line.ts'
 
+/** Interval of the log line that names the children for which a stop is waiting. */
 const REPORT_WAIT_MS = 10_000
 
-/** The only message to a child. It answers with its line of the banner when it is ready. */
+/** The only message from the parent to a child process. */
 export interface ChildOrder {
   readonly options: StartOptions
   readonly clusterId: string
 }
 
+/** The only message from a child process, sent when its node is ready. */
+export interface ChildReport {
+  readonly addresses: NodeAddresses
+  readonly pid: number
+}
+
 /**
- * The further nodes of `start --processes`. Each stops when its channel to this process closes, which also happens if
- * this process is killed, and needs no signal, which Windows lacks.
+ * The child processes of `start --processes`. A child stops when its IPC channel closes. Unlike a signal, this works on
+ * Windows, and also when the parent is killed.
  */
 export class ChildNodes {
   readonly #children = new Map<ChildProcess, Promise<void>>()
@@ -25,13 +33,13 @@ export class ChildNodes {
     this.#onExit = onExit
   }
 
-  /** Resolves with the node's line of the banner when it is ready; never if it ends before. */
-  start(order: ChildOrder): Promise<string> {
+  /** Resolves when the node is ready. Stays pending if the child exits first; `onExit` reports that. */
+  start(order: ChildOrder): Promise<ChildReport> {
     return new Promise((resolve) => {
       if (this.#isStopping) return
       const child = fork(process.argv[1]!, ['start', '--child'])
       this.#children.set(child, this.#watch(child, order.options.nodeId!))
-      child.once('message', resolve)
+      child.once('message', (report) => resolve(report as ChildReport))
       child.send(order)
     })
   }
@@ -39,7 +47,7 @@ export class ChildNodes {
   async #watch(child: ChildProcess, nodeId: number): Promise<void> {
     const failure = await new Promise<string | undefined>((resolve) => {
       child.on('error', ({ message }) => resolve(message))
-      // Ctrl+C reaches the children too, perhaps before they handle it.
+      // The terminal sends Ctrl+C to the children too, possibly before they have a handler for it.
       child.once('exit', (code, signal) =>
         resolve(code === 0 || signal === 'SIGINT' ? undefined : (signal ?? `exit code ${code}`)),
       )
@@ -51,7 +59,7 @@ export class ChildNodes {
     this.#onExit(failure !== undefined)
   }
 
-  /** Resolves when all have ended. Each limits its own stop; one that hangs is killed when this process exits. */
+  /** Resolves when all children have exited. Children that still run when this process exits are killed. */
   async stop(): Promise<void> {
     this.#isStopping = true
     for (const child of this.#children.keys()) if (child.connected) child.disconnect()

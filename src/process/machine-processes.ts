@@ -1,22 +1,23 @@
 import { once } from 'node:events'
 import { createLogger } from '../base/system/logger.ts'
-import { ignoreWriteErrors } from '../base/system/output.ts'
 import { machineNodes } from '../node/config/machine-nodes.ts'
-import { type NodeSetup, type StartOptions, setUp } from '../node/config/options.ts'
-import { banner, childLine } from './banner.ts'
-import { ChildNodes, type ChildOrder } from './child-nodes.ts'
-import { runNode } from './process.ts'
+import { type NodeSetup, setUp } from '../node/config/options.ts'
+import { banner } from './banner.ts'
+import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
+import { announce, type ProcessOptions, runNode } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
+import { nodeAddresses, readyLine } from './ready-line.ts'
+import { warnOfOtherTopics } from './start-topics.ts'
 
 const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
   createLogger({ level: logLevel, format: logFormat }).child({ node: config.values['node.id'] })
 
 /**
- * Runs the configured node as this process, and further brokers as its children. If one ends, all stop, so that a
- * service manager sees one service. The children stop first, since they may need the controller of this process.
+ * Runs the configured node as this process, and further brokers as child processes. If any of these processes ends, all
+ * stop, so that a service manager sees one service. The children stop first: they may need this process's controller.
  */
-export async function startProcesses(options: StartOptions, count: number): Promise<void> {
-  const end = new ProcessShutdown()
+export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
+  const end = new ProcessShutdown(options)
   const { first, others, unused } = machineNodes(options, count)
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
@@ -27,15 +28,20 @@ export async function startProcesses(options: StartOptions, count: number): Prom
   })
   end.beforeStop = () => children.stop()
   const node = await runNode({ ...first, topics: [] }, logger, end)
-  const lines = await Promise.all(others.map((other) => children.start({ options: other, clusterId: node.clusterId })))
+  const reports = await Promise.all(
+    others.map((other) => children.start({ options: other, clusterId: node.clusterId })),
+  )
   await node.createTopics(first.topics).catch((error) => {
     end.begin()
     throw error
   })
-  ignoreWriteErrors(process.stdout).write(banner(node, first, performance.now(), lines))
+  warnOfOtherTopics(node, first.topics, logger)
+  const own = nodeAddresses(node, first.config.values)
+  const all = [own, ...reports.map(({ addresses }) => addresses)]
+  announce(options.owned ? readyLine(node.clusterId, all) : banner(node, own, first, reports))
 }
 
-/** Runs the node that the parent process orders. */
+/** Runs a node as a child of `start --processes`, with the options that the parent sends. */
 export async function startChildProcess(): Promise<void> {
   const end = new ProcessShutdown()
   process.once('disconnect', () => end.begin())
@@ -44,5 +50,6 @@ export async function startChildProcess(): Promise<void> {
   process.channel?.unref()
   const setup = { ...setUp(options), clusterId, topics: [] }
   const node = await runNode(setup, loggerOf(setup), end)
-  process.send!(childLine(node), (error: Error | null) => error && end.begin())
+  const addresses = nodeAddresses(node, setup.config.values)
+  process.send!({ addresses, pid: process.pid } satisfies ChildReport, (error: Error | null) => error && end.begin())
 }

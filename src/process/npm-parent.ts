@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
 const CHECK_INTERVAL_MS = 1000
-/** Finds scripts that run the broker in the background or in its own session: it is meant to outlive npm. */
+/** Matches scripts that run the broker in the background or in its own session, so that it outlives npm. */
 const DETACHES = /(?:^|[^&>])&(?:[^&>]|$)|\b(?:nohup|setsid)\b/
 
 /**
  * Calls `onGone` when the `npx` or `npm start` that runs this process has ended. npm starts the program through a
- * shell, which ends at a signal and does not pass it on.
+ * shell, which exits on a signal without forwarding it.
  */
 export function onNpmExit(onGone: () => void): void {
   const script = process.env.npm_lifecycle_script

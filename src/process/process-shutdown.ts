@@ -5,32 +5,36 @@ import { onNpmExit } from './npm-parent.ts'
 /** Signals within this time count as one: the terminal and npm both pass on Ctrl+C, and a closed terminal sends two. */
 const REPEATED_SIGNAL_MS = 500
 
-/** How long a stop waits for a start that is under way. */
+/** How long a stop waits for an unfinished start. */
 const START_WITHIN_MS = 2000
 
-/** Stops the process cleanly after a signal, when its terminal closes, or when the npm that runs it has ended. */
+/** Stops the process cleanly after a signal, or when its terminal, its owner or the npm that runs it has gone. */
 export class ProcessShutdown {
-  /** Runs before the stop of `stopWith`, and outside of its time limit. */
+  /** Runs before the function given to `stopWith`, and does not count towards its time limit. */
   beforeStop: () => Promise<void> = async () => {}
   #stop: () => void = () => process.exit(0)
   #stoppingSinceMs: number | undefined
 
-  /** Handles signals from now on. Must be created before anything that needs to be cleaned up. */
-  constructor() {
+  /**
+   * Installs the signal handlers. Create it before anything that needs to be cleaned up.
+   * @param owned whether the end of standard input stops the process, too
+   */
+  constructor({ owned = false }: { readonly owned?: boolean } = {}) {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal())
     if (!isUnderNohup()) process.on('SIGHUP', () => this.#onSignal())
-    // Under nohup the signal is to be ignored, but Node.js restores its default action.
+    // nohup ignores SIGHUP, but Node.js restores the default action at its start.
     else process.on('SIGHUP', () => {})
     onNpmExit(() => this.begin())
+    if (owned) onInputEnd(() => this.begin())
   }
 
-  /** Does what a signal does, unless the process is stopping already. */
+  /** Begins the clean stop, unless it has begun already. */
   begin(): void {
     if (this.#stoppingSinceMs === undefined) this.#onSignal()
   }
 
   /**
-   * Sets what a signal does from now on: it calls `stop` and then ends the process.
+   * Registers `stop`, which a clean stop calls before the process exits.
    * @param withinMs limit for `stop`, after which the process exits with code 1
    * @param flushedLogs number of logs that `stop` has flushed: the limit is extended while it grows
    */
@@ -58,7 +62,14 @@ export class ProcessShutdown {
   }
 }
 
-/** Limit for the flush of one log, which may write a gigabyte to a busy disk. */
+/** The operating system closes the owner's end of the pipe also when the owner is killed. */
+function onInputEnd(callback: () => void): void {
+  const input = process.stdin.once('end', callback).on('error', callback).resume()
+  // Standard input must not keep the process alive after a failed start. A file has no `unref`, and ends anyway.
+  if ('unref' in input) input.unref()
+}
+
+/** Time limit for the flush of one log, which may write a gigabyte to a busy disk. */
 const NO_LOG_FLUSHED_MS = 300_000
 
 function exitUnlessProgress(withinMs: number, flushedLogs: () => number | undefined, before?: number): void {

@@ -5,32 +5,50 @@ import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { ignoreWriteErrors } from '../base/system/output.ts'
 import { instrumentedNode } from '../instruments/instrumented-node.ts'
+import { withSeeds } from '../instruments/seeds.ts'
 import { Cluster } from '../library/cluster.ts'
+import { formatShifted } from '../net/listener.ts'
+import { resolveConfig } from '../node/config/config.ts'
 import { DEFAULT_PORT, type NodeSetup, type StartOptions, setUp, setUpCluster } from '../node/config/options.ts'
 import { isLoopback } from '../node/loopback.ts'
+import { movedAdminListeners } from '../node/metrics/admin-server.ts'
 import { Node } from '../node/node.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
 import { QuorumError } from '../quorum/quorum-error.ts'
 import { banner, clusterBanner } from './banner.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
+import { nodeAddresses, readyLine } from './ready-line.ts'
+import { refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
-/** Limit for a clean stop of a sole node, after which the process exits anyway. */
+export interface ProcessOptions extends StartOptions {
+  /** Another program runs this process: it reads one line of JSON, and closes standard input to stop the process. */
+  readonly owned?: boolean
+}
+
+/** Time limit for the clean stop of a node without other nodes. The process exits after it. */
 const STOP_WITHIN_MS = 2000
 
-/** Limit for a node that hands over leadership to others. */
+/** Time limit for the clean stop of a node that hands over leadership. */
 const HAND_OVER_WITHIN_MS = 35_000
 
 /** Runs one node as this process. Writes the banner to standard output and the log to standard error. */
-export async function startProcess(options: StartOptions): Promise<void> {
-  const end = new ProcessShutdown()
+export async function startProcess(options: ProcessOptions): Promise<void> {
+  const end = new ProcessShutdown(options)
   const setup = setUp(options)
+  refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
   const node = await runNode(setup, logger, end)
-  ignoreWriteErrors(process.stdout).write(banner(node, setup, performance.now()))
+  warnOfOtherTopics(node, setup.topics, logger)
+  const addresses = nodeAddresses(node, setup.config.values)
+  announce(options.owned ? readyLine(node.clusterId, [addresses]) : banner(node, addresses, setup))
 }
 
-/** Starts a node that stops with this process, and whose failure ends it. Resolves when it is ready. */
+export function announce(text: string): void {
+  ignoreWriteErrors(process.stdout).write(text)
+}
+
+/** Starts a node and resolves when it is ready. `end` stops the node; a failure of the node ends the process. */
 export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShutdown): Promise<Node> {
   await awaitDataDirs(setup.dataDirs, logger)
 
@@ -43,9 +61,10 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
     process.exit(1)
   }
   process.on('uncaughtException', fail)
+  const system = createSystem()
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
-    ? instrumentedNode(createSystem(), setup, { logger, onFatal: fail })
-    : { node: new Node(createSystem(), setup, logger, fail), controls: undefined }
+    ? instrumentedNode(system, setup, { logger, onFatal: fail })
+    : { node: new Node(system, withSeeds(setup, system), logger, fail), controls: undefined }
   const starting = broker.start()
   const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
   end.stopWith(
@@ -65,8 +84,8 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
 }
 
 /** Runs a cluster as this process. Each node has its own directory in the data directory. */
-export async function startClusterProcess(options: StartOptions & { brokers: number }): Promise<void> {
-  const end = new ProcessShutdown()
+export async function startClusterProcess(options: ProcessOptions & { brokers: number }): Promise<void> {
+  const end = new ProcessShutdown(options)
   const { dataDir, temporary, warnings, clusterId, topics, logLevel, logFormat } = setUpCluster(options)
   const logger = createLogger({ level: logLevel, format: logFormat })
   for (const warning of warnings) logger.warn(warning)
@@ -95,7 +114,13 @@ export async function startClusterProcess(options: StartOptions & { brokers: num
     () => cluster.flushedLogs,
   )
   await starting
-  ignoreWriteErrors(process.stdout).write(clusterBanner(cluster, dataDir, temporary, performance.now()))
+  warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
+  const { values } = resolveConfig(setup.options)
+  const nodes = cluster.nodes.map(({ broker }, place) =>
+    nodeAddresses(broker!, { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) }),
+  )
+  const data = { dataDirs: [dataDir], temporary }
+  announce(options.owned ? readyLine(cluster.clusterId, nodes) : clusterBanner(cluster.clusterId, nodes, data))
 }
 
 /** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */

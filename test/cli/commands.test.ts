@@ -110,7 +110,7 @@ t.test('commands for a single broker', async (t) => {
     for (const acks of ['0', '1', 'all'])
       fine(t, await odradek(['produce', `acks-${acks}`, '--acks', acks], 'one\n'), /^$/)
     const keyed = ['produce', 'keyed', '-K', ':', '-H', 'a=b', '--partition', '0']
-    fine(t, await odradek(keyed, 'k:v:w\nno key\n'), /^$/)
+    t.match(await odradek(keyed, 'k:v:w\nno key\n'), { code: 0, stderr: /line 2 lacks the key separator/ })
     fine(t, await odradek(['consume', 'keyed', '--exit', '-K', '=']), 'k=v:w\n=no key\n')
     const json = await odradek(['consume', 'keyed', '--exit', '--json', '-n', '1'])
     t.match(JSON.parse(json.stdout), {

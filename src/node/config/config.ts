@@ -60,6 +60,11 @@ const nodeConfigTable = configTable({
     default: null,
     doc: 'Token that these requests need; required unless odradek.admin.listener is a loopback address.',
   }),
+  'odradek.metrics.listener': string({
+    default: null,
+    doc: 'Second address for GET /metrics and /health, without the test controls. Needs odradek.admin.listener.',
+    validate: (text) => (parseAdminListener(text)?.port ? undefined : 'expected host:port or a port, other than 0'),
+  }),
   'odradek.metrics.partitions': boolean({
     default: false,
     doc: 'Whether /metrics includes series for each replica.',

@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import { basename } from 'node:path'
 import type { HostPort } from '../../base/network.ts'
 import { formatShifted } from '../../net/listener.ts'
-import { parseAdminListener } from '../metrics/admin-server.ts'
+import { movedAdminListeners } from '../metrics/admin-server.ts'
 import { isFormatted, metadataDirOf, nodeDirectory, nodesIn } from '../storage/data-dirs.ts'
 import { type BrokerConfig, ConfigError } from './config.ts'
 import { isBroker, nodeListeners } from './listeners.ts'
@@ -77,11 +77,10 @@ function furtherBroker(values: BrokerConfig, place: number): Record<string, stri
   const moved = (address: HostPort) => formatShifted(address, place * PORT_STEP)
   const { clients } = nodeListeners(values)
   const advertised = clients.flatMap(({ name, advertised }) => (advertised ? `${name}://${moved(advertised)}` : []))
-  const admin = parseAdminListener(values['odradek.admin.listener'] ?? '')
   return {
     'process.roles': 'broker',
     listeners: clients.map((listener) => `${listener.name}://${moved(listener)}`).join(),
     ...(values['advertised.listeners'] === null ? {} : { 'advertised.listeners': advertised.join() }),
-    ...(admin === undefined ? {} : { 'odradek.admin.listener': moved(admin) }),
+    ...movedAdminListeners(values, moved),
   }
 }

@@ -17,6 +17,15 @@ export function parseAdminListener(text: string): HostPort | undefined {
   return { host: match[1] ?? match[2] ?? loopbackHost(), port }
 }
 
+/** Returns the settings of the HTTP listeners for a further node on this machine. */
+export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
+  const moved = (['odradek.admin.listener', 'odradek.metrics.listener'] as const).flatMap((key) => {
+    const first = parseAdminListener(config[key] ?? '')
+    return first === undefined ? [] : [[key, move(first)]]
+  })
+  return Object.fromEntries(moved)
+}
+
 /** Returns why the test controls cannot be used with these settings. */
 export function problemOfControls(config: BrokerConfig): string | undefined {
   if (!config['odradek.controls.enable']) return undefined
@@ -51,12 +60,12 @@ export class AdminServer {
   }
 
   /** @throws NetworkError if it cannot listen at this address */
-  static async open(at: HostPort, pages: AdminPages): Promise<AdminServer> {
+  static async open(at: HostPort, pages: AdminPages, key = 'odradek.admin.listener'): Promise<AdminServer> {
     const { createServer } = await import('node:http')
     const server = createServer((request, response) => void answer(request, response, pages))
     return new Promise((resolve, reject) => {
       server.once('error', (error: NodeJS.ErrnoException) =>
-        reject(new NetworkError(error.code ?? 'EIO', `odradek.admin.listener ${formatHostPort(at)}: ${error.message}`)),
+        reject(new NetworkError(error.code ?? 'EIO', `${key} ${formatHostPort(at)}: ${error.message}`)),
       )
       // This server alone must not keep the process alive.
       server.listen(at.port, at.host, () => resolve(new AdminServer(server.unref(), at.host)))
@@ -116,13 +125,12 @@ async function controlPages({ hooks, config }: AdminOptions): Promise<Partial<Ad
  * Starts the server for metrics and health if `odradek.admin.listener` is set. Loads all the code it needs at once: an
  * upgrade may replace the program's files while the node runs.
  */
-export async function openAdmin(options: AdminOptions): Promise<AdminServer | undefined> {
+export async function openAdmin(options: AdminOptions): Promise<Pick<AdminServer, 'address' | 'close'> | undefined> {
   const { config, clock, components, status } = options
   const listener = parseAdminListener(config['odradek.admin.listener'] ?? '')
   if (listener === undefined) return undefined
   const [{ nodeMetrics }, { renderMetrics }] = await Promise.all([import('./node-metrics.ts'), import('./render.ts')])
-  return AdminServer.open(listener, {
-    ...(await controlPages(options)),
+  const pages: AdminPages = {
     health: () => ({
       status: status(),
       nodeId: config['node.id'],
@@ -140,5 +148,15 @@ export async function openAdmin(options: AdminOptions): Promise<AdminServer | un
         })
       return renderMetrics(metrics ?? [])
     },
-  })
+  }
+  const admin = await AdminServer.open(listener, { ...pages, ...(await controlPages(options)) })
+  const second = parseAdminListener(config['odradek.metrics.listener'] ?? '')
+  if (second === undefined) return admin
+  try {
+    const metrics = await AdminServer.open(second, pages, 'odradek.metrics.listener')
+    return { address: admin.address, close: () => admin.close().then(() => metrics.close()) }
+  } catch (error) {
+    await admin.close()
+    throw error
+  }
 }

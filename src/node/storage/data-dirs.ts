@@ -26,6 +26,14 @@ export function refuseShared(dir: string): void {
     )
 }
 
+/** A cluster below the directory of a single node would start empty, and keep that node from starting again. */
+export function refuseSingleNode(dir: string): void {
+  if (isFormatted(dir) && nodesIn(dir).length === 0)
+    throw new LogDirError(
+      `${dir} holds the data of a single broker: start one broker on it, or give the cluster another directory.`,
+    )
+}
+
 /** A directory that cannot be read is created, or reported, when the node opens it. */
 function namesIn(dir: string): string[] {
   try {

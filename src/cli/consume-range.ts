@@ -1,66 +1,86 @@
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
 import { CommandError } from './command-error.ts'
-import { OFFSET_OF, offsetsAt } from './offsets.ts'
+import { ISOLATION, type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
 import { parseTime } from './times.ts'
 import { type LedPartition, partitionKey } from './topic-partitions.ts'
 import type { Position } from './topic-reader.ts'
 
 /** Position in each partition at which reading begins. */
-export type Start =
+type Start =
   | { readonly kind: 'beginning' | 'end' }
   | { readonly kind: 'offset'; readonly offset: number }
   /** `count` offsets before the end. */
   | { readonly kind: 'last'; readonly count: number }
   | { readonly kind: 'time'; readonly timestamp: number }
 
-export interface StartArguments {
+/** The records to read. */
+export interface Range {
+  readonly start: Start
+  /** Reading stops before the first record with this time or a later one. */
+  readonly untilMs: number | undefined
+  readonly isolationLevel: IsolationLevel
+}
+
+export interface RangeArguments {
+  until: string | undefined
+  readCommitted: boolean
   offset: string | undefined
   fromBeginning: boolean
   timestamp: string | undefined
   exit: boolean
 }
 
-/** Returns the start named by the options; --offset takes the same forms as in kcat. Throws CommandError. */
-export function startOf({ offset, fromBeginning, timestamp, exit }: StartArguments): Start {
+/** Throws CommandError. */
+export const rangeOf = (options: RangeArguments): Range => ({
+  start: startOf(options),
+  untilMs: options.until === undefined ? undefined : parseTime('until', options.until),
+  isolationLevel: options.readCommitted ? ISOLATION.READ_COMMITTED : ISOLATION.READ_UNCOMMITTED,
+})
+
+function startOf({ offset, fromBeginning, timestamp, exit }: RangeArguments): Start {
   if (offset !== undefined) return parseOffset(offset)
   if (fromBeginning) return { kind: 'beginning' }
   if (timestamp !== undefined) return { kind: 'time', timestamp: parseTime('timestamp', timestamp) }
   return { kind: exit ? 'beginning' : 'end' }
 }
 
+/** Takes the forms of kcat, and `@time` as rpk does. */
 function parseOffset(text: string): Start {
-  if (/^(?:beginning|earliest)$/.test(text)) return { kind: 'beginning' }
+  if (/^(?:beginning|earliest|start)$/.test(text)) return { kind: 'beginning' }
   if (/^(?:end|latest)$/.test(text)) return { kind: 'end' }
   if (/^\d{1,15}$/.test(text)) return { kind: 'offset', offset: Number(text) }
   if (/^-\d{1,15}$/.test(text)) return { kind: 'last', count: -Number(text) }
-  if (/^s@/.test(text)) return { kind: 'time', timestamp: parseTime('offset', text.slice(2)) }
+  if (/^s?@/.test(text)) return { kind: 'time', timestamp: parseTime('offset', text.replace(/^s?@/, '')) }
   throw new CommandError(`--offset ${text}: write beginning, end, an offset, or -5 for the last five records.`)
 }
 
-/** @param committed offsets of a group by partition, which take precedence over `start` */
+/** @param committed offsets of a group by partitionKey, which take precedence over the start */
 export async function startPositions(
   client: Client,
   partitions: readonly LedPartition[],
-  start: Start,
-  committed: ReadonlyMap<number, number | undefined> = new Map(),
+  { start, untilMs, isolationLevel }: Range,
+  committed: ReadonlyMap<string, number | undefined> = new Map(),
 ): Promise<Position[]> {
   const firsts = await offsetsAt(client, partitions, OFFSET_OF.EARLIEST)
-  const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST)
+  const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST, isolationLevel)
+  const untils = untilMs === undefined ? undefined : await offsetsAt(client, partitions, untilMs, isolationLevel)
   const times = start.kind === 'time' ? await offsetsAt(client, partitions, start.timestamp) : undefined
   const positions = partitions.map((one) => {
     const key = partitionKey(one)
     const [first, end] = [firsts.get(key)!.offset, ends.get(key)!.offset]
     const atTime = times?.get(key)?.offset ?? -1
-    const wanted = committed.get(one.partition) ?? startOffset(start, { first, end, atTime: atTime < 0 ? end : atTime })
-    return { partition: one.partition, wanted, offset: Math.min(Math.max(wanted, first), end), end }
+    const wanted = committed.get(key) ?? startOffset(start, { first, end, atTime: atTime < 0 ? end : atTime })
+    const until = untils?.get(key)?.offset ?? -1
+    const position = { ...one, offset: Math.min(Math.max(wanted, first), end), end: until < 0 ? end : until }
+    return { position, wanted, end }
   })
   if (start.kind === 'offset' && positions.length > 0 && positions.every(({ wanted, end }) => wanted > end)) {
     const last = Math.max(...positions.map(({ end }) => end))
     const code = errorName(ErrorCode.OFFSET_OUT_OF_RANGE)
     throw new CommandError(`--offset ${start.offset} is beyond the end of the log, ${last} (${code}).`)
   }
-  return positions.map(({ partition, offset, end }) => ({ partition, offset, end }))
+  return positions.map(({ position }) => position)
 }
 
 function startOffset(start: Start, { first, end, atTime }: { first: number; end: number; atTime: number }): number {

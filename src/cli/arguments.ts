@@ -1,0 +1,48 @@
+import { CommandError } from './command-error.ts'
+
+// What yargs does not do for a command line: before it parses, and after.
+
+const NEGATIVE_DURATION = /^-[\d.]+[a-z]/i
+const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
+/** The options whose numbers need not be whole. */
+const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
+
+/** Turns `help COMMAND` into `COMMAND --help`, and keeps yargs from reading a duration such as `-2h` as options. */
+export function prepareWords(words: readonly string[]): string[] {
+  const prepared: string[] = []
+  for (const word of words[0] === 'help' ? [...words.slice(1), '--help'] : words) {
+    if (!NEGATIVE_DURATION.test(word)) prepared.push(word)
+    else if (OPTION_WITHOUT_VALUE.test(prepared.at(-1) ?? '')) prepared.push(`${prepared.pop()}=${word}`)
+    else prepared.push(` ${word}`)
+  }
+  return prepared
+}
+
+/** The options of the current command, as yargs passes them to a check. Its types lack these fields. */
+interface DeclaredOptions {
+  readonly key: Readonly<Record<string, unknown>>
+  readonly alias: Readonly<Record<string, readonly string[] | undefined>>
+  readonly array: readonly string[]
+  readonly boolean: readonly string[]
+}
+
+/** yargs makes an array of a repeated option, false of `--no-option`, and NaN of text that is not a number. */
+export function checkValues(args: Readonly<Record<string, unknown>>, declared: unknown): true {
+  const { key, alias, array, boolean } = declared as DeclaredOptions
+  const aliases = new Set(Object.values(alias).flat())
+  for (const name of Object.keys(key)) {
+    if (aliases.has(name) || boolean.includes(name)) continue
+    const values = [args[name]].flat()
+    if (values.length > 1 && !array.includes(name))
+      throw new CommandError(`--${name} is given more than once: leave out all but one.`)
+    if (values.includes(false) && !(`no-${name}` in key))
+      throw new CommandError(`--no-${name} is not an option: leave it out.`)
+    if (FRACTIONS.has(name)) {
+      if (values.some(Number.isNaN)) throw new CommandError(`--${name}: expected a number.`)
+    } else if (!values.every(isWhole)) throw new CommandError(`--${name}: expected a whole number.`)
+  }
+  return true
+}
+
+const isWhole = (value: unknown): boolean =>
+  typeof value !== 'number' || Number.isSafeInteger(value) || value === Number.POSITIVE_INFINITY

@@ -1,0 +1,97 @@
+import { isUtf8 } from 'node:buffer'
+import { type PlacedRecord, parseRecordLine } from '../base/record-file.ts'
+import { CommandError } from './command-error.ts'
+import { unescapedBytes } from './escapes.ts'
+import { warn } from './progress.ts'
+
+/** Turns the lines of standard input into records. */
+export interface LineParser {
+  /** Returns the records that this line completes. Throws an ExpectedError that names the line. */
+  parse(line: Buffer): readonly PlacedRecord[]
+  /** Returns the records that were held back, at the end of the input. */
+  finish(): readonly PlacedRecord[]
+}
+
+const placeOf = (lineNumber: number): string => `standard input, line ${lineNumber}`
+
+/** Lines as `consume --json` writes them. */
+export class JsonLines implements LineParser {
+  #lineNumber = 0
+
+  parse(line: Buffer): readonly PlacedRecord[] {
+    const place = placeOf(++this.#lineNumber)
+    if (!isUtf8(line)) throw new CommandError(`${place} is not UTF-8: save it as UTF-8.`)
+    const record = parseRecordLine(line.toString(), place)
+    return record === undefined ? [] : [record]
+  }
+
+  finish(): readonly PlacedRecord[] {
+    return []
+  }
+}
+
+const EMPTY = Buffer.alloc(0)
+const CR = 0x0d
+
+/** Lines that are a value, or a key and a value. Empty lines at the end, which editors leave, are not records. */
+export class TextLines implements LineParser {
+  readonly #separatorText: string | undefined
+  readonly #separator: Buffer | undefined
+  #lineNumber = 0
+  /** Number of the last line that has become a record. The lines after it are empty. */
+  #lastRecord = 0
+  #withoutKey = 0
+  #firstHasCarriageReturn = false
+
+  constructor(keySeparator: string | undefined) {
+    if (keySeparator === '') throw new CommandError(`--key-separator is empty: give some text, such as : or '\\t'.`)
+    this.#separatorText = keySeparator
+    this.#separator = keySeparator === undefined ? undefined : unescapedBytes(keySeparator)
+  }
+
+  parse(line: Buffer): readonly PlacedRecord[] {
+    if (++this.#lineNumber === 1) this.#firstHasCarriageReturn = line.includes(CR)
+    if (line.length === 0) return []
+    const records: PlacedRecord[] = []
+    while (this.#lastRecord < this.#lineNumber - 1) records.push(this.#record(EMPTY))
+    records.push(this.#record(line))
+    return records
+  }
+
+  finish(): readonly PlacedRecord[] {
+    if (this.#withoutKey > 1) warn(`${this.#withoutKey} records in all have no key.`)
+    if (this.#lineNumber !== 1) return []
+    if (this.#firstHasCarriageReturn) warn('the input is one line with a CR inside, and has become one record.')
+    // The output of `echo` alone is meant as an empty record.
+    return this.#lastRecord === 0 ? [this.#record(EMPTY)] : []
+  }
+
+  #record(line: Buffer): PlacedRecord {
+    const place = placeOf(++this.#lastRecord)
+    const at = this.#separator === undefined ? -1 : line.indexOf(this.#separator)
+    if (this.#separator !== undefined && at < 0 && this.#withoutKey++ === 0)
+      warn(`${place} lacks the key separator "${this.#separatorText}", so its record has no key.`)
+    const key = at < 0 ? null : line.subarray(0, at)
+    const value = at < 0 ? line : line.subarray(at + this.#separator!.length)
+    return { topic: undefined, partition: undefined, timestamp: undefined, key, value, headers: [], place }
+  }
+}
+
+/** Yields the items of `source`, and `undefined` each time that waiting for them has taken `waitMs` in all. */
+export async function* withPauses<T>(source: AsyncIterator<T>, waitMs: number): AsyncGenerator<T | undefined> {
+  let leftMs = waitMs
+  for (;;) {
+    const next = source.next()
+    const sinceMs = performance.now()
+    let timer: NodeJS.Timeout | undefined
+    const paused = new Promise<undefined>((resolve) => {
+      timer = setTimeout(resolve, Math.max(0, leftMs), undefined)
+    })
+    const arrived = await Promise.race([next, paused]).finally(() => clearTimeout(timer))
+    leftMs = arrived === undefined ? waitMs : leftMs - (performance.now() - sinceMs)
+    if (arrived === undefined) yield undefined
+    const { done, value } = await next
+    if (done) return
+    yield value
+  }
+}

@@ -1,0 +1,9 @@
+/** Overwrites the progress line on the terminal. Prints nothing if standard error is not a terminal. */
+export function progress(text: string, { last = false } = {}): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}${last ? '\n' : ''}`)
+}
+
+/** Writes a line about something that does not fail the command. */
+export function warn(text: string): void {
+  process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[K' : ''}odradek: ${text}\n`)
+}

@@ -1,0 +1,89 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import type { Codec } from '../../protocol/compression/index.ts'
+import { buildBatch, type RecordInput } from '../../protocol/records/build.ts'
+import { partitionOfKey } from '../../protocol/records/partitioner.ts'
+import type { NewRecord } from '../base/record-json.ts'
+import { type Client, check, type TopicMetadata } from './client.ts'
+import { progress } from './progress.ts'
+import { partitionKey, partitionText } from './topic-partitions.ts'
+
+/** Approximate size of a batch. A larger record is sent alone. */
+export const BATCH_BYTES = 256 * 1024
+/** More than the lengths, offset and timestamp of a record or header take in a batch. */
+const OVERHEAD_BYTES = 32
+/** Produce version that names topics instead of topic ids. */
+const PRODUCE_VERSION = 9
+
+interface Batch {
+  readonly topic: TopicMetadata
+  readonly partition: number
+  readonly records: RecordInput[]
+  bytes: number
+}
+
+/** Gathers records into batches, and sends the batches to their leaders in order. */
+export class RecordProducer {
+  /** Number of records that were sent. */
+  sent = 0
+  /** Approximate size of the records that wait for `flush`. */
+  heldBytes = 0
+  readonly #client: Client
+  readonly #options: { readonly acks: number; readonly codec: Codec }
+  #batches: Batch[] = []
+  /** The newest batch of each partition. */
+  readonly #open = new Map<string, Batch>()
+  #round = 0
+
+  constructor(client: Client, options: { readonly acks: number; readonly codec: Codec }) {
+    this.#client = client
+    this.#options = options
+  }
+
+  /** Without a partition, the key chooses it as in Kafka's Java client; records without a key take turns. */
+  add(topic: TopicMetadata, record: NewRecord): void {
+    const { key, value, headers, timestamp = Date.now() } = record
+    const count = topic.partitions.length
+    const partition = record.partition ?? (key ? partitionOfKey(key, count) : this.#round++ % count)
+    const bytes = [record, ...headers].reduce((sum, one) => sum + sizeOf(one), 0)
+    const name = partitionKey({ topic: topic.name, partition })
+    let batch = this.#open.get(name)
+    if (batch === undefined || batch.bytes + bytes > BATCH_BYTES) {
+      batch = { topic, partition, records: [], bytes: 0 }
+      this.#open.set(name, batch)
+      this.#batches.push(batch)
+    }
+    batch.records.push({ timestamp, key, value, headers })
+    batch.bytes += bytes
+    this.heldBytes += bytes
+  }
+
+  async flush(): Promise<void> {
+    const batches = this.#batches
+    this.#batches = []
+    this.#open.clear()
+    this.heldBytes = 0
+    for (const batch of batches) {
+      await this.#send(batch)
+      this.sent += batch.records.length
+      progress(`${this.sent} records`)
+    }
+  }
+
+  async #send({ topic, partition, records }: Batch): Promise<void> {
+    const { acks, codec } = this.#options
+    const leaderId = topic.partitions.find(({ partitionIndex }) => partitionIndex === partition)?.leaderId ?? -1
+    const leader = await this.#client.broker(leaderId)
+    const body = {
+      acks,
+      timeoutMs: this.#client.timeoutMs,
+      topicData: [{ name: topic.name, partitionData: [{ index: partition, records: buildBatch({ records, codec }) }] }],
+    }
+    if (acks === 0) return leader.sendOneWay(API_KEY.PRODUCE, body, { version: PRODUCE_VERSION })
+    const { responses } = await leader.send(API_KEY.PRODUCE, body, { version: PRODUCE_VERSION })
+    const answer = responses[0]?.partitionResponses[0]
+    check(answer?.errorCode ?? 0, partitionText({ topic: topic.name, partition }), answer?.errorMessage)
+  }
+}
+
+const sizeOf = ({ key, value }: { key: Buffer | string | null; value: Buffer | null }): number =>
+  OVERHEAD_BYTES + Buffer.byteLength(key ?? '') + (value?.length ?? 0)

@@ -1,0 +1,41 @@
+import type { HostPort } from '../base/network.ts'
+import { formatHostPort } from '../net/listener.ts'
+import type { BrokerConfig } from '../node/config/config.ts'
+import { parseAdminListener } from '../node/metrics/admin-server.ts'
+import type { Node } from '../node/node.ts'
+import { VERSION } from '../node/version.ts'
+
+/** Addresses of one node; null for what it does not serve. */
+export interface NodeAddresses {
+  readonly id: number
+  readonly bootstrap: string | null
+  readonly controls: string | null
+  readonly metrics: string | null
+}
+
+export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
+  const { nodeId, listeners, adminAddress } = node
+  const metricsAddress = adminAddress && (parseAdminListener(config['odradek.metrics.listener'] ?? '') ?? adminAddress)
+  return {
+    id: nodeId,
+    bootstrap: listeners[0] ? formatHostPort(listeners[0].advertised) : null,
+    controls: config['odradek.controls.enable'] && adminAddress ? urlOf(adminAddress) : null,
+    metrics: metricsAddress ? `${urlOf(metricsAddress)}/metrics` : null,
+  }
+}
+
+const urlOf = (address: HostPort): string => `http://${formatHostPort(address)}`
+
+/** Returns the one line that `start --owned` prints. Programs read it: fields may be added, but not changed. */
+export function readyLine(clusterId: string, nodes: readonly NodeAddresses[]): string {
+  const ready = {
+    bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,
+    controls: nodes[0]!.controls,
+    metrics: nodes[0]!.metrics,
+    clusterId,
+    nodes,
+    pid: process.pid,
+    version: VERSION,
+  }
+  return `${JSON.stringify(ready)}\n`
+}

@@ -1,0 +1,79 @@
+import t from 'tap'
+import { TestBroker } from '../api/harness.ts'
+import { runCommand } from './command.ts'
+
+t.test('produce, consume and topics', async (t) => {
+  const broker = await TestBroker.start(t, { topics: { a: { partitions: 2 }, b: { partitions: 2 }, small: {} } })
+  const odradek = (line: string, input?: string | Buffer) =>
+    runCommand([...line.split(' '), '-b', broker.broker.bootstrapServers], input)
+  const printed = async (line: string) => (await odradek(line)).stdout
+  const headers = [
+    { key: 'h', value: '/w==', valueEncoding: 'base64' },
+    { key: 'h', value: null },
+  ]
+  const first = { topic: 'a', partition: 1, offset: 0, timestamp: 1000 }
+  const exported = [
+    { ...first, key: 'AP/+', keyEncoding: 'base64', value: null, headers },
+    { ...first, offset: 1, timestamp: 3000, key: null, value: 'x\ny', headers: [] },
+  ]
+    .map((record) => `${JSON.stringify(record)}\n`)
+    .join('')
+
+  t.test('an export is imported byte for byte', async (t) => {
+    t.match(await odradek('produce --json', exported), { code: 0 })
+    t.equal(await printed('consume a -e --json --read-committed'), exported)
+    await odradek('produce b --json', Buffer.from(`\ufeff${exported}\n`.replaceAll('\n', '\r\n'), 'utf16le'))
+    t.equal(await printed('consume b -e --json'), exported.replaceAll('"topic":"a"', '"topic":"b"'))
+  })
+
+  t.test('a broken line or a missing partition is named, and nothing is written', async (t) => {
+    t.match(await odradek('produce small -J', '{"value":1}\n\n{"value"'), { code: 1, stderr: /line 3 is not JSON/ })
+    t.match(await odradek('produce small -J', exported), { code: 1, stderr: /line 1: .*no partition 1.*--repartition/ })
+    t.equal(await printed('consume small -e -f %o'), '')
+    await odradek('produce small -J --repartition', exported)
+    t.equal(await printed('consume small -e -f %o'), '01')
+  })
+
+  t.test('consume takes several topics, a format, and relative times', async (t) => {
+    t.equal(await printed('consume a b -e -f %t/%p@%o:%K,%S\\t'), 'a/1@0:3,-1\ta/1@1:-1,3\tb/1@0:3,-1\tb/1@1:-1,3\t')
+    t.equal(await printed('consume a b -e -G g -f %t'), 'aabb')
+    t.equal(await printed('consume a b -e -G g -f %t'), '')
+    t.equal(await printed('consume a --until 2000 -f %T'), '1000')
+    t.match(await odradek('consume a -e -f %z'), { code: 1, stderr: /unknown token %z/ })
+    await odradek('produce a', 'new\n')
+    t.equal(await printed('consume a -e -t -2h'), 'new\n')
+  })
+
+  t.test('text as people save it gives the records of a clean file', async (t) => {
+    const clean = 'k\tä\nl\tb\n'
+    const utf16 = Buffer.from(`\ufeff${clean}`, 'utf16le')
+    const saved = [
+      clean,
+      `\ufeff${clean}`,
+      utf16,
+      Buffer.from(utf16).swap16(),
+      clean.replaceAll('\n', '\r'),
+      `${clean}\r\n`,
+    ]
+    for (const [index, input] of saved.entries()) {
+      t.strictSame(await odradek(`produce text-${index} -K \\t`, input), { code: 0, stdout: '', stderr: '' })
+      t.equal(await printed(`consume text-${index} -e -K =`), 'k=ä\nl=b\n')
+    }
+    t.match(await odradek('produce small', utf16.subarray(2)), { code: 1, stderr: /UTF-16 text without a byte-order/ })
+  })
+
+  t.test('topics are created and deleted repeatably, and internal topics are protected', async (t) => {
+    t.match(await odradek('topics create a --if-not-exists'), { code: 0 })
+    t.match(await odradek('topics delete missing --if-exists'), { code: 0 })
+    for (const line of ['delete __consumer_offsets', 'alter __consumer_offsets --partitions 99'])
+      t.match(await odradek(`topics ${line}`), { code: 1, stderr: /loses all consumer groups.*--allow-internal/ })
+    t.match(await odradek('consume a -o 1 -o 2'), { code: 1, stderr: /--offset is given more than once/ })
+  })
+
+  t.test('the wrong entry of a plan is named', async (t) => {
+    const partitions = [0, '1'].map((partition) => ({ topic: 'a', partition, replicas: [1] }))
+    const dir = t.testdir({ 'plan.json': JSON.stringify({ partitions }) })
+    const args = ['reassign', 'start', '--file', `${dir}/plan.json`, '-b', broker.broker.bootstrapServers]
+    t.match(await runCommand(args), { code: 1, stderr: /entry 2 .*"partition" must be a whole number/ })
+  })
+})
