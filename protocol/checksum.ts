@@ -2,12 +2,9 @@ import { createRequire } from 'node:module'
 import * as zlib from 'node:zlib'
 import plainCrc32 from 'crc-32'
 import plainCrc32c from 'crc-32/crc32c.js'
-import { Crc32cFolder } from './crc32c-fold.ts'
 
 /** Below this size plain JavaScript is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 400
-/** Below this size folding saves less than it costs. */
-const FOLD_FROM_BYTES = 12 * 1024
 
 /** Continues the checksum `sofar` (0 at the start). The result may be signed or unsigned. */
 type Checksum = (bytes: Uint8Array, sofar: number) => number
@@ -34,31 +31,12 @@ function nativeChecksums(): NativeChecksums | null {
   return native
 }
 
-let folder: Crc32cFolder | null | undefined
-
-/** Returns null where WebAssembly is not available, as with `--jitless` or a limit on the address space. */
-function crc32cFolder(): Crc32cFolder | null {
-  if (folder === undefined) {
-    try {
-      folder = new Crc32cFolder()
-    } catch {
-      folder = null
-    }
-  }
-  return folder
-}
-
 /**
  * Returns the CRC-32C (Castagnoli) of `buffer[start, end)` as an unsigned 32-bit number: the checksum of v2 batches and
  * producer snapshots. `sofar` is the checksum of the preceding bytes, for data in several buffers.
  */
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)
-  const folded = bytes.length >= FOLD_FROM_BYTES ? crc32cFolder()?.fold(bytes, sofar) : undefined
-  return folded === undefined ? unfoldedCrc32c(bytes, sofar) : unfoldedCrc32c(folded, 0xffffffff)
-}
-
-function unfoldedCrc32c(bytes: Uint8Array, sofar: number): number {
   const checksums = bytes.length >= NATIVE_FROM_BYTES ? nativeChecksums() : null
   return (checksums === null ? plainCrc32c.buf(bytes, sofar) : checksums.crc32c(bytes, sofar)) >>> 0
 }
