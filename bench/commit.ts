@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
@@ -12,7 +12,9 @@ export interface BuiltCommit {
   remove(): void
 }
 
+/** @param commit a commit, or the path of a clone that is built already */
 export function buildCommit(commit: string): BuiltCommit {
+  if (existsSync(join(commit, 'dist/program'))) return { binary: resolve(commit, 'bin/odradek.js'), remove() {} }
   const dir = join(mkdtempSync(join(tmpdir(), 'odradek-commit-')), 'odradek')
   run('git', ['worktree', 'add', '--detach', dir, commit], ROOT)
   const remove = () => run('git', ['worktree', 'remove', '--force', dir], ROOT)

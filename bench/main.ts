@@ -11,10 +11,14 @@ import { fetch, produce } from './throughput.ts'
 import { transactions } from './transactions.ts'
 
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|all [options]
+       npm run bench -- start --against COMMIT [options]
+                    compares the start with that of another commit, in paired rounds
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
                     compares this build with another commit; exits with 1 if it is slower
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake; without names, writes the table of docs/performance.md
+
+  COMMIT may also be the path of a clone that is built.
 
   --json               print the result as JSON
   --rounds N           number of rounds, whose median is reported (default: 11 for start, else 5)
@@ -39,7 +43,7 @@ export interface Settings {
   seconds: number
   bootstrap: string | null
   pid: number | null
-  /** What to compare with; only for guard. */
+  /** What to compare with; only for guard and start. */
   commit: string | null
   /** Only for guard and compare; empty for all. */
   workloads: readonly string[]
@@ -62,6 +66,7 @@ const { values, positionals } = parseArgs({
     seconds: { type: 'string', default: '5' },
     bootstrap: { type: 'string' },
     pid: { type: 'string' },
+    against: { type: 'string' },
   },
 })
 
@@ -81,7 +86,7 @@ for (const verb of verbs as (keyof typeof VERBS)[]) {
     seconds: Number(values.seconds),
     bootstrap: values.bootstrap ?? null,
     pid: values.pid === undefined ? null : Number(values.pid),
-    commit: verb === 'guard' ? (words[0] ?? null) : null,
+    commit: verb === 'guard' ? (words[0] ?? null) : (values.against ?? null),
     workloads: verb === 'guard' ? words.slice(1) : words,
   })
   const report = { bench: verb, node: process.version, ...result }

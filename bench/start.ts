@@ -1,32 +1,28 @@
 import { spawnSync } from 'node:child_process'
 import { residentMiB, type StartedBroker, withBroker } from './child.ts'
+import { buildCommit } from './commit.ts'
 import { groupOffsets } from './group-offsets.ts'
 import type { Settings } from './main.ts'
-import { mediansOf, round } from './numbers.ts'
+import { median, mediansOf, round } from './numbers.ts'
 import { batchOf, produceRequest, sendOnce } from './workload.ts'
 
 const IDLE_MS = 1500
+const REQUEST = produceRequest('bench', 1, batchOf(100, 80))
+const TOPIC_ARGS = ['--topic', 'bench:1']
 
 /**
  * Measures the time from the start of the process until the broker is ready, and until it acknowledges the first
  * record, with an empty data directory, compared with `node -e 0`. Also the memory of the idle broker, and a start with
  * many committed offsets, before and after their compaction.
  */
-export async function start({ rounds }: Settings): Promise<object> {
-  const request = produceRequest('bench', 1, batchOf(100, 80))
+export async function start({ rounds, commit }: Settings): Promise<object> {
+  if (commit !== null) return startAgainst(commit, rounds)
   const rows = []
   for (let round = 0; round <= rounds; round++) {
     const nodeFrom = performance.now()
     spawnSync(process.execPath, ['-e', '0'])
     const nodeMs = performance.now() - nodeFrom
-    const measure = async ({ address, pid, readyMs, spawnedAt }: StartedBroker) => {
-      await sendOnce(address, request)
-      const firstAckMs = performance.now() - spawnedAt
-      const isLast = round === rounds
-      if (isLast) await new Promise((resolve) => setTimeout(resolve, IDLE_MS))
-      return { nodeMs, readyMs, firstAckMs, idleMiB: isLast ? residentMiB(pid) : 0 }
-    }
-    rows.push(await withBroker(measure, ['--topic', 'bench:1']))
+    rows.push({ nodeMs, ...(await withBroker(timesOf, TOPIC_ARGS)) })
   }
   // The first round only fills the page cache.
   const { nodeMs, readyMs, firstAckMs } = mediansOf(rows.slice(1))
@@ -36,7 +32,54 @@ export async function start({ rounds }: Settings): Promise<object> {
     firstAckMs: round(firstAckMs, 1),
     readyRatio: round(readyMs / nodeMs, 2),
     firstAckRatio: round(firstAckMs / nodeMs, 2),
-    idleMiB: round(rows.at(-1)!.idleMiB, 1),
+    idleMiB: round(await withBroker(idleMiB, TOPIC_ARGS), 1),
     groupOffsets: await groupOffsets(),
   }
+}
+
+/** Returns this build's figures over those of another commit: the medians of the ratios within each round. */
+async function startAgainst(commit: string, rounds: number): Promise<object> {
+  const other = buildCommit(commit)
+  try {
+    const binaries = { own: undefined, other: other.binary }
+    const pairs = []
+    for (let at = 0; at <= rounds; at++) {
+      const sums = { own: { readyMs: 0, firstAckMs: 0 }, other: { readyMs: 0, firstAckMs: 0 } }
+      // In this order a machine that gets slower or faster during the round affects both alike.
+      for (const version of ['own', 'other', 'other', 'own'] as const) {
+        const { readyMs, firstAckMs } = await withBroker(timesOf, TOPIC_ARGS, binaries[version])
+        sums[version].readyMs += readyMs / 2
+        sums[version].firstAckMs += firstAckMs / 2
+      }
+      pairs.push(sums)
+    }
+    const measured = pairs.slice(1)
+    const compared = (figure: 'readyMs' | 'firstAckMs') => ({
+      own: round(median(measured.map(({ own }) => own[figure])), 1),
+      other: round(median(measured.map(({ other }) => other[figure])), 1),
+      ratio: round(median(measured.map(({ own, other }) => own[figure] / other[figure])), 2),
+    })
+    const own = await withBroker(idleMiB, TOPIC_ARGS)
+    const others = await withBroker(idleMiB, TOPIC_ARGS, other.binary)
+    return {
+      commit,
+      readyMs: compared('readyMs'),
+      firstAckMs: compared('firstAckMs'),
+      idleMiB: { own: round(own, 1), other: round(others, 1), ratio: round(own / others, 2) },
+    }
+  } finally {
+    other.remove()
+  }
+}
+
+async function timesOf({ address, readyMs, spawnedAt }: StartedBroker) {
+  await sendOnce(address, REQUEST)
+  return { readyMs, firstAckMs: performance.now() - spawnedAt }
+}
+
+/** Returns the memory of a broker that has been idle since its first record; NaN without /proc. */
+async function idleMiB(broker: StartedBroker): Promise<number> {
+  await timesOf(broker)
+  await new Promise((resolve) => setTimeout(resolve, IDLE_MS))
+  return residentMiB(broker.pid) ?? Number.NaN
 }
