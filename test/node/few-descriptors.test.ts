@@ -1,49 +1,58 @@
 import { connect, type Socket } from 'node:net'
 import t from 'tap'
-import { run, startBrokerProcess } from './broker-process.ts'
+import { PROGRAM, run, startBrokerProcess } from './broker-process.ts'
 
 const LIMIT = 256
 const API_VERSIONS_REQUEST = Buffer.from('0000000a' + '00120000' + '00000001' + 'ffff', 'hex')
 
-t.test(
-  'leaked connections under a limit of open files leave descriptors to the log',
-  {
-    skip: process.platform === 'win32' && 'no such limit',
-  },
-  async (t) => {
-    const { program, port, bootstrap } = await startBrokerProcess({
-      args: ['--data-dir', t.testdir()],
-      prefix: ['sh', '-c', `ulimit -n ${LIMIT}; exec "$0" "$@"`],
-    })
-    const leaked: Socket[] = []
-    t.teardown(() => leaked.forEach((socket) => void socket.destroy()))
-    let refused = 0
-    for (let i = 0; i < LIMIT; i++) {
-      const socket = connect({ port, host: '127.0.0.1' }).on('error', () => {})
-      leaked.push(socket)
-      // One after the other: the system hands over those beyond the backlog only a second later, or never.
-      await new Promise((resolve) => {
-        socket.on('close', () => resolve(refused++))
-        socket.on('data', resolve)
-        socket.write(API_VERSIONS_REQUEST)
-      })
-    }
-    await program.waitFor('the warning', ({ stderr }) => stderr.includes('\n'))
-    t.match(
-      program.stderr,
-      /^.* warn .*could not be accepted: \d+ connections are open, and .* 256 open files \(ulimit -n\)\n$/,
-    )
-    for (const socket of leaked.slice(0, 10)) socket.destroy()
+/** Takes the path of macOS, and fails if the broker asks for a report, which would wait for DNS. */
+const AS_MACOS = `data:text/javascript,Object.defineProperty(process, 'platform', { value: 'darwin' });
+  process.report.getReport = () => process.exit(3)`
+const COMMANDS = {
+  'on this system': [process.execPath, PROGRAM],
+  'on a system without /proc': [process.execPath, '--import', AS_MACOS, PROGRAM],
+}
+const skip = process.platform === 'win32' && 'Windows has no limit of open files'
 
-    // Each of 150 partitions has a log and two indexes, which are more files than the limit leaves.
-    t.match(await run(['topics', 'create', 'wide', '--partitions', '150', '-b', bootstrap]), { code: 0 })
-    const input = Array.from({ length: 300 }, (_, i) => `${i}:${'x'.repeat(600)}\n`).join('')
-    t.match(await run(['produce', 'wide', '-K', ':', '-b', bootstrap], { input }), { code: 0, stderr: '' })
-    const { stdout } = await run(['consume', 'wide', '-e', '-b', bootstrap])
-    t.equal(stdout.trim().split('\n').length, 300)
-    t.ok(refused > 0)
-    t.equal(program.exit, undefined)
-    program.signal('SIGTERM')
-    t.equal((await program.exited).code, 0)
-  },
-)
+for (const [system, command] of Object.entries(COMMANDS))
+  t.test(
+    `leaked connections under a limit of open files leave descriptors to the log, ${system}`,
+    { skip },
+    async (t) => {
+      const { program, port, bootstrap } = await startBrokerProcess({
+        command,
+        args: ['--data-dir', t.testdir()],
+        prefix: ['sh', '-c', `ulimit -n ${LIMIT}; exec "$0" "$@"`],
+      })
+      const leaked: Socket[] = []
+      t.teardown(() => leaked.forEach((socket) => void socket.destroy()))
+      let refused = 0
+      for (let i = 0; i < LIMIT; i++) {
+        const socket = connect({ port, host: '127.0.0.1' }).on('error', () => {})
+        leaked.push(socket)
+        // One after the other: the system hands over those beyond the backlog only a second later, or never.
+        await new Promise((resolve) => {
+          socket.on('close', () => resolve(refused++))
+          socket.on('data', resolve)
+          socket.write(API_VERSIONS_REQUEST)
+        })
+      }
+      await program.waitFor('the warning', ({ stderr }) => stderr.includes('\n'))
+      t.match(
+        program.stderr,
+        /^.* warn .*could not be accepted: \d+ connections are open, and .* 256 open files \(ulimit -n\)\n$/,
+      )
+      for (const socket of leaked.slice(0, 10)) socket.destroy()
+
+      // Each of 150 partitions has a log and two indexes, which are more files than the limit leaves.
+      t.match(await run(['topics', 'create', 'wide', '--partitions', '150', '-b', bootstrap]), { code: 0 })
+      const input = Array.from({ length: 300 }, (_, i) => `${i}:${'x'.repeat(600)}\n`).join('')
+      t.match(await run(['produce', 'wide', '-K', ':', '-b', bootstrap], { input }), { code: 0, stderr: '' })
+      const { stdout } = await run(['consume', 'wide', '-e', '-b', bootstrap])
+      t.equal(stdout.trim().split('\n').length, 300)
+      t.ok(refused > 0)
+      t.equal(program.exit, undefined)
+      program.signal('SIGTERM')
+      t.equal((await program.exited).code, 0)
+    },
+  )

@@ -1,10 +1,8 @@
+import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 
 /** Shares of the descriptor limit; the rest is for everything else, such as checkpoints. */
 const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
-
-/** Below any real limit; with fewer connections the limit need not be read. */
-const ALWAYS_ALLOWED = 100
 
 /** Number of descriptors kept in reserve, for when the process or the machine runs out of them. */
 const SPARES = 16
@@ -12,32 +10,46 @@ const REFILL_AFTER_MS = 1000
 
 let limit: number | undefined
 
-/** Returns the descriptor limit. Node raises its soft limit to the hard one. */
+/** Returns the descriptor limit; infinite if there is none or it is unknown. Node raises its soft limit to the hard one. */
 function descriptorLimit(): number {
-  if (limit !== undefined) return limit
-  if (process.platform === 'linux') {
-    limit = Number(/^Max open files\s+(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'utf8'))?.[1])
-  } else if (process.platform !== 'win32') {
-    const report = process.report.getReport() as { userLimits?: { open_files?: { soft?: number | string } } }
-    limit = Number(report.userLimits?.open_files?.soft)
-  }
-  // NaN if the limit is "unlimited" or unknown.
-  if (!limit) limit = Number.POSITIVE_INFINITY
+  limit ??= process.platform === 'win32' ? Number.POSITIVE_INFINITY : (limitInProc() ?? limitOfShell())
   return limit
 }
 
-/** Returns whether another connection would use descriptors that the logs need. */
-export function isFullOfConnections(open: number): boolean {
-  return open >= ALWAYS_ALLOWED && open >= descriptorLimit() * SHARES.connections
+function limitInProc(): number | undefined {
+  if (process.platform !== 'linux') return undefined
+  try {
+    return Number(/^Max open files\s+(\d+)/m.exec(fs.readFileSync('/proc/self/limits', 'utf8'))?.[1]) || undefined
+  } catch {
+    return undefined
+  }
 }
+
+/**
+ * Asks a shell, which inherits the limit. macOS and the BSDs have a second limit in the kernel. `process.report` is no
+ * alternative: it blocks while it looks up the name of each socket's peer.
+ */
+function limitOfShell(): number {
+  try {
+    const { stdout } = spawnSync('/bin/sh', ['-c', 'ulimit -n; sysctl -n kern.maxfilesperproc'], {
+      env: { PATH: '/usr/sbin:/sbin' },
+      encoding: 'utf8',
+    })
+    return Math.min(...(stdout?.match(/^\d+$/gm) ?? []).map(Number))
+  } catch {
+    // The permission models of Node and Deno may forbid child processes.
+    return Number.POSITIVE_INFINITY
+  }
+}
+
+/** Returns whether another connection would use descriptors that the logs need. */
+export const isFullOfConnections = (open: number): boolean => open >= descriptorLimit() * SHARES.connections
 
 export const descriptorLimitText = (): string =>
   `the limit of this process is ${descriptorLimit()} open files (ulimit -n)`
 
-/** Returns how many segment files may stay open; undefined if finding out would slow down the start. */
-export function maxSegmentFiles(): number | undefined {
-  return process.platform === 'linux' ? Math.floor(descriptorLimit() * SHARES.segmentFiles) : undefined
-}
+/** Returns how many segment files may stay open. */
+export const maxSegmentFiles = (): number => Math.floor(descriptorLimit() * SHARES.segmentFiles)
 
 const spares: number[] = []
 let refill: NodeJS.Timeout | undefined

@@ -41,9 +41,10 @@ export function tryKernelLock(fd: number): KernelLockResult {
  * pins an exact version; also, 1.6.0 crashes Node 20.
  */
 function loadBinding(): Binding | null {
-  // The Linux binary needs glibc. On musl it loads, but crashes at the first call.
-  if (process.platform === 'linux' && fs.readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')) return null
+  // The binary needs Node's libuv, and on Linux glibc. Without them it loads, and ends the process at the first call.
+  if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
+    if (process.platform === 'linux' && fs.readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')) return null
     const require = createRequire(import.meta.url)
     const root = path.dirname(require.resolve('fs-native-extensions/package'))
     const target = `${process.platform}-${process.arch}`

@@ -6,7 +6,7 @@ import { retryWhileShared } from './sharing.ts'
 /** From this size on, freeing the blocks and cached pages of a file takes long: up to 0.5 s for 1 GiB. */
 const LARGE_BYTES = 16 * 1024 * 1024
 /** Limit of removed files that wait; further ones are freed at once. */
-const MAX_WAITING = Math.min(1000, Math.floor((maxSegmentFiles() ?? 200) / 2))
+const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 
 /** Descriptors of removed files. The first one is being closed. */
 const waiting: number[] = []
@@ -50,7 +50,7 @@ function moveAside(file: string): string {
 
 function openIfLarge(file: string): number | undefined {
   // On Windows the name of an open file may stay until it is closed.
-  if (process.platform === 'win32' || waiting.length >= MAX_WAITING) return undefined
+  if (process.platform === 'win32' || waiting.length >= maxWaiting()) return undefined
   const size = fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0
   if (size < LARGE_BYTES) return undefined
   try {

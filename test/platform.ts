@@ -1,0 +1,5 @@
+// Values for tap's option `skip`: the reason on a system that lacks what a test needs, else false.
+
+const isWindows = process.platform === 'win32'
+
+export const withoutSignals = isWindows && 'on Windows a signal from another process ends a program at once'
