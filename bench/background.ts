@@ -6,6 +6,7 @@ import { API_KEY } from '../protocol/api/index.ts'
 import { buildBatch } from '../protocol/records/build.ts'
 import { type Part, residentMiB, type StartedBroker, startPart, withBroker } from './child.ts'
 import { Connection } from './connection.ts'
+import { keepingUp } from './keeping-up.ts'
 import { percentilesOf, rounded } from './latency.ts'
 import type { LoadResult } from './load.ts'
 import type { Settings } from './main.ts'
@@ -35,6 +36,7 @@ const GIGABIT_BYTES = 125 * MB
  * Measures the latency of a producer at a constant rate, and the memory of the broker: while the broker does nothing
  * else; while a consumer reads old records as fast as it can, from the page cache and from the disk; while it reads at
  * 1 Gbit/s; and while they are compacted. The first three take turns, and their percentiles are over all rounds.
+ * Then compares with Apache Kafka how well compaction keeps up with a busy producer.
  */
 export async function background({ megabytes, perSecond, rounds }: Settings): Promise<object> {
   const measure = async (broker: StartedBroker, dir: string) => {
@@ -71,7 +73,9 @@ export async function background({ megabytes, perSecond, rounds }: Settings): Pr
     await Promise.all([load.stop(), reader.stop()])
     return { perSecond, megabytes, ...phases.summary() }
   }
-  return withBroker(measure, ['-c', 'log.cleaner.backoff.ms=100', '-c', 'log.segment.bytes=104857600'])
+  const latencies = await withBroker(measure, ['-c', 'log.cleaner.backoff.ms=100', '-c', 'log.segment.bytes=104857600'])
+  const hasTools = ['java', 'mvn'].every((tool) => spawnSync(tool, ['--version']).status === 0)
+  return { ...latencies, keepingUp: hasTools ? await keepingUp() : 'needs a JDK and Maven' }
 }
 
 type Lap = Pick<LoadResult, 'latenciesMs' | 'lateMs'>

@@ -79,43 +79,6 @@ function readHeaders(cursor: Cursor, count: number): RecordHeader[] {
   return headers
 }
 
-/** Receives the key of a record in [start, end) of `bytes`, or null. Returns false to end the visit. */
-export type KeyVisitor = (
-  offset: number,
-  bytes: Buffer | null,
-  start: number,
-  end: number,
-  hasValue: boolean,
-) => boolean
-
-/**
- * Visits the keys of a v2 batch in order, without an object for each record.
- * @param body the result of `inflateRecords`, if the caller already has it
- * @returns whether all were visited
- * @throws ProtocolError INVALID_RECORD
- */
-export function visitKeys(batch: BatchView, visit: KeyVisitor, body = inflateRecords(batch)): boolean {
-  const { baseOffset, recordCount } = batch
-  const cursor = new Cursor(body, 0, body.length)
-  for (let index = 0; index < recordCount; index++) {
-    const length = cursor.varint()
-    const start = cursor.at
-    cursor.byte()
-    cursor.varlong()
-    const offset = baseOffset + cursor.varint()
-    const keyBytes = cursor.varint()
-    const keyStart = cursor.at
-    if (keyBytes > 0) cursor.skip(keyBytes)
-    const keyEnd = cursor.at
-    const hasValue = cursor.skipNullableBytes()
-    skipHeaders(cursor)
-    if (cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
-    if (!visit(offset, keyBytes < 0 ? null : body, keyStart, keyEnd, hasValue)) return false
-  }
-  ensureEnd(cursor)
-  return true
-}
-
 /** Facts needed to validate a produced batch, collected without decoding its records into objects. */
 export interface RecordScan {
   /** Largest timestamp of the records in ms; -1 if none has one. */

@@ -1,8 +1,8 @@
-import { BATCH_OVERHEAD, type BatchView, NO_LEADER_EPOCH } from '../../protocol/records/batch.ts'
-import { readMessages } from '../../protocol/records/legacy.ts'
-import { readRecords } from '../../protocol/records/record.ts'
+import { BATCH_OVERHEAD, BatchView } from '../../protocol/records/batch.ts'
+import type { RecordView } from '../../protocol/records/record-view.ts'
+import { walkRecords } from '../../protocol/records/walk.ts'
 import { lend } from '../base/slabs.ts'
-import { eachBatch, headerAt, type Reading } from './disk-reader.ts'
+import { findBatch, headerAt, type LocatedBatch, type Reading } from './disk-reader.ts'
 import { countWhile } from './index-file.ts'
 import type { OffsetPosition } from './offset-index.ts'
 import type { Segment } from './segment.ts'
@@ -122,39 +122,38 @@ export interface FoundRecord {
 /** Finds the first record with an offset of at least `from` and a timestamp of at least `timestamp` in one segment. */
 export function* findByTimestamp(segment: Segment, timestamp: number, from: number): Reading<FoundRecord | undefined> {
   const start = Math.max(segment.timeIndex.lookup(timestamp).offset, from)
-  const { position } = segment.offsetIndex.lookup(start)
-  let found: FoundRecord | undefined
-  yield* eachBatch(position, segment.writtenBytes, (batch) => {
-    if (batch.maxTimestamp >= timestamp && batch.lastOffset >= from) {
-      found = firstRecord(batch, (record) => record.timestamp >= timestamp && record.offset >= from)
-    }
-    return found === undefined
-  })
-  return found
+  let { position } = segment.offsetIndex.lookup(start)
+  const mayHold = (batch: BatchView) => batch.maxTimestamp >= timestamp && batch.lastOffset >= from
+  for (;;) {
+    const located = yield* findBatch(position, segment.writtenBytes, mayHold)
+    if (located === undefined) return undefined
+    const found = yield* firstRecord(located, (record) => record.timestamp >= timestamp && record.offset >= from)
+    if (found !== undefined) return found
+    position = located.position + located.batch.sizeInBytes
+  }
 }
 
 /** Finds the first record with the segment's largest timestamp. */
 export function* findMaxTimestamp(segment: Segment): Reading<FoundRecord | undefined> {
-  const max = segment.maxTimestamp
-  const { position } = segment.offsetIndex.lookup(max.offset)
-  let found: FoundRecord | undefined
-  yield* eachBatch(position, segment.writtenBytes, (batch) => {
-    if (batch.lastOffset < max.offset) return true
-    found = firstRecord(batch, (record) => record.timestamp === batch.maxTimestamp)
-    return false
-  })
-  return found
+  const located = yield* segment.locate(segment.maxTimestamp.offset)
+  return located && (yield* firstRecord(located, (record) => record.timestamp === located.batch.maxTimestamp))
 }
 
-function firstRecord(
-  batch: BatchView,
-  matches: (record: { offset: number; timestamp: number }) => boolean,
-): FoundRecord | undefined {
-  const leaderEpoch = batch.magic === 2 ? batch.partitionLeaderEpoch : NO_LEADER_EPOCH
-  for (const record of batch.magic === 2 ? readRecords(batch) : readMessages(batch)) {
-    if (matches(record)) return { offset: record.offset, timestamp: record.timestamp, leaderEpoch }
-  }
-  return undefined
+function* firstRecord(
+  located: LocatedBatch,
+  matches: (record: RecordView) => boolean,
+): Reading<FoundRecord | undefined> {
+  const { position } = located
+  const batch = BatchView.at(yield { position, length: located.batch.sizeInBytes })
+  let found: FoundRecord | undefined
+  const steps = walkRecords(batch, (record) => {
+    if (!matches(record)) return true
+    found = { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch }
+    return false
+  })
+  // An empty read lets the event loop serve other clients while a large batch is decompressed.
+  for (const _ of steps) yield { position, length: 0 }
+  return found
 }
 
 /**

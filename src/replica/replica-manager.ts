@@ -6,7 +6,6 @@ import type { System } from '../base/ports.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { TopicConfig } from '../log/topic-config.ts'
-import type { MetadataDelta } from '../metadata/delta.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { EMPTY_IMAGE, isActive, type MetadataImage, NO_LEADER } from '../metadata/image.ts'
 import type { LocalChanges } from '../metadata/topics-delta.ts'
@@ -186,13 +185,6 @@ export class ReplicaManager {
 
   get image(): MetadataImage {
     return this.#image
-  }
-
-  /** Applies a metadata delta. Returns the changes for this broker. */
-  apply(delta: MetadataDelta, image: MetadataImage): LocalChanges {
-    const changes = delta.topics.localChanges(this.#brokerId)
-    this.applyChanges(changes, delta.configs, image)
-    return changes
   }
 
   /**

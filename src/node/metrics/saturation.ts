@@ -52,12 +52,15 @@ export function connectionMetrics({ connections, listeners }: NetServer): Metric
   ]
 }
 
-export function diskMetrics({ dirs, environment }: LogManager, nowMs: number): Metric[] {
+export function diskMetrics({ dirs, environment, cleaner }: LogManager, nowMs: number): Metric[] {
   const { flushes } = environment
   const quantiles = QUANTILES.map((part) => ({
     value: flushes.quantile(part, nowMs),
     labels: { quantile: String(part) },
   }))
+  const { uncleanable, maxDirtyRatio, dirtyBytes } = cleaner.metrics
+  const uncleanableIn = (unit: 'partitions' | 'bytes') =>
+    dirs.map(({ path }) => ({ value: uncleanable.get(path)?.[unit] ?? 0, labels: { logDirectory: path } }))
   const offline = dirs.map(({ path, isOnline }) => ({ value: isOnline ? 0 : 1, labels: { logDirectory: path } }))
   return [
     gauge(
@@ -68,5 +71,17 @@ export function diskMetrics({ dirs, environment }: LogManager, nowMs: number): M
     gauge('kafka_log_logmanager_logdirectoryoffline', '1 if the log directory has failed.', offline),
     gauge('kafka_log_logflushstats_logflushrateandtimems', 'Ms for a flush of a log.', quantiles),
     counter('kafka_log_logflushstats_logflushrateandtimems_count', 'Flushes of logs.', flushes.count),
+    gauge(
+      'kafka_log_logcleanermanager_uncleanable_partitions_count',
+      'Logs that cannot be compacted, because a record is damaged.',
+      uncleanableIn('partitions'),
+    ),
+    gauge('kafka_log_logcleanermanager_uncleanable_bytes', 'Dirty bytes of such logs.', uncleanableIn('bytes')),
+    gauge(
+      'kafka_log_logcleanermanager_max_dirty_percent',
+      'Largest share of a log that waits for compaction.',
+      Math.floor(100 * maxDirtyRatio),
+    ),
+    gauge('odradek_log_cleaner_dirty_bytes', 'Bytes of closed segments that wait for compaction.', dirtyBytes),
   ]
 }

@@ -345,3 +345,14 @@ t.test('the share of a compaction grows with its backlog', async (t) => {
   }
   t.same([await urgencyAt(0), await urgencyAt(8 * 2 ** 20), await urgencyAt(2 ** 40)], [1, 9, 64])
 })
+
+t.test('a batch that decompresses to 140 MiB is searched by time and compacted', async (t) => {
+  const w = new LogWorld(COMPACT)
+  const value = Buffer.alloc(2 ** 20)
+  const records = Array.from({ length: 140 }, (_, i) => ({ timestamp: NOW_MS + i, key: Buffer.from('k'), value }))
+  w.log.appendAsFollower(buildBatch({ leaderEpoch: 0, codec: Codec.GZIP, level: 1, records }), { leaderEpoch: 0 })
+  w.log.write()
+  t.match(await w.log.offsetForTimestamp(NOW_MS + 135), { offset: 135 })
+  await compact(w)
+  t.match(stored(w), [{ recordCount: 1, maxTimestamp: NOW_MS + 139 }])
+})
