@@ -10,7 +10,14 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { createAcls, deleteAcls } from './acls.ts'
 import { alterClientQuotas } from './client-quotas.ts'
-import { createToken, expireToken, type NewToken, renewToken, type TokenChange } from './delegation-tokens.ts'
+import {
+  createToken,
+  expireToken,
+  type NewToken,
+  removeExpiredTokens,
+  renewToken,
+  type TokenChange,
+} from './delegation-tokens.ts'
 import type { Decision, DecisionContext } from './ports.ts'
 import { alterUserScramCredentials } from './scram-credentials.ts'
 import { kraftVersionIn, refusedKRaftVersion, type UpdateFeaturesContext, updateFeatures } from './update-features.ts'
@@ -80,6 +87,11 @@ export class ClusterSettings {
 
   expireToken(change: TokenChange, nowMs: number): Promise<number> {
     return this.#run((image, context) => expireToken(image, change, { ...context, nowMs }))
+  }
+
+  /** Resolves to true if there are more to remove. */
+  removeExpiredTokens(nowMs: number): Promise<boolean> {
+    return this.#run((image, context) => removeExpiredTokens(image, { ...context, nowMs }))
   }
 
   createAcls(request: CreateAclsRequest): Promise<Input<typeof CreateAclsResponse>> {

@@ -57,6 +57,11 @@ export const controllerConfig = configTable({
     min: 1,
     doc: 'Milliseconds after which a delegation token expires unless it is renewed.',
   }),
+  'delegation.token.expiry.check.interval.ms': long({
+    default: 3600000,
+    min: 1,
+    doc: 'Milliseconds between removals of expired delegation tokens.',
+  }),
   'delegation.token.max.lifetime.ms': long({
     default: 604800000,
     min: 1,

@@ -196,6 +196,12 @@ export class Controller {
     every(checkMs, () => this.#checkSessions(checkMs))
     every(isOnlyVoter ? 0 : config['metadata.max.idle.interval.ms'], noOp)
     every(config['unclean.leader.election.interval.ms'], elections(electUncleanly))
+    if (config['delegation.token.secret.key']) {
+      const { clock } = this.#options.system
+      every(config['delegation.token.expiry.check.interval.ms'], () =>
+        this.settings.removeExpiredTokens(clock.wallMs()),
+      )
+    }
     if (config['auto.leader.rebalance.enable']) {
       every(config['leader.imbalance.check.interval.seconds'] * 1000, elections(balanceLeaders))
     }

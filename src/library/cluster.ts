@@ -33,7 +33,7 @@ export interface ClusterSetup {
   /** `broker.rack` of nodes 1 to N. */
   readonly racks?: readonly string[]
   /** Settings for all nodes. */
-  readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file'>
+  readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'judgeToken'>
   readonly logLevel: LogLevel
   /** If set, the cluster has `controls` even without `odradek.controls.enable`, and logs their warnings here. */
   readonly controlsLogger?: Logger

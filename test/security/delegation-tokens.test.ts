@@ -74,6 +74,17 @@ t.test('each broker forwards the creation of a token with the principal of its c
   }
 })
 
+t.test('the controller removes tokens that have expired', async (t) => {
+  const broker = await startBroker({ config: { ...config, 'delegation.token.expiry.check.interval.ms': 5 } })
+  t.teardown(() => broker.stop())
+  const peer = await logIn(t, broker.port, alice)
+  const { tokenId } = await create(peer)
+  await create(peer, { maxLifetimeMs: 1 })
+  const describe = async () => (await peer.send(API_KEY.DESCRIBE_DELEGATION_TOKEN, { owners: null })).tokens
+  while ((await describe()).length > 1);
+  t.match(await describe(), [{ tokenId }])
+})
+
 t.test('without a secret key delegation tokens are disabled', async (t) => {
   const broker = await startBroker({ config: users })
   t.teardown(() => broker.stop())

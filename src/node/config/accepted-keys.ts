@@ -19,7 +19,6 @@ const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${
 const THREADS = inert('one event loop does the work of those threads')
 const TLS = inert('TLS is not served')
 const LOGINS = inert('Kerberos, assertions for OAuth and login classes are not supported')
-const DELEGATION_TOKENS = inert('delegation tokens are not served')
 const SHARE_GROUPS = inert('share groups are not served')
 const NEW_GROUPS = inert('consumer groups of KIP-848 and streams groups are not served')
 const REMOTE_STORAGE = inert('there is no remote storage')
@@ -108,8 +107,6 @@ export function acceptedKeys(): ConfigTable {
     }),
     'sasl.oauthbearer.scope.claim.name': string({ default: 'scope', ...LOGINS }),
     'sasl.server.callback.handler.class': className({ default: null, ...LOGINS }),
-
-    'delegation.token.expiry.check.interval.ms': long({ default: 3600000, min: 1, ...DELEGATION_TOKENS }),
 
     'errors.deadletterqueue.auto.create.topics.enable': boolean({
       default: false,
