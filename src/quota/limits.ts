@@ -8,7 +8,7 @@ const QUOTA_NAMES = [
   'request_percentage',
   'controller_mutation_rate',
 ] as const
-export type QuotaName = (typeof QUOTA_NAMES)[number]
+type QuotaName = (typeof QUOTA_NAMES)[number]
 
 /** One quota as it applies to a client. */
 export interface Limit {
