@@ -1,4 +1,4 @@
-import { type ConfigTable, parseValue, unknownKey } from '../base/config.ts'
+import { type ConfigTable, nearestKey, parseValue } from '../base/config.ts'
 import type { EffectiveConfig } from '../metadata/effective-config.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import type { ConfigRules } from './ports.ts'
@@ -30,7 +30,7 @@ export function configRules(
         const known = keyOf(type, name) !== undefined
         // Apache Kafka accepts unknown broker keys too: they may belong to a plug-in.
         if (!known && type === RESOURCE.BROKER) continue
-        if (!known) return unknownKey(tableOf(type), name)
+        if (!known) return unknownTopicKey(tableOf(type), name)
         const parsed = parseValue(tableOf(type), name, raw)
         if (!parsed.ok) return parsed.error
         values[name] = parsed.value
@@ -52,4 +52,10 @@ function checkTopic(table: ConfigTable, given: Readonly<Record<string, unknown>>
   const [least, most] = [value('min.compaction.lag.ms'), value('max.compaction.lag.ms')] as number[]
   if (least! > most!) return `min.compaction.lag.ms=${least} must not be greater than max.compaction.lag.ms=${most}`
   return value('remote.storage.enable') === true ? NO_REMOTE_STORAGE : undefined
+}
+
+/** Begins with Apache Kafka's text, which clients match. */
+function unknownTopicKey(table: ConfigTable, name: string): string {
+  const near = nearestKey(table, name)
+  return `Unknown topic config name: ${name}${near === undefined ? '' : `; did you mean ${near}?`}`
 }

@@ -96,7 +96,8 @@ function problemOfName(
 ): Refusal | undefined {
   if (name === METADATA_TOPIC) return new Refusal(ErrorCode.INVALID_REQUEST, `${name} cannot be created`)
   if (!access.mayCreate(name)) return new Refusal(ErrorCode.TOPIC_AUTHORIZATION_FAILED, `not allowed to create ${name}`)
-  if (image.topics.byName.has(name)) return new Refusal(ErrorCode.TOPIC_ALREADY_EXISTS, `topic ${name} already exists`)
+  if (image.topics.byName.has(name))
+    return new Refusal(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`)
   const illegal = problemOfTopicName(name)
   if (illegal !== undefined) return new Refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, illegal)
   const twin = ignoresCase ? topicInOtherCase(image, name) : undefined

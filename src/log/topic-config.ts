@@ -43,7 +43,8 @@ export const topicConfig = configTable({
     max: 17,
     synonyms: ['compression.lz4.level'],
     update: 'cluster-wide',
-    doc: 'Compression level of the broker if compression.type is lz4.',
+    inert: true,
+    doc: 'Accepted without effect: the broker has one level of lz4.',
   }),
   'compression.type': enumeration({
     default: 'producer',
@@ -176,7 +177,7 @@ export const topicConfig = configTable({
     max: MAX_ARRAY_BYTES,
     synonyms: ['max.decompressed.message.bytes'],
     update: 'cluster-wide',
-    doc: 'Size of the largest accepted batch in bytes after decompression.',
+    doc: 'Size of the largest accepted record of a compressed batch, in bytes after decompression.',
   }),
   'min.cleanable.dirty.ratio': double({
     default: 0.5,
@@ -204,7 +205,6 @@ export const topicConfig = configTable({
     default: false,
     synonyms: ['log.preallocate'],
     update: 'cluster-wide',
-    inert: true,
     doc: 'Whether a new segment file is created with its full size.',
   }),
   'remote.copy.lag.bytes': long({

@@ -96,6 +96,8 @@ t.test('CreateTopics', async (t) => {
   t.test('unknown configs and invalid values fail', async (t) => {
     const of = (name: string, value: string | null) => codeOf({ name: 'configured', configs: [{ name, value }] })
     t.equal(await of('no.such.config', '1'), ErrorCode.INVALID_CONFIG)
+    const [unknown] = await create(7, [{ name: 'hint', configs: [{ name: 'retension.ms', value: '1' }] }])
+    t.equal(unknown?.errorMessage, 'Unknown topic config name: retension.ms; did you mean retention.ms?')
     t.equal(await of('retention.ms', null), ErrorCode.INVALID_CONFIG)
     t.equal(await of('retention.ms', 'soon'), ErrorCode.INVALID_CONFIG)
     t.equal(await of('cleanup.policy', 'shred'), ErrorCode.INVALID_CONFIG)

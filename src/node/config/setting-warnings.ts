@@ -1,5 +1,6 @@
 import { type ConfigKey, type ConfigTable, nearestKey, parseValue, synonymOf } from '../../base/config.ts'
 import { topicConfig } from '../../log/topic-config.ts'
+import { parseOverrides } from '../../net/config.ts'
 import { acceptedKeys, isRemovedKey } from './accepted-keys.ts'
 import { keyOfVariable } from './config-sources.ts'
 
@@ -20,6 +21,11 @@ const KEEPS_EVERYTHING = /^log\.retention\.(ms|minutes|hours)$/
 /** Prefix of a listener's key: listener.name.<listener>.<key>, or listener.name.<listener>.<mechanism>.<key>. */
 const OF_LISTENER = /^listener\.name\.[^.]+\.([^.]+\.)?/
 
+const LISTENER_PREFIX = /^listener\.name\.[^.]+\./
+/** The keys that are read with the prefix of a listener. */
+const FOR_ONE_LISTENER =
+  /^(sasl\.|ssl\.|principal\.builder\.|connections\.max\.reauth\.ms$|max\.connection\.creation\.rate$)/
+
 /**
  * Returns a warning for each unknown key, with the nearest known one, and one warning for all keys without effect.
  *
@@ -37,10 +43,16 @@ export function settingWarnings(
   const warnings: string[] = []
   const withoutEffect: string[] = []
   for (const [name, value] of settings) {
+    if (name === 'max.connections.per.ip.overrides') warnings.push(...hostNameWarnings(name, value))
     const key = keyOf(name)
     if (key !== undefined || isRemovedKey(name)) {
       const hasEffect = key !== undefined && (!key.inert || isDefault(key, name, value))
       if (!hasEffect) withoutEffect.push(name)
+      continue
+    }
+    const prefixed = name.replace(LISTENER_PREFIX, '')
+    if (ownKey(table, prefixed) !== undefined && !FOR_ONE_LISTENER.test(prefixed)) {
+      withoutEffect.push(name)
       continue
     }
     const isForPlugin = hasPlugins || PLUGIN_PREFIXES.some((prefix) => name.startsWith(prefix))
@@ -69,6 +81,12 @@ function unknownKey(
   // Clients and other programs use KAFKA_ variables too. Only KAFKA_CFG_ is reserved for brokers.
   const isForOthers = variable !== undefined && !variable.startsWith('KAFKA_CFG_')
   return isForPlugin || isForOthers || OF_LISTENER.test(name) ? undefined : warning
+}
+
+/** An IPv6 address has a colon, and an IPv4 address only digits and dots. */
+function hostNameWarnings(key: string, overrides: string): string[] {
+  const names = [...(parseOverrides(overrides)?.keys() ?? [])].filter((host) => !/:|^[\d.]+$/.test(host))
+  return names.map((host) => `${key}: the host name ${host} has no effect here; give its IP address`)
 }
 
 const ownKey = (table: ConfigTable, name: string): ConfigKey | undefined =>

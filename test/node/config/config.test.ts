@@ -265,3 +265,14 @@ t.test('the setup of a node', async (t) => {
     t.equal(setUp({ port: 0, dataDir: '/x' }).logLevel, 'info')
   })
 })
+
+t.test('a setting without effect says so, and one with effect does not', async (t) => {
+  const warningsOf = (key: string, value: string) => resolveConfig({ file: { [key]: value } }).warnings
+  for (const key of ['listener.name.plaintext.max.connections', 'compression.lz4.level', 'log.local.retention.ms'])
+    t.strictSame(warningsOf(key, '2'), [`these settings have no effect here: ${key}`])
+  t.strictSame(warningsOf('max.connections.per.ip.overrides', '127.0.0.1:5,::1:5,db:5'), [
+    'max.connections.per.ip.overrides: the host name db has no effect here; give its IP address',
+  ])
+  t.strictSame(warningsOf('log.preallocate', 'true'), [])
+  t.strictSame(warningsOf('listener.name.plaintext.max.connection.creation.rate', '5'), [])
+})

@@ -1,0 +1,86 @@
+import { Session } from 'node:inspector/promises'
+import fc from 'fast-check'
+import t from 'tap'
+import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
+import { arraysOf, extremeRequest, KNOWN, type Shape } from './extreme-requests.ts'
+import { batchOf, requestBytes, SERVED, TestBroker } from './harness.ts'
+
+const SHORT = 60
+const LONG = 600
+/** Ten times the elements may cost this many times as much; quadratic work would cost a hundred times. */
+const MAX_GROWTH = 25
+/** Calls of work in the background that may fall into a measurement. */
+const NOISE_CALLS = 30_000
+
+const served = Object.entries(SERVED).map(([key, versions]) => ({ api: apiByKey(Number(key) as ApiKey), versions }))
+
+/** Returns the size of the response; 0 if the broker has closed the connection. */
+async function send(broker: TestBroker, key: ApiKey, version: number, shape: Shape): Promise<number> {
+  const wire = await broker.connect()
+  wire.write(requestBytes(key, version, extremeRequest(apiByKey(key).request, version, shape) as never))
+  const frame = await wire.frame().catch(() => undefined)
+  wire.close()
+  return frame?.length ?? 0
+}
+
+const ensureTopic = (broker: TestBroker) =>
+  broker.send(API_KEY.CREATE_TOPICS, 7, {
+    topics: [{ name: KNOWN, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
+  })
+
+const CONFIG = {
+  'auto.create.topics.enable': false,
+  'offsets.topic.num.partitions': 1,
+  'transaction.state.log.num.partitions': 1,
+}
+
+t.test('extreme numbers in any request leave the broker serving', async (t) => {
+  const broker = await TestBroker.start(t, { config: CONFIG })
+  const choices = fc.sample(fc.nat(), 50_000)
+  const choose = (count: number) => choices.pop()! % count
+  for (const { api, versions } of served) {
+    await ensureTopic(broker)
+    for (let round = 0; round < 8; round++)
+      await send(broker, api.key, versions[0] + choose(versions[1] - versions[0] + 1), { choose })
+    t.ok(await broker.isResponding(), api.name)
+  }
+  await broker.createTopic('afterwards')
+  t.equal((await broker.produce('afterwards', 0, batchOf(['value']))).errorCode, 0)
+})
+
+t.test('work and response grow linearly with each array of each request', async (t) => {
+  const broker = await TestBroker.start(t, { config: CONFIG })
+  for (const keyType of [0, 1]) await broker.send(API_KEY.FIND_COORDINATOR, 4, { keyType, coordinatorKeys: [KNOWN] })
+  const session = new Session()
+  session.connect()
+  t.teardown(() => session.disconnect())
+  await session.post('Profiler.enable')
+  await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
+
+  /** Returns the function calls in the broker's code since the last call. */
+  async function calls(): Promise<number> {
+    const { result } = await session.post('Profiler.takePreciseCoverage')
+    const own = result.filter(({ url }) => url.includes('/dist/src/'))
+    return own.flatMap(({ functions }) => functions).reduce((sum, { ranges }) => sum + ranges[0]!.count, 0)
+  }
+
+  for (const { api, versions } of served) {
+    for (const longArray of arraysOf(api.request.struct, versions[1])) {
+      for (const isDistinct of [false, true]) {
+        await ensureTopic(broker)
+        await calls()
+        const measure = async (length: number) => ({
+          bytes: await send(broker, api.key, versions[1], { longArray, length, isDistinct }),
+          calls: await calls(),
+        })
+        const short = await measure(SHORT)
+        const long = await measure(LONG)
+        const isLinear = long.calls <= short.calls * MAX_GROWTH + NOISE_CALLS && long.bytes <= short.bytes * MAX_GROWTH
+        t.ok(
+          short.calls > 0 && isLinear,
+          `${api.name} ${longArray}, distinct ${isDistinct}: ${JSON.stringify([short, long])}`,
+        )
+      }
+    }
+  }
+})
