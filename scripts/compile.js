@@ -4,13 +4,15 @@ import { dirname } from 'node:path'
 import { transform } from 'esbuild'
 import { filesIn, modifiedMs } from './freshness.js'
 
-const FOLDERS = ['protocol', 'src', 'test', 'bench']
+/** The folders that the package is made of. */
+export const PACKAGED = ['protocol', 'src']
+const FOLDERS = [...PACKAGED, 'test', 'bench']
 const RELATIVE_IMPORT = /((?:\bfrom |\bimport |\bimport\()"\.[^"]*)\.ts"/g
 
 const outputOf = (source) => `dist/${source.slice(0, -'.ts'.length)}.js`
 
-export async function compile() {
-  const sources = FOLDERS.flatMap(filesIn).filter((file) => file.endsWith('.ts'))
+export async function compile(folders = FOLDERS) {
+  const sources = folders.flatMap(filesIn).filter((file) => file.endsWith('.ts'))
   await Promise.all(sources.filter((source) => modifiedMs(source) >= modifiedMs(outputOf(source))).map(compileFile))
   for (const output of FOLDERS.flatMap((folder) => filesIn(`dist/${folder}`))) {
     if (!existsSync(output.replace(/^dist\/(.*)\.js(\.map)?$/, '$1.ts'))) rmSync(output)

@@ -1,12 +1,17 @@
-// Runs before `npm start` and `npm test`: installs the packages, if they changed since the last time.
+// Runs before the scripts that a fresh clone offers: installs the packages, if they changed since the last time.
+// Without the argument `test` a fresh clone gets only those that a build needs, a fifth of all.
 // Without install scripts: the broker needs none, and they would fail on a machine without a compiler.
 import { spawnSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { modifiedMs } from './freshness.js'
 
-function run(command, args, what) {
+const QUIET = ['--ignore-scripts', '--no-audit', '--no-fund']
+const BUILD_TOOL = /^(esbuild|typescript|@types\/.*)$/
+
+function run(command, args, what, cwd) {
   process.stderr.write(`${what} ...\n`)
   const { status } = spawnSync(command, args, {
+    cwd,
     stdio: ['ignore', 'ignore', 'inherit'],
     shell: process.platform === 'win32',
   })
@@ -16,12 +21,30 @@ function run(command, args, what) {
   }
 }
 
-if (modifiedMs('node_modules/.package-lock.json') < modifiedMs('package-lock.json')) {
-  run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'], 'installing')
+/** npm cannot install a part of the devDependencies, so it gets a shorter package.json with the same lock file. */
+function installForBuild() {
+  const folder = 'dist/install'
+  const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
+  const tools = Object.entries(manifest.devDependencies).filter(([name]) => BUILD_TOOL.test(name))
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(`${folder}/package.json`, JSON.stringify({ ...manifest, devDependencies: Object.fromEntries(tools) }))
+  copyFileSync('package-lock.json', `${folder}/package-lock.json`)
+  run('npm', ['install', '--include=dev', '--prefix=.', ...QUIET], 'installing', folder)
+  rmSync('node_modules', { recursive: true, force: true })
+  renameSync(`${folder}/node_modules`, 'node_modules')
+  rmSync(folder, { recursive: true })
 }
+
+const isForTests = process.argv[2] === 'test'
+const hasTestTools = existsSync('node_modules/tap')
+const isOutdated = modifiedMs('node_modules/.package-lock.json') < modifiedMs('package-lock.json')
+
+if (isOutdated ? isForTests || hasTestTools : isForTests && !hasTestTools) run('npm', ['ci', ...QUIET], 'installing')
+else if (isOutdated) installForBuild()
+
 // tap must be built with the plugins that .taprc selects.
 if (
-  process.argv[2] === 'test' &&
+  isForTests &&
   modifiedMs('node_modules/.tap-built') < Math.max(modifiedMs('.taprc'), modifiedMs('node_modules/.package-lock.json'))
 ) {
   run('npx', ['tap', 'build'], 'preparing tap')

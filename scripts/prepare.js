@@ -1,7 +1,8 @@
-// npm runs this after `npm install` in a clone, and when it installs the repository from a git URL. Builds dist/.
-import { existsSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+// npm runs this when it installs the repository from a git URL. Builds what the package needs.
+import { bundle } from './bundle.js'
+import { compile, PACKAGED } from './compile.js'
+import { declarations } from './declarations.js'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
-// Not possible after `npm ci --omit=dev`, which installs no compiler, and not needed in a published package.
-if (existsSync(`${root}/src`) && existsSync(`${root}/node_modules/typescript`)) await import('./build.js')
+await compile(PACKAGED)
+await bundle()
+declarations()

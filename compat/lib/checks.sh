@@ -1,0 +1,34 @@
+# Shared by the suites that are shell scripts.
+
+# Keeps downloaded programs between runs.
+tools=${ODRADEK_TOOLS:-${XDG_CACHE_HOME:-$HOME/.cache}/odradek}
+passed=0 failed=0 skipped=0
+
+# check WHAT COMMAND...: runs a program or a function, and prints its output if it fails.
+check() {
+  local what=$1 output
+  shift
+  if output=$("$@" 2>&1 </dev/null); then
+    passed=$((passed + 1)) && echo "ok - $what"
+  else
+    failed=$((failed + 1)) && printf 'not ok - %s\n%s\n' "$what" "$output"
+    return 1
+  fi
+}
+
+# skip WHAT REASON
+skip() { skipped=$((skipped + 1)) && echo "ok - $1 # SKIP $2"; }
+
+# conda FOLDER ARGUMENTS...: installs programs of conda-forge into $tools/FOLDER, once.
+conda() {
+  local folder=$tools/$1
+  shift
+  [ -f "$folder/installed" ] || { rm -rf "$folder" && micromamba create -qy -p "$folder" -c conda-forge "$@" && touch "$folder/installed"; }
+}
+has_conda() { command -v micromamba >/dev/null; }
+without_conda='needs micromamba: https://mamba.readthedocs.io'
+
+totals() {
+  echo "$passed passed, $failed failed, $skipped skipped"
+  [ "$failed" = 0 ]
+}

@@ -1,0 +1,69 @@
+// `npm run release`: makes what users install, from the files of this clone. Nothing is published or pushed.
+// dist/release gets the tarball, which needs no build and has no scripts. The branch `release` gets the same files.
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import './prepare.js'
+
+const OUT = resolve('dist/release')
+const STAGE = join(OUT, 'package')
+const BRANCH = 'refs/heads/release'
+const DOCUMENTS = ['README.md', 'CHANGELOG.md', 'LICENSE']
+
+const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
+
+rmSync(OUT, { recursive: true, force: true })
+stage()
+console.log(pack())
+if (existsSync('.git')) console.log(`branch release: ${commit()}`)
+rmSync(STAGE, { recursive: true })
+
+function stage() {
+  mkdirSync(STAGE, { recursive: true })
+  // The compile cache fits only this machine's Node.
+  const filter = (file) => !file.endsWith('.cache')
+  for (const file of [...manifest.files, ...DOCUMENTS]) cpSync(file, join(STAGE, file), { recursive: true, filter })
+  const { scripts, devDependencies, private: isPrivate, ...released } = manifest
+  const files = [...manifest.files, 'CHANGELOG.md']
+  writeFileSync(join(STAGE, 'package.json'), `${JSON.stringify({ ...released, files }, null, 2)}\n`)
+}
+
+/** Returns the path of the tarball. */
+function pack() {
+  const name = execFileSync('npm', ['pack', '--silent', '--pack-destination', '..'], {
+    cwd: STAGE,
+    encoding: 'utf8',
+    shell: process.platform === 'win32',
+  })
+  return join(OUT, name.trim())
+}
+
+/** Commits the staged files to the branch, without touching the index or the files of the clone. Returns the commit. */
+function commit() {
+  const index = join(OUT, 'index')
+  const git = (args, env) =>
+    execFileSync('git', args, { encoding: 'utf8', env: { ...process.env, GIT_INDEX_FILE: index, ...env } }).trim()
+  const staged = ['--git-dir', git(['rev-parse', '--absolute-git-dir']), '--work-tree', STAGE, '-C', STAGE]
+  git([...staged, 'add', '--all', '--force'])
+  git([...staged, 'update-index', '--chmod=+x', manifest.bin.odradek])
+  const tree = git(['write-tree'])
+  rmSync(index)
+
+  // Lock files name commits of this branch, so each release keeps the earlier ones as its ancestors.
+  const refs = git(['for-each-ref', '--format=%(objectname) %(tree)', BRANCH, 'refs/remotes/origin/release'])
+  const earlier = [...new Set(refs.split('\n').filter(Boolean))].map((line) => line.split(' '))
+  const [source, name, email] = git(['log', '-1', '--format=%h%n%cn%n%ce']).split('\n')
+  const identity = {
+    GIT_AUTHOR_NAME: name,
+    GIT_AUTHOR_EMAIL: email,
+    GIT_COMMITTER_NAME: name,
+    GIT_COMMITTER_EMAIL: email,
+  }
+  const parents = earlier.flatMap(([id]) => ['-p', id])
+  const id =
+    earlier.length === 1 && earlier[0][1] === tree
+      ? earlier[0][0]
+      : git(['commit-tree', tree, ...parents, '-m', `Release ${manifest.version}, built from ${source}`], identity)
+  git(['update-ref', BRANCH, id])
+  return id
+}
