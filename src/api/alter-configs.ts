@@ -57,7 +57,9 @@ export function checkedByBroker<R extends Resource>(
   const outcomes = new Map<R, Outcome>()
   for (const resource of request.resources) {
     const twice = times.get(keyOf(resource))! > 1
-    const problem = twice ? 'The request contains this resource more than once.' : problemOf(services, resource)
+    const problem = twice
+      ? 'The request contains this resource more than once.'
+      : (problemOf(services, resource) ?? problemOfTls(services, context, resource, apiKey === undefined))
     const isLogger = resource.resourceType === BROKER_LOGGER && apiKey === API_KEY.INCREMENTAL_ALTER_CONFIGS
     if (problem !== undefined) outcomes.set(resource, { errorCode: INVALID_REQUEST, errorMessage: problem })
     else if (isLogger) outcomes.set(resource, changeLevels(services, context, resource, request.validateOnly))
@@ -114,6 +116,17 @@ function problemOf(services: Services, resource: Resource): string | undefined {
     default:
       return withoutConfiguration(resource).errorMessage
   }
+}
+
+/** Files are read only for a client that may alter the broker. The controller refuses the others. */
+function problemOfTls(services: Services, context: RequestContext, resource: Resource, replacesAll: boolean) {
+  const { resourceType, resourceName, configs } = resource
+  if (resourceType !== RESOURCE.BROKER || resourceName === '') return undefined
+  if (!replacesAll && !configs.some(({ name }) => name.includes('ssl.'))) return undefined
+  if (refusalOfConfigs(services, context, 'ALTER_CONFIGS')(resource) !== NONE) return undefined
+  const kept = new Map(replacesAll ? [] : services.image().configs.of(resourceType, resourceName))
+  for (const { name, configOperation } of configs) if (configOperation === OPERATION.DELETE) kept.delete(name)
+  return services.problemOfTls?.(new Map([...kept, ...setBy(resource)]))
 }
 
 const withoutConfiguration = ({ resourceType }: Resource) => ({

@@ -50,6 +50,8 @@ export interface Services {
     ConfigOf<typeof groupConfig> &
     ConfigOf<typeof transactionConfig>
   readonly configs: EffectiveConfig
+  /** Reads the TLS stores that these dynamic configs of this node name, and returns why they cannot be used. */
+  problemOfTls?(dynamic: ReadonlyMap<string, string>): string | undefined
   readonly clock: System['clock']
   readonly logger: Logger
   /** Faults that a test has asked for; undefined outside of tests. */

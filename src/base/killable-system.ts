@@ -1,5 +1,5 @@
 import { type Disk, DiskError, type DiskFile } from './disk.ts'
-import type { HostPort, Listening, Network, Socket, SocketHandlers } from './network.ts'
+import type { Handshake, HostPort, Listening, Network, Socket, SocketHandlers } from './network.ts'
 import type { System } from './ports.ts'
 import type { Timer, Timers } from './time.ts'
 
@@ -183,6 +183,10 @@ class KillableSocket implements Socket {
         if (this.#isAlive()) onClose(error)
       },
     })
+  }
+
+  onHandshake(done: (outcome: Handshake) => void): void {
+    this.#socket.onHandshake?.((outcome) => this.#isAlive() && done(outcome))
   }
 
   write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {

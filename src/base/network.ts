@@ -8,7 +8,7 @@ export interface Network {
    */
   listen(address: HostPort, onSocket: (socket: Socket) => void, options?: ListenOptions): Promise<Listening>
   /** Rejects with a NetworkError if the peer cannot be reached within `timeoutMs`. */
-  connect(address: HostPort, options: { timeoutMs: number }): Promise<Socket>
+  connect(address: HostPort, options: ConnectOptions): Promise<Socket>
 }
 
 export interface ListenOptions {
@@ -16,7 +16,43 @@ export interface ListenOptions {
   backlog?: number
   /** Called if a connection could not be accepted (EMFILE and others); the listener continues. */
   onError?: (error: NetworkError) => void
+  tls?: TlsServer | undefined
 }
+
+export interface ConnectOptions {
+  timeoutMs: number
+  /** A failed handshake is a NetworkError ETLS. */
+  tls?: TlsClient | undefined
+}
+
+export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
+
+/** Key and certificates, in PEM, and choices of one side of a connection. Immutable: a change makes a new object. */
+export interface TlsContext {
+  readonly key: string | undefined
+  readonly chain: string | undefined
+  /** Undefined: the public CAs. */
+  readonly trusted: readonly string[] | undefined
+  readonly versions: readonly [oldest: TlsVersion, newest: TlsVersion]
+  /** By OpenSSL's names. Empty: the defaults. */
+  readonly ciphers: readonly string[]
+}
+
+/** TLS of a listener; read anew for each connection. */
+export interface TlsServer {
+  context(): TlsContext
+  readonly clientAuth: 'required' | 'requested' | 'none'
+  /** Limit for a handshake, from its first byte. */
+  readonly timeoutMs: number
+}
+
+export interface TlsClient {
+  context(): TlsContext
+  readonly checksHostName: boolean
+}
+
+/** Outcome of an accepted handshake: the client's verified certificate in DER, or why the connection closes. */
+export type Handshake = { readonly certificate: Buffer | undefined } | { readonly problem: string }
 
 export interface HostPort {
   host: string
@@ -34,6 +70,8 @@ export interface Socket {
   readonly remote: HostPort
   readonly local: HostPort
   handle(handlers: SocketHandlers): void
+  /** On a listener with TLS: `done` is called before the first `onData`. The handshake begins with `handle`. */
+  onHandshake?(done: (outcome: Handshake) => void): void
   /**
    * Queues all chunks as one gathered write. They must not change until `onTaken`, which is called when the operating
    * system has taken all of them, perhaps during this call, and never if that fails. Returns false if the peer reads

@@ -55,11 +55,11 @@ const namesIn = (path: string): string[] => [...path.matchAll(/\{(\w+)\}/g)].map
 const kebab = (name: string): string => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
 /** Accepts a port alone, as --controls does, and the start of a URL. */
-const hostAndPort = (at: string): string =>
+const originOf = (at: string): string =>
   at
-    .replace(/^http:\/\//, '')
     .replace(/\/$/, '')
     .replace(/^\d+$/, 'localhost:$&')
+    .replace(/^(?!https?:\/\/)/, 'http://')
 
 /** Sends the request, and prints the response. */
 async function ask({ method, path, query, body }: Route, args: ControlArguments): Promise<void> {
@@ -69,7 +69,7 @@ async function ask({ method, path, query, body }: Route, args: ControlArguments)
   if (empty !== undefined) throw new CommandError(`The ${kebab(empty)} must not be empty.`)
   const filled = path.replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(String(args[name])))
   const search = new URLSearchParams(given(query) as Record<string, string>)
-  const url = `http://${hostAndPort(args.at)}${filled}${search.size > 0 ? `?${search}` : ''}`
+  const url = `${originOf(args.at)}${filled}${search.size > 0 ? `?${search}` : ''}`
   const headers = args.token === undefined ? {} : { authorization: `Bearer ${args.token}` }
   const sent = body && { body: JSON.stringify(given(body)) }
   const response = await fetch(url, { method, headers, ...sent }).catch(() => {

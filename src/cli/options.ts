@@ -1,7 +1,7 @@
 import { createSystem } from '../base/system/create-system.ts'
 import type { ClientSecurity } from '../net/connector.ts'
 import { readPropertiesFile } from '../node/config/config.ts'
-import { clientLogin } from '../node/sasl.ts'
+import { clientSecurity } from '../node/connectors.ts'
 import { CommandError } from './command-error.ts'
 import { parseDuration } from './times.ts'
 
@@ -19,7 +19,7 @@ export const bootstrapServer = {
   },
   'command-config': {
     type: 'string',
-    describe: 'client properties: security.protocol, sasl.mechanism, sasl.jaas.config',
+    describe: 'client properties: security.protocol, ssl.*, sasl.mechanism, sasl.jaas.config',
   },
   timeout: {
     type: 'string',
@@ -43,11 +43,11 @@ export interface BootstrapArguments {
  * Replaces `args.bootstrapServer` by a `Bootstrap` made of the options above. Errors in the properties file are
  * reported before a connection is opened.
  */
-export function readBootstrap(args: Record<string, unknown>): void {
+export async function readBootstrap(args: Record<string, unknown>): Promise<void> {
   const { bootstrapServer: servers, commandConfig, timeout } = args
   if (typeof servers !== 'string') return
   const file = typeof commandConfig === 'string' ? readPropertiesFile(commandConfig) : {}
-  const security = { login: clientLogin(file, createSystem().random) }
+  const security = await clientSecurity(createSystem(), file)
   args.bootstrapServer = { servers, security, timeoutMs: timeoutOf(timeout) } satisfies Bootstrap
 }
 

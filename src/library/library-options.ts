@@ -2,8 +2,8 @@ import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../base/logger.ts'
 import { nearestName } from '../base/nearest-name.ts'
 import { seededTopic } from '../instruments/seeds.ts'
-import { formatHostPort } from '../net/listener.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
+import { adminUrl } from '../node/metrics/admin-server.ts'
 import type { Config, Topics } from './option-types.ts'
 
 const MAX_PORT = 65_535
@@ -33,7 +33,7 @@ export function controlsSettings(port: number | undefined): Record<string, strin
 }
 
 export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>
-  address && `http://${formatHostPort(address)}`
+  address && adminUrl(address)
 
 /** Refuses unknown options, so that a misspelt option is not ignored. @throws ConfigError */
 export function checkOptions(owner: string, options: object, known: readonly string[]): void {

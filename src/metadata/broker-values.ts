@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { type ConfigTable, parseValue } from '../base/config.ts'
+import { type ConfigKey, type ConfigTable, parseValue } from '../base/config.ts'
 
 /** Sizes of thread pools. One change may at most double or halve them, as in Apache Kafka. */
 const THREAD_COUNTS = new Set([
@@ -23,10 +23,16 @@ const SAME_AS_RETENTION = -2
 export const CORDONED_LOG_DIRS = 'cordoned.log.dirs'
 
 /**
- * Prefix of the keys of one listener. They take effect only at startup; a credential set here would be stored for
- * nothing.
+ * Prefix of the keys of one listener. Except for those of TLS they take effect only at startup; a credential set here
+ * would be stored for nothing.
  */
 const LISTENER_PREFIX = 'listener.name.'
+
+/** Returns the key of TLS that a name with the prefix of a listener stands for. */
+export function tlsKeyOfListener(table: ConfigTable, name: string): string | undefined {
+  const key = /^listener\.name\.[^.]+\.(ssl\..+)$/.exec(name)?.[1]
+  return key !== undefined && Object.hasOwn(table, key) ? key : undefined
+}
 
 /**
  * Returns what is wrong with config values for running brokers (KIP-226); undefined if they are valid. Unknown keys are
@@ -43,20 +49,27 @@ export function problemOfBrokerValues(
 ): string | undefined {
   const after = { ...current }
   for (const [name, raw] of wanted) {
-    const key = Object.hasOwn(table, name) ? table[name]! : undefined
-    const isFixed =
-      key === undefined ? name.startsWith(LISTENER_PREFIX) : key.update === 'read-only' || key.needsRestart
-    if (isFixed)
-      return `${name} cannot be changed while the broker runs: set it in the configuration of the broker and restart it.`
+    const keyName = tlsKeyOfListener(table, name) ?? name
+    const key = Object.hasOwn(table, keyName) ? table[keyName]! : undefined
+    const fixed = whyFixed(name, key)
+    if (fixed !== undefined) return `${name} cannot be changed while the broker runs: ${fixed}.`
     if (key === undefined) continue
     if (forAll && key.update === 'per-broker') return `${name} cannot be set for all brokers: set it for one broker id.`
-    const parsed = parseValue(table, name, raw)
+    const parsed = parseValue(table, keyName, raw)
     if (!parsed.ok) return parsed.error
     const problem = problemOfChange(name, parsed.value, current)
     if (problem !== undefined) return `${name}=${raw}: ${problem}`
     after[name] = parsed.value
   }
   return problemOfCombination(after)
+}
+
+/** Returns what to do instead, for a key that cannot be changed at runtime. */
+function whyFixed(name: string, key: ConfigKey | undefined): string | undefined {
+  const ofListener = name.startsWith(LISTENER_PREFIX)
+  if (key?.needsRestart && name.startsWith('ssl.')) return `set ${LISTENER_PREFIX}<listener>.${name}`
+  const isFixed = key === undefined ? ofListener : key.update === 'read-only' || (key.needsRestart && !ofListener)
+  return isFixed ? 'set it in the configuration of the broker and restart it' : undefined
 }
 
 function problemOfChange(

@@ -8,7 +8,7 @@ import {
   parseValue,
   synonymOf,
 } from '../base/config.ts'
-import { problemOfBrokerValues } from './broker-values.ts'
+import { problemOfBrokerValues, tlsKeyOfListener } from './broker-values.ts'
 import { clientMetricsKeys, problemOfClientMetrics } from './client-metrics.ts'
 import { groupKeys, problemOfGroupConfig } from './group-config.ts'
 import { type MetadataImage, RESOURCE } from './image.ts'
@@ -165,10 +165,17 @@ export class EffectiveConfig {
       const synonyms = this.#synonyms(image, name, [name, ...key.synonyms.map((synonym) => synonymOf(synonym).key)])
       return [entry(name, key, key.format(values[name]), synonyms, key.update === 'read-only')]
     })
+    const others: string[] = []
+    for (const [name, value] of own) {
+      const key = this.#allKeys()[tlsKeyOfListener(this.#allKeys(), name) ?? '']
+      const synonyms = [{ name, value: key?.sensitive ? null : value, source: CONFIG_SOURCE.DYNAMIC_BROKER }]
+      if (key === undefined) others.push(name)
+      else known.push(entry(name, key, value, synonyms, false))
+    }
     const rest = [...defaults.keys()].filter((name) => !own.has(name))
     return [
       ...known,
-      ...this.#unknown(own.keys(), CONFIG_SOURCE.DYNAMIC_BROKER),
+      ...this.#unknown(others, CONFIG_SOURCE.DYNAMIC_BROKER),
       ...this.#unknown(rest, CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER),
     ]
   }

@@ -2,7 +2,7 @@ import type { HostPort } from '../base/network.ts'
 import { Peer, type PeerOptions } from './peer.ts'
 
 /** What a listener asks of its clients. Empty for PLAINTEXT. */
-export type ClientSecurity = Pick<PeerOptions, 'login'>
+export type ClientSecurity = Pick<PeerOptions, 'login' | 'tls' | 'onRefused'>
 
 export type ConnectOptions = Omit<PeerOptions, 'system' | 'address' | keyof ClientSecurity>
 

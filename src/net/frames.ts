@@ -218,6 +218,6 @@ function describeSize(size: number, maxBytes: number, key: string | undefined): 
   bytes.writeInt32BE(size)
   const limit = `a frame of ${size} bytes; the limit is ${maxBytes}${key === undefined ? '' : ` (${key})`}`
   if (/^(GET|POST|PUT|HEAD|OPTI) ?$/.test(bytes.toString('latin1'))) return `${limit}: this looks like HTTP`
-  if (bytes[0] === 0x16 && bytes[1] === 0x03) return `${limit}: this looks like TLS, which is not supported here`
+  if (bytes[0] === 0x16 && bytes[1] === 0x03) return `${limit}: this looks like TLS, which this listener does not use`
   return size < 0 ? `a frame of negative size ${size}` : limit
 }

@@ -3,6 +3,9 @@ import type { HostPort } from '../base/network.ts'
 export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const
 export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number]
 
+export const usesTls = (protocol: SecurityProtocol): boolean => protocol.endsWith('SSL')
+export const usesSasl = (protocol: SecurityProtocol): boolean => protocol.startsWith('SASL')
+
 /** Parsed entry of `listeners`. */
 export interface ListenerSpec {
   /** Upper case, as in Apache Kafka. */

@@ -4,7 +4,7 @@ import { DecodeError, ErrorCode, errorName } from '../../protocol/errors.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from '../../protocol/header.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
-import { type HostPort, NetworkError, type Socket } from '../base/network.ts'
+import { type HostPort, NetworkError, type Socket, type TlsClient } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { NODE_SOFTWARE_NAME } from '../base/request.ts'
 import { release, type SlabPool } from '../base/slabs.ts'
@@ -21,6 +21,9 @@ const MAX_BYTES_UNSENT = 4 * 1024 * 1024
 /** Maximum number of waiting requests; further ones fail. */
 const MAX_WAITING = 10_000
 const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
+/** The alert with which a TLS listener answers a client without TLS. */
+const TLS_ALERT_START = 0x1503
+const TLS_ALERT_BYTES = 7
 /** Part of the SASL session lifetime after which this client authenticates again (KIP-368). */
 const REAUTHENTICATE_AFTER = 0.85
 
@@ -32,6 +35,9 @@ export interface PeerOptions {
   software?: { name: string; version: string }
   /** Credentials for a listener with SASL. */
   login?: SaslClientAuthenticator | undefined
+  tls?: TlsClient | undefined
+  /** Called when TLS or authentication has failed; the connection fails as well. */
+  onRefused?(reason: string): void
   /** Memory for large responses. With it, the bytes in a response are valid until the next `send`, unless held. */
   slabs?: SlabPool
   connectTimeoutMs?: number
@@ -42,7 +48,7 @@ export interface PeerOptions {
 /**
  * Failure of a connection or request. `code` is that of the operating system, or ECLOSED (connection closed), ETIMEDOUT
  * (no response in time), EVERSION (no common API version), EPROTOCOL (invalid response), EOVERLOAD (too many waiting
- * requests), or EAUTH (authentication failed, of this client or of the server).
+ * requests), ETLS, or EAUTH (authentication failed, of this client or of the server).
  */
 export class PeerError extends NetworkError {
   override name = 'PeerError'
@@ -90,9 +96,9 @@ export class Peer {
     const { system, address, connectTimeoutMs = 10_000 } = options
     let socket: Socket
     try {
-      socket = await system.network.connect(address, { timeoutMs: connectTimeoutMs })
+      socket = await system.network.connect(address, { timeoutMs: connectTimeoutMs, tls: options.tls })
     } catch (error) {
-      throw error instanceof NetworkError ? unreachable(address, error) : error
+      throw reported(options, error instanceof NetworkError ? unreachable(address, error) : error)
     }
     const peer = new Peer(options, socket)
     try {
@@ -100,7 +106,7 @@ export class Peer {
       if (options.login !== undefined) await peer.#authenticate(options.login)
     } catch (error) {
       peer.close()
-      throw error
+      throw reported(options, error)
     }
     return peer
   }
@@ -120,7 +126,11 @@ export class Peer {
         this.#fail(
           error === undefined
             ? new PeerError('ECLOSED', `${where} closed the connection`)
-            : new PeerError('ECLOSED', `the connection to ${where} failed: ${error.message}`, error),
+            : new PeerError(
+                isOfTls(error) ? 'ETLS' : 'ECLOSED',
+                `the connection to ${where} failed: ${error.message}`,
+                error,
+              ),
         )
       },
     })
@@ -229,7 +239,7 @@ export class Peer {
       if (error instanceof PeerError) throw error
       const where = formatHostPort(this.address)
       const reason = `cannot authenticate to ${where}: ${(error as Error).message}`
-      login.onRefused?.(reason)
+      this.#options.onRefused?.(reason)
       throw new PeerError('EAUTH', reason, error as Error)
     }
     this.#authenticating = false
@@ -339,6 +349,12 @@ export class Peer {
 
   #receive(chunk: Buffer): void {
     if (this.#closed !== undefined) return
+    if (this.versions.size === 0 && chunk.length === TLS_ALERT_BYTES && chunk.readUInt16BE(0) === TLS_ALERT_START) {
+      this.#socket.destroy()
+      const where = formatHostPort(this.address)
+      this.#fail(new PeerError('ETLS', `${where} uses TLS; connect with the security protocol SSL or SASL_SSL`))
+      return
+    }
     this.#frames.push(chunk)
     try {
       for (let frame = this.#frames.take(); frame !== undefined; frame = this.#frames.take()) this.#answer(frame)
@@ -373,7 +389,8 @@ export class Peer {
 
   #invalid(what: string, cause?: Error): PeerError {
     const where = formatHostPort(this.address)
-    return new PeerError('EPROTOCOL', `${where} sent ${what}; is it a Kafka broker, without TLS?`, cause)
+    const question = this.#options.tls === undefined ? 'is it a Kafka broker, without TLS?' : 'is it a Kafka broker?'
+    return new PeerError('EPROTOCOL', `${where} sent ${what}; ${question}`, cause)
   }
 
   #fail(error: PeerError): void {
@@ -385,6 +402,13 @@ export class Peer {
     for (const { reject } of this.#waiting.splice(0)) reject(error)
     for (const hook of this.#closeHooks.splice(0)) hook()
   }
+}
+
+const isOfTls = (error: unknown): error is NetworkError => error instanceof NetworkError && error.code === 'ETLS'
+
+function reported({ onRefused }: PeerOptions, error: unknown): unknown {
+  if (isOfTls(error)) onRefused?.(error.message)
+  return error
 }
 
 function unreachable(address: HostPort, error: NetworkError): PeerError {

@@ -10,8 +10,6 @@ export interface SaslClientAuthenticator {
   begin(): SaslClientExchange
   /** Advice for the user if the listener does not use SASL. Default: advice for client properties. */
   readonly adviceWithoutSasl?: string
-  /** Called when authentication has failed; the connection attempt fails as well. */
-  onRefused?(reason: string): void
 }
 
 interface SaslClientExchange {
@@ -48,7 +46,10 @@ export async function authenticate(send: SendRequest, login: SaslClientAuthentic
 }
 
 function refusal(
-  { mechanism, adviceWithoutSasl = 'remove security.protocol=SASL_PLAINTEXT' }: SaslClientAuthenticator,
+  {
+    mechanism,
+    adviceWithoutSasl = 'remove security.protocol=SASL_PLAINTEXT, or use SSL in place of SASL_SSL',
+  }: SaslClientAuthenticator,
   { errorCode, mechanisms }: { errorCode: number; mechanisms: string[] },
 ): string {
   if (errorCode === ErrorCode.UNSUPPORTED_SASL_MECHANISM)

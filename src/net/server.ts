@@ -1,6 +1,14 @@
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
+import { assert } from '../base/assert.ts'
 import type { Logger } from '../base/logger.ts'
-import { type HostPort, type Listening, NetworkError, type Socket } from '../base/network.ts'
+import {
+  type Handshake,
+  type HostPort,
+  type Listening,
+  NetworkError,
+  type Socket,
+  type TlsServer,
+} from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import type { Authenticator, Dispatch } from '../base/request.ts'
 import type { SlabPool } from '../base/slabs.ts'
@@ -9,7 +17,7 @@ import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
 import { RequestBudget, UnsentBytes } from './budget.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
 import { Connection } from './connection.ts'
-import { formatHostPort, isWildcard, type ListenerSpec, type SecurityProtocol } from './listener.ts'
+import { formatHostPort, isWildcard, type ListenerSpec, type SecurityProtocol, usesSasl, usesTls } from './listener.ts'
 
 /** Attempts to find a port that is free on both loopback addresses. */
 const MAX_PORT_TRIES = 20
@@ -23,6 +31,12 @@ const MAX_CLIENT_TEXT = 300
 /** Maximum number of checks for idle connections within connections.max.idle.ms. */
 const IDLE_CHECKS = 64
 
+export interface ListenerTls {
+  readonly server: TlsServer
+  /** Returns the principal of a client with this certificate, or why it has none. */
+  principalOf(certificate: Buffer | undefined): Readonly<DefaultPrincipalData> | string
+}
+
 export interface NetServerOptions {
   system: Pick<System, 'network' | 'clock' | 'timers'>
   logger: Logger
@@ -35,6 +49,8 @@ export interface NetServerOptions {
   dispatch: Dispatch
   /** Creates the authenticator of a connection; undefined for listeners without SASL. */
   authenticator?(listener: string): Authenticator | undefined
+  /** Returns undefined for listeners without TLS. */
+  tls?(listener: string): ListenerTls | undefined
   pipelined(apiKey: number): boolean
   /** As in ConnectionOptions. Default: false. */
   reusesRequestBuffer?(apiKey: number): boolean
@@ -165,13 +181,9 @@ export class NetServer {
 
   async #openListener(spec: ListenerSpec): Promise<OpenListener> {
     const { name, securityProtocol } = spec
-    const isAuthenticated = securityProtocol === 'SASL_PLAINTEXT' && this.#options.authenticator !== undefined
-    if (securityProtocol !== 'PLAINTEXT' && !isAuthenticated) {
-      throw new NetworkError(
-        'EPROTONOSUPPORT',
-        `listener ${name}: ${securityProtocol} is not supported yet; use PLAINTEXT or SASL_PLAINTEXT`,
-      )
-    }
+    const { authenticator, tls } = this.#options
+    assert(!usesSasl(securityProtocol) || authenticator !== undefined, `listener ${name} lacks its SASL settings`)
+    assert(!usesTls(securityProtocol) || tls?.(name) !== undefined, `listener ${name} lacks its TLS settings`)
     const bound = spec.host === 'localhost' ? await this.#bindLoopback(spec) : [await this.#bind(spec, spec)]
     const port = bound[0]!.port
     const host = isWildcard(spec.host) ? this.#options.hostName : spec.host
@@ -210,6 +222,7 @@ export class NetServer {
         { host: address.host, port: address.port },
         (socket) => (this.#throttle ? this.#throttle.offer(socket, spec.name) : this.#accept(socket, spec.name)),
         {
+          tls: this.#options.tls?.(spec.name)?.server,
           backlog: this.#config['socket.listen.backlog.size'],
           onError: (error) => this.#warn(`a connection could not be accepted: ${error.message}`),
         },
@@ -271,8 +284,22 @@ export class NetServer {
     const { host } = connection.remote
     this.#perAddress.set(host, (this.#perAddress.get(host) ?? 0) + 1)
     this.#connections.add(connection)
+    socket.onHandshake?.((outcome) => this.#secured(connection, outcome))
     connection.start()
     if (this.#idleTimer === undefined) this.#checkIdleIn(this.#config['connections.max.idle.ms'])
+  }
+
+  #secured(connection: Connection, outcome: Handshake): void {
+    const principal =
+      'problem' in outcome
+        ? `TLS handshake failed: ${outcome.problem}`
+        : this.#options.tls!(connection.listener)!.principalOf(outcome.certificate)
+    if (typeof principal !== 'string') {
+      connection.principal = principal
+      return
+    }
+    this.#problem(connection, principal, undefined)
+    connection.close()
   }
 
   #forget(connection: Connection): void {

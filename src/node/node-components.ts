@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { Services } from '../api/services.ts'
 import { assert } from '../base/assert.ts'
 import { SUPPORTED_FEATURES } from '../metadata/features.ts'
+import { RESOURCE, resourceKey } from '../metadata/image.ts'
 import type { MetadataLoader } from '../metadata/loader.ts'
 import type { MetadataQuorum } from '../quorum/metadata-quorum.ts'
 import { ClientQuotas } from '../quota/client-quotas.ts'
@@ -60,6 +61,7 @@ export function createComponents(resources: NodeResources): NodeComponents {
     })
   })
 
+  const nodeName = String(live.values['node.id'])
   const client: ControllerClient = new ControllerClient(resources, watch, (key, body) => {
     assert(controller !== undefined, 'a node without the controller role leads the quorum')
     return controller.call(key, body)
@@ -72,6 +74,8 @@ export function createComponents(resources: NodeResources): NodeComponents {
   const connectionRates = connectionRatesOf(resources)
   broker?.server.limitAcceptRates(connectionRates)
   loader.subscribe((delta, image) => {
+    if (resources.tls !== undefined && delta.configs.has(resourceKey(RESOURCE.BROKER, nodeName)))
+      resources.tls.apply(image.configs.of(RESOURCE.BROKER, nodeName), !isCaughtUp)
     if (live.apply(delta, image)) broker?.reconfigured()
   })
   return { logs, quorum, loader, watch, measurements, events, quotas, connectionRates, client, controller, broker }
@@ -95,7 +99,7 @@ interface Parts {
 }
 
 /** Returns the services for API handlers. Those of the broker role are not used on controller listeners. */
-function servicesOf({ system, setup, live, logger, logs, quorum }: NodeResources, parts: Parts): Services {
+function servicesOf({ system, setup, live, logger, logs, quorum, tls }: NodeResources, parts: Parts): Services {
   const { values, effective } = live
   const { features = SUPPORTED_FEATURES } = setup
   const { client } = parts
@@ -112,6 +116,7 @@ function servicesOf({ system, setup, live, logger, logs, quorum }: NodeResources
     clusterId: logs.clusterId!,
     config: values,
     configs: effective,
+    problemOfTls: (dynamic) => tls?.problemOf(dynamic),
     clock: system.clock,
     timers: system.timers,
     logger,

@@ -7,7 +7,8 @@ import type { SaslServer } from '../security/sasl-server.ts'
 import type { NodeListeners } from './config/listeners.ts'
 import type { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
-import type { NodeConnectors } from './sasl.ts'
+import type { NodeConnectors } from './connectors.ts'
+import type { NodeTls } from './tls.ts'
 
 /** Log directories, metadata quorum and bound controller listeners: opened before the broker and controller parts. */
 export interface NodeResources {
@@ -18,6 +19,8 @@ export interface NodeResources {
   readonly listeners: NodeListeners
   /** Undefined if no listener uses SASL. */
   readonly saslServer: SaslServer | undefined
+  /** Undefined if no listener uses TLS. */
+  readonly tls: NodeTls | undefined
   readonly connectors: NodeConnectors
   readonly logs: LogManager
   readonly quorum: MetadataQuorum

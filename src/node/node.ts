@@ -17,12 +17,15 @@ import { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
 import { warnUnlessSuper } from './config/super-nodes.ts'
 import { withTestDefaults } from './config/test-defaults.ts'
+import { tlsUses } from './config/tls-uses.ts'
+import { type NodeConnectors, nodeConnectors } from './connectors.ts'
 import type { OpenAdmin } from './hooks.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { quorumPeers } from './quorum-peers.ts'
-import { type NodeConnectors, type NodeSasl, nodeConnectors, nodeSasl, saslServer } from './sasl.ts'
+import { type NodeSasl, nodeSasl, saslServer } from './sasl.ts'
 import { metadataDirOf, SeparateMetadataDir } from './storage/data-dirs.ts'
+import type { NodeTls } from './tls.ts'
 
 /** How long a node whose disks have failed still answers requests with the error, before it halts. */
 const DISKS_FAILED_MS = 1000
@@ -49,6 +52,7 @@ export class Node {
   readonly #live: LiveConfig
   #listeners: NodeListeners | undefined
   #sasl: NodeSasl | undefined
+  #tls: NodeTls | undefined
   #connectors: NodeConnectors | undefined
   #saslServer: SaslServer | undefined
   #logs: LogManager | undefined
@@ -128,7 +132,8 @@ export class Node {
     this.#listeners = nodeListeners(this.#setup.config.values)
     const sasl = nodeSasl(this.#setup.config, this.#listeners, !this.hasOtherNodes)
     this.#sasl = sasl
-    this.#connectors = nodeConnectors(this.#system, sasl, this.#logger)
+    this.#tls = await this.#openTls(this.#listeners)
+    this.#connectors = nodeConnectors(this.#system, this.#listeners, { sasl, tls: this.#tls, logger: this.#logger })
     this.#saslServer = saslServer(this.#system, sasl, () => this.#quorum?.loader.image, this.#logger)
     const metadataDir = metadataDirOf(this.#setup)
     ensureDirSupported(this.#system.disk, metadataDir)
@@ -139,6 +144,7 @@ export class Node {
       config: this.#live.values,
       clock: this.#system.clock,
       hooks: this.#setup.hooks,
+      tls: this.#tls,
       components: () => this.#components,
       status: () => (this.#stopping || this.#isBrokerStopped ? 'stopping' : this.#serves ? 'ok' : 'starting'),
     })
@@ -152,6 +158,7 @@ export class Node {
       principal: ANONYMOUS,
       dispatch: (request) => this.#controllerDispatch!(request),
       authenticator: (listener) => this.#saslServer?.authenticator(listener),
+      tls: (listener) => this.#tls?.listener(listener),
       pipelined: () => false,
     })
     await this.#controllerServer.open()
@@ -174,7 +181,12 @@ export class Node {
   async #start(voters: readonly string[] | undefined): Promise<void> {
     const logs = this.#logs!
     const hasOtherNodes = this.hasOtherNodes || (voters !== undefined && voters.length > 1)
-    if (hasOtherNodes) warnUnlessSuper(this.#setup.config.values, this.#sasl!, this.#logger)
+    if (hasOtherNodes)
+      warnUnlessSuper(this.#setup.config.values, this.#listeners!, {
+        sasl: this.#sasl!,
+        tls: this.#tls,
+        logger: this.#logger,
+      })
     this.#quorum = this.#openQuorum(logs, voters)
     const components = createComponents({
       system: this.#system,
@@ -183,6 +195,7 @@ export class Node {
       logger: this.#logger,
       listeners: this.#listeners!,
       saslServer: this.#saslServer,
+      tls: this.#tls,
       connectors: this.#connectors!,
       logs,
       quorum: this.#quorum,
@@ -244,6 +257,7 @@ export class Node {
     if (this.#stopping) return
     this.#stopping = true
     this.#failing?.cancel()
+    this.#tls?.close()
     await this.stopBroker()
     const components = this.#components
     this.#components = undefined
@@ -269,6 +283,15 @@ export class Node {
     const admin = this.#admin
     this.#admin = undefined
     return admin?.close() ?? Promise.resolve()
+  }
+
+  async #openTls(listeners: NodeListeners): Promise<NodeTls | undefined> {
+    const { values, given, ofListeners } = this.#setup.config
+    const uses = tlsUses(values, listeners, this.hasOtherNodes)
+    if (uses.length === 0) return undefined
+    const { NodeTls } = await import('./tls.ts')
+    const logger = this.#logger.child({}, 'odradek.net')
+    return new NodeTls({ system: this.#system, logger, given: new Map([...given, ...ofListeners]), uses })
   }
 
   async #openLogs(): Promise<LogManager> {

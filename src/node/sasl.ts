@@ -9,8 +9,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { RecordValue } from '../metadata/record.ts'
 import { SCRAM_NUMBER } from '../metadata/scram.ts'
 import { scramKey } from '../metadata/security-delta.ts'
-import { Connector } from '../net/connector.ts'
-import { SECURITY_PROTOCOLS, securityProtocolOf } from '../net/listener.ts'
+import { securityProtocolOf, usesSasl } from '../net/listener.ts'
 import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
 import { OAuthBearerClient } from '../security/oauth/client.ts'
 import { judgeOf } from '../security/oauth/judges.ts'
@@ -32,9 +31,6 @@ import { ConfigError } from './config/config.ts'
 import type { NodeListeners } from './config/listeners.ts'
 import type { NodeSetup } from './config/options.ts'
 
-/** Interval of the warning that another node rejects this one. */
-const REFUSALS_MS = 10_000
-
 /** The SASL settings of a node: for its listeners, and for its own connections to other nodes. */
 export interface NodeSasl {
   /** SASL settings by listener name. Listeners without SASL are left out. */
@@ -44,12 +40,6 @@ export interface NodeSasl {
   readonly toControllers: OwnCredentials | undefined
   /** delegation.token.secret.key */
   readonly tokenSecret?: string | null
-}
-
-/** Open this node's connections to the inter-broker listener and to the controller listener of other nodes. */
-export interface NodeConnectors {
-  readonly toBrokers: Connector
-  readonly toControllers: Connector
 }
 
 /**
@@ -62,10 +52,10 @@ export function nodeSasl(
   alone: boolean,
 ): NodeSasl {
   const source: SaslSource = { values, given: ofListeners, judgeToken }
-  const usesSasl = (name: string) =>
-    name !== '' && securityProtocolOf(values['listener.security.protocol.map'], name) === 'SASL_PLAINTEXT'
+  const hasSasl = (name: string) =>
+    name !== '' && usesSasl(securityProtocolOf(values['listener.security.protocol.map'], name))
   const credentialsFor = (listener: string | undefined, key: MechanismKey, isNeeded: boolean) => {
-    if (listener === undefined || !usesSasl(listener)) return undefined
+    if (listener === undefined || !hasSasl(listener)) return undefined
     let credentials: OwnCredentials
     try {
       credentials = ownCredentials(source, listener, key)
@@ -81,7 +71,7 @@ export function nodeSasl(
   const settings = new Map<string, SaslSettings>()
   try {
     for (const { name, securityProtocol } of [...clients, ...controllers])
-      if (securityProtocol === 'SASL_PLAINTEXT') settings.set(name, saslSettings(source, name))
+      if (usesSasl(securityProtocol)) settings.set(name, saslSettings(source, name))
     return {
       listeners: settings,
       tokenSecret: values['delegation.token.secret.key'],
@@ -138,53 +128,18 @@ export function saslServer(
   })
 }
 
-export function nodeConnectors(system: System, { toBrokers, toControllers }: NodeSasl, logger: Logger): NodeConnectors {
-  const login = (credentials: OwnCredentials | undefined): SaslClientAuthenticator | undefined => {
-    if (credentials === undefined) return undefined
-    const authenticator = clientOf(credentials, system.random, system.clock)
-    return {
-      mechanism: authenticator.mechanism,
-      adviceWithoutSasl: 'check listener.security.protocol.map on both nodes',
-      begin: () => authenticator.begin(),
-      onRefused: warnOccasionally(system, logger),
-    }
-  }
-  return {
-    toBrokers: new Connector(system, { login: login(toBrokers) }),
-    toControllers: new Connector(system, { login: login(toControllers) }),
-  }
+/** Returns how this node authenticates to other nodes. */
+export function nodeLogin({ random, clock }: System, credentials: OwnCredentials): SaslClientAuthenticator {
+  return Object.assign(clientOf(credentials, random, clock), {
+    adviceWithoutSasl: 'check listener.security.protocol.map on both nodes',
+  })
 }
 
 const clientOf = (credentials: OwnCredentials, random: Random, clock: Clock): SaslClientAuthenticator =>
   'origin' in credentials ? new OAuthBearerClient(credentials, clock, readUrl) : saslClient(credentials, random)
 
-/** Limits how often a warning is logged: connections to other nodes are retried many times a second. */
-function warnOccasionally({ clock }: System, logger: Logger): (reason: string) => void {
-  let loggedMs = Number.NEGATIVE_INFINITY
-  return (reason) => {
-    const nowMs = clock.monotonicMs()
-    if (nowMs - loggedMs < REFUSALS_MS) return
-    loggedMs = nowMs
-    logger.warn(reason)
-  }
-}
-
-/**
- * Returns how a client authenticates, from the properties that Apache Kafka's tools take as --command-config; undefined
- * for PLAINTEXT. Ignores keys that do not concern authentication. Throws ConfigError.
- */
-export function clientLogin(
-  properties: Readonly<Record<string, string>>,
-  random: Random,
-): SaslClientAuthenticator | undefined {
-  const protocol = (properties['security.protocol'] ?? 'PLAINTEXT').trim().toUpperCase()
-  if (protocol === 'PLAINTEXT') return undefined
-  if (protocol !== 'SASL_PLAINTEXT') {
-    const known = (SECURITY_PROTOCOLS as readonly string[]).includes(protocol)
-    throw new ConfigError(
-      `security.protocol=${protocol} ${known ? 'is not supported' : 'does not exist'}: use PLAINTEXT or SASL_PLAINTEXT.`,
-    )
-  }
+/** Returns how a client with these properties authenticates. Throws ConfigError. */
+export function clientLogin(properties: Readonly<Record<string, string>>, random: Random): SaslClientAuthenticator {
   try {
     return clientOf(clientCredentials(properties), random, systemClock)
   } catch (cause) {

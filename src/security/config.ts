@@ -17,7 +17,7 @@ export const securityConfig = configTable({
     default: ['GSSAPI'],
     update: 'per-broker',
     needsRestart: true,
-    doc: 'SASL mechanisms of SASL_PLAINTEXT listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER.',
+    doc: 'SASL mechanisms of SASL_PLAINTEXT and SASL_SSL listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER.',
   }),
   'sasl.mechanism.inter.broker.protocol': string({
     default: 'GSSAPI',

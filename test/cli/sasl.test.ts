@@ -71,7 +71,7 @@ t.test('storage format --add-scram creates a user, and commands authenticate as 
     'a client that does not authenticate is refused',
   )
   for (const [properties, stderr] of [
-    [{ 'security.protocol': 'SASL_SSL' }, /security.protocol=SASL_SSL is not supported/],
+    [{ 'security.protocol': 'TLS' }, /security.protocol=TLS does not exist/],
     [{ 'sasl.mechanism': 'GSSAPI' }, /sasl.mechanism=GSSAPI is not supported; use one of PLAIN, /],
     [{ 'sasl.mechanism': undefined }, /sasl.mechanism is missing, and its default GSSAPI is not supported; use /],
     [{ 'sasl.mechanism': 'PLAIN' }, /needs org.apache.kafka.common.security.plain.PlainLoginModule/],

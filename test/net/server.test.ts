@@ -138,7 +138,7 @@ t.test('other bind errors are explained', async (t) => {
   await t.rejects(openFailing('EINVAL', '127.0.0.1'), {
     message: 'listener PLAINTEXT cannot listen on 127.0.0.1:0: listen EINVAL',
   })
-  await t.rejects(realServer([{ ...spec, securityProtocol: 'SSL' }]), { message: /SSL is not supported yet/ })
+  await t.rejects(realServer([{ ...spec, securityProtocol: 'SSL' }]), { message: /lacks its TLS settings/ })
 })
 
 t.test('another port is tried if the chosen one is in use on ::1', async (t) => {

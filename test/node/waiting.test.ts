@@ -48,7 +48,8 @@ t.test('a node warns if super.users lacks its principal at other nodes', async (
     const { values } = setUp({ flags, dataDir: '/data' }).config
     const sasl = { listeners: new Map(), toBrokers: { mechanism: 'PLAIN', user: 'node', password: '' } }
     const logger: Logger = { ...silentLogger, warn: (message) => warnings.push(message) }
-    warnUnlessSuper(values, { ...sasl, toControllers: undefined }, logger)
+    const listeners = { clients: [], controllers: [], interBroker: 'A', controller: 'B' }
+    warnUnlessSuper(values, listeners, { sasl: { ...sasl, toControllers: undefined }, tls: undefined, logger })
     return warnings
   }
   const authorizer = { 'authorizer.class.name': STANDARD_AUTHORIZER }

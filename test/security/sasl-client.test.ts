@@ -66,8 +66,8 @@ async function world({ maxReauthMs = 0, mechanisms = ['PLAIN', ...SCRAM] as stri
           hooks.onBegin()
           return login.begin()
         },
-        onRefused: (reason) => void refusals.push(reason),
       },
+      onRefused: (reason) => void refusals.push(reason),
     })
     connecting.catch(() => {})
     await made.time.run(200)

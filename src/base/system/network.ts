@@ -1,21 +1,19 @@
 import net from 'node:net'
 import {
+  type ConnectOptions,
   type HostPort,
   type Listening,
   type ListenOptions,
   type Network,
   NetworkError,
   type Socket,
-  type SocketHandlers,
+  type TlsServer,
 } from '../network.ts'
 import { descriptorLimitText, isFullOfConnections } from './descriptors.ts'
 import { portHolder } from './port-holder.ts'
+import { networkError, ReadTarget, SystemSocket } from './socket.ts'
 import { descriptorOf, provesHandleAccess, withOnread } from './socket-handle.ts'
-import { SocketWriter } from './socket-writer.ts'
-import { noteReceived, stepBytes } from './steps.ts'
 
-/** Number of sockets that have begun to read. */
-let readers = 0
 /** Number of open accepted connections of this process. */
 let connections = 0
 /** Time of the last refusal for lack of descriptors. */
@@ -38,15 +36,16 @@ export class SystemNetwork implements Network {
   async listen(
     { host, port }: HostPort,
     onSocket: (socket: Socket) => void,
-    { backlog = 511, onError }: ListenOptions = {},
+    { backlog = 511, onError, tls }: ListenOptions = {},
   ): Promise<Listening> {
     this.#proof ??= this.#prove()
     this.#usesHandles = await this.#proof
+    const adopt = tls === undefined ? (socket: net.Socket) => this.#adopt(socket) : await this.#adopterWith(tls)
     return new Promise((resolve, reject) => {
       const server = net.createServer({ noDelay: true, keepAlive: true, pauseOnConnect: true })
       server.on('connection', (socket) => {
         if (isFullOfConnections(connections)) refuse(socket, onError)
-        else onSocket(this.#adopt(socket))
+        else onSocket(adopt(socket))
       })
       server.once('error', (error: NodeJS.ErrnoException) => {
         const holder = error.code === 'EADDRINUSE' ? portHolder(port) : undefined
@@ -63,7 +62,9 @@ export class SystemNetwork implements Network {
     })
   }
 
-  connect({ host, port }: HostPort, { timeoutMs }: { timeoutMs: number }): Promise<Socket> {
+  connect({ host, port }: HostPort, { timeoutMs, tls }: ConnectOptions): Promise<Socket> {
+    if (tls !== undefined)
+      return import('./tls.ts').then(({ connectTls }) => connectTls({ host, port }, timeoutMs, tls))
     return new Promise((resolve, reject) => {
       const readTarget = READS_IN_PLACE ? new ReadTarget() : undefined
       const socket = net.connect({
@@ -90,16 +91,28 @@ export class SystemNetwork implements Network {
     })
   }
 
+  async #adopterWith(server: TlsServer): Promise<(accepted: net.Socket) => Socket> {
+    const { AcceptedTlsSocket } = await import('./tls.ts')
+    return (accepted) => {
+      count(accepted)
+      return new AcceptedTlsSocket(accepted, server, this.#usesHandles ? descriptorOf(accepted) : undefined)
+    }
+  }
+
   #adopt(accepted: net.Socket): SystemSocket {
     const readTarget = this.#usesHandles ? new ReadTarget() : undefined
     const socket = readTarget === undefined ? accepted : withOnread(accepted, readTarget)
-    connections++
-    socket.once('close', () => connections--)
+    count(socket)
     return new SystemSocket(socket, readTarget, this.#usesHandles ? descriptorOf(socket) : undefined)
   }
 }
 
 export const systemNetwork: Network = new SystemNetwork(async () => READS_IN_PLACE && provesHandleAccess())
+
+function count(socket: net.Socket): void {
+  connections++
+  socket.once('close', () => connections--)
+}
 
 /** Closes a connection whose descriptor the logs may need. */
 function refuse(socket: net.Socket, onError: ListenOptions['onError']): void {
@@ -112,30 +125,6 @@ function refuse(socket: net.Socket, onError: ListenOptions['onError']): void {
 
 /** On Windows a read starts before data is available, so each socket would need its own buffer. */
 const READS_IN_PLACE = process.platform !== 'win32'
-/** Takes the five requests of 16 KiB that a Java producer has in flight, in one read. */
-const SCRATCH_BYTES = 96 * 1024
-let scratch: Buffer | undefined
-
-/**
- * Receives data through the `onread` option of net.Socket, without which each read allocates 64 KiB. Data goes to the
- * receiver's buffer if it has one, else to a buffer shared by all sockets, which is only valid during the call.
- */
-class ReadTarget {
-  handlers: Pick<SocketHandlers, 'onData' | 'space'> | undefined
-  paused = false
-
-  readonly buffer = (): Buffer => {
-    scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES)
-    return this.handlers?.space?.() ?? scratch
-  }
-
-  readonly callback = (bytes: number, into: Uint8Array): boolean => {
-    this.handlers!.onData((into as Buffer).subarray(0, bytes))
-    // A `resume` in progress when the socket was paused restarts reading; false stops it here.
-    return !this.paused
-  }
-}
-
 class SystemListening implements Listening {
   readonly bound: HostPort
   readonly #server: net.Server
@@ -151,87 +140,4 @@ class SystemListening implements Listening {
     this.#server.close()
     return Promise.resolve()
   }
-}
-
-class SystemSocket implements Socket {
-  readonly remote: HostPort
-  readonly local: HostPort
-  readonly #socket: net.Socket
-  readonly #writer: SocketWriter
-  readonly #readTarget: ReadTarget | undefined
-  #error: Error | undefined
-
-  /**
-   * @param readTarget the `onread` option of the socket
-   * @param fd see `SocketWriter`
-   */
-  constructor(socket: net.Socket, readTarget?: ReadTarget, fd?: number) {
-    this.#socket = socket
-    this.#writer = new SocketWriter(socket, stepBytes, fd)
-    this.#readTarget = readTarget
-    this.remote = { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 }
-    this.local = { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 }
-    // Without a listener an error would be thrown; 'close' follows and reports it.
-    socket.on('error', (error) => {
-      this.#error = networkError(error)
-    })
-  }
-
-  handle(handlers: SocketHandlers): void {
-    const socket = this.#socket
-    if (socket.destroyed) {
-      setImmediate(() => handlers.onClose(this.#error))
-      return
-    }
-    const reader = ++readers
-    const onData = (chunk: Buffer) => {
-      noteReceived(reader, this.#writer.isBulk)
-      handlers.onData(chunk)
-    }
-    if (this.#readTarget === undefined) socket.on('data', onData)
-    else this.#readTarget.handlers = { onData, space: () => handlers.space?.() }
-    this.#writer.onDrain = () => handlers.onDrain()
-    socket.on('drain', () => handlers.onDrain())
-    // The peer sends no more data; queued data is still sent to it.
-    socket.on('end', () => this.end())
-    socket.on('close', () => handlers.onClose(this.#error))
-    socket.resume()
-  }
-
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
-    return this.#writer.write(chunks, onTaken)
-  }
-
-  get queuedBytes(): number {
-    return this.#writer.queuedBytes
-  }
-
-  pause(): void {
-    if (this.#readTarget !== undefined) this.#readTarget.paused = true
-    this.#socket.pause()
-  }
-
-  resume(): void {
-    if (this.#readTarget !== undefined) this.#readTarget.paused = false
-    this.#socket.resume()
-  }
-
-  end(): void {
-    this.#writer.end()
-  }
-
-  destroy(): void {
-    this.#socket.destroy()
-  }
-}
-
-/** Converts the ::ffff:1.2.3.4 of IPv4 peers on a dual-stack listener to 1.2.3.4, as users and ACLs write it. */
-function plainHost(address: string | undefined): string {
-  if (address === undefined) return ''
-  return address.startsWith('::ffff:') && net.isIPv4(address.slice(7)) ? address.slice(7) : address
-}
-
-function networkError(error: Error, holder?: string): NetworkError {
-  if (error instanceof NetworkError) return error
-  return new NetworkError((error as NodeJS.ErrnoException).code ?? 'EUNKNOWN', error.message, error, holder)
 }

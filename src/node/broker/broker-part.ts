@@ -358,6 +358,7 @@ export class BrokerPart {
       principal: ANONYMOUS,
       dispatch: isMeasured ? measurements.requests.measured(dispatch) : dispatch,
       authenticator: (listener) => saslServer?.authenticator(listener),
+      tls: (listener) => this.#resources.tls?.listener(listener),
       pipelined: api.pipelined,
       reusesRequestBuffer: api.reusesRequestBuffer,
       slabs: logs.environment.slabs,

@@ -4,7 +4,6 @@ import {
   className,
   configTable,
   double,
-  enumeration,
   int,
   LONG_MAX,
   list,
@@ -17,7 +16,7 @@ import {
 /** Returns the properties that all keys without effect share. */
 const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${why}.` }) as const
 const THREADS = inert('one event loop does the work of those threads')
-const TLS = inert('TLS is not served')
+const TLS = inert('TLS is that of OpenSSL, not of a Java provider')
 const LOGINS = inert('Kerberos, assertions for OAuth and login classes are not supported')
 const SHARE_GROUPS = inert('share groups are not served')
 const NEW_GROUPS = inert('consumer groups of KIP-848 and streams groups are not served')
@@ -40,34 +39,11 @@ export function acceptedKeys(): ConfigTable {
     'background.threads': int({ default: 10, min: 1, update: 'cluster-wide', ...THREADS }),
     'num.io.threads': int({ default: 8, min: 1, update: 'cluster-wide', ...THREADS }),
 
-    'ssl.allow.dn.changes': boolean({ default: false, ...TLS }),
-    'ssl.allow.san.changes': boolean({ default: false, ...TLS }),
-    'ssl.cipher.suites': list({ default: [], update: 'per-broker', ...TLS }),
-    'ssl.client.auth': enumeration({
-      default: 'none',
-      values: ['required', 'requested', 'none'],
-      update: 'per-broker',
-      ...TLS,
-    }),
-    'ssl.enabled.protocols': list({ default: ['TLSv1.2', 'TLSv1.3'], update: 'per-broker', ...TLS }),
-    'ssl.endpoint.identification.algorithm': string({ default: 'https', update: 'per-broker', ...TLS }),
     'ssl.engine.factory.class': className({ default: null, update: 'per-broker', ...TLS }),
-    'ssl.key.password': password({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
     'ssl.keymanager.algorithm': string({ default: 'SunX509', update: 'per-broker', ...TLS }),
-    'ssl.keystore.certificate.chain': password({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.keystore.key': password({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.keystore.location': string({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.keystore.password': password({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.keystore.type': string({ default: 'JKS', update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.principal.mapping.rules': string({ default: 'DEFAULT', ...TLS }),
-    'ssl.protocol': string({ default: 'TLSv1.3', update: 'per-broker', ...TLS }),
     'ssl.provider': string({ default: null, update: 'per-broker', ...TLS }),
     'ssl.secure.random.implementation': string({ default: null, update: 'per-broker', ...TLS }),
     'ssl.trustmanager.algorithm': string({ default: 'PKIX', update: 'per-broker', ...TLS }),
-    'ssl.truststore.certificates': password({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.truststore.location': string({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.truststore.password': password({ default: null, update: 'per-broker', needsRestart: true, ...TLS }),
-    'ssl.truststore.type': string({ default: 'JKS', update: 'per-broker', needsRestart: true, ...TLS }),
 
     'sasl.client.callback.handler.class': className({ default: null, ...LOGINS }),
     'sasl.kerberos.kinit.cmd': string({ default: '/usr/bin/kinit', update: 'per-broker', ...LOGINS }),

@@ -26,6 +26,7 @@ import { quorumConfig } from '../../quorum/config.ts'
 import { quotaConfig } from '../../quota/config.ts'
 import { replicaConfig } from '../../replica/config.ts'
 import { securityConfig } from '../../security/config.ts'
+import { tlsConfig } from '../../security/tls/config.ts'
 import { parseAdminListener, problemOfControls } from '../metrics/admin-server.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { ConfigError, mergeSources } from './config-sources.ts'
@@ -49,7 +50,7 @@ const nodeConfigTable = configTable({
   }),
   'odradek.admin.listener': string({
     default: null,
-    doc: 'Address for GET /metrics and /health: host:port, or a port on 127.0.0.1. Off unless set.',
+    doc: 'Address for GET /metrics and /health: host:port, or a port on 127.0.0.1. With https://host:port it uses TLS. Off unless set.',
     validate: (text) => (parseAdminListener(text) ? undefined : 'expected host:port, or a port on 127.0.0.1'),
   }),
   'odradek.controls.enable': boolean({
@@ -89,6 +90,7 @@ export const brokerConfig = mergeTables(
   apiConfig,
   quotaConfig,
   securityConfig,
+  tlsConfig,
 )
 export type BrokerConfig = ConfigOf<typeof brokerConfig>
 

@@ -1,20 +1,30 @@
 import type { Logger } from '../../base/logger.ts'
 import { superUsersOf } from '../../security/config.ts'
 import { ANONYMOUS, principalText, userPrincipal } from '../../security/principal.ts'
+import type { OwnCredentials } from '../../security/sasl-settings.ts'
 import type { NodeSasl } from '../sasl.ts'
+import type { NodeTls } from '../tls.ts'
 import type { BrokerConfig } from './config.ts'
-import { isBroker } from './listeners.ts'
+import { isBroker, type NodeListeners } from './listeners.ts'
 
 /**
  * Warns if super.users lacks the principal of this node. Until a node has read the ACLs it accepts only super users, so
  * the nodes of such a cluster reject each other and never start.
  */
-export function warnUnlessSuper(config: BrokerConfig, { toBrokers, toControllers }: NodeSasl, logger: Logger): void {
+export function warnUnlessSuper(
+  config: BrokerConfig,
+  { interBroker, controller }: NodeListeners,
+  { sasl, tls, logger }: { sasl: NodeSasl; tls: NodeTls | undefined; logger: Logger },
+): void {
   if (config['authorizer.class.name'] === '') return
   const superUsers = superUsersOf(config['super.users'])
-  const logins = isBroker(config) ? [toBrokers, toControllers] : [toControllers]
   // With OAUTHBEARER the user is not known before the first token.
-  const users = logins.flatMap((login) => (login === undefined ? ANONYMOUS.name : (login.user ?? [])))
+  const userAt = (listener: string | undefined, login: OwnCredentials | undefined) =>
+    login === undefined ? (tls?.ownUser(listener) ?? ANONYMOUS.name) : (login.user ?? [])
+  const users = [
+    isBroker(config) ? userAt(interBroker, sasl.toBrokers) : [],
+    userAt(controller, sasl.toControllers),
+  ].flat()
   const own = users.map((user) => principalText(userPrincipal(user)))
   const missing = [...new Set(own)].filter((principal) => !superUsers.includes(principal))
   if (missing.length === 0) return

@@ -7,21 +7,29 @@ import type { BrokerConfig } from '../config/config.ts'
 import type { ControlsHandler, NodeHooks } from '../hooks.ts'
 import { isLoopback, loopbackHost } from '../loopback.ts'
 import type { NodeComponents } from '../node-components.ts'
+import type { NodeTls } from '../tls.ts'
 import type { RenderedMetrics } from './render.ts'
 
+export interface AdminAddress extends HostPort {
+  readonly isHttps?: boolean
+}
+
+export const adminUrl = (address: AdminAddress): string =>
+  `${address.isHttps ? 'https' : 'http'}://${formatHostPort(address)}`
+
 /** Parses `host:port` or a port alone, which means 127.0.0.1. Returns undefined for any other text. */
-export function parseAdminListener(text: string): HostPort | undefined {
-  const match = /^(?:http:\/\/)?(?:(?:\[([^\]]+)\]|([^:[\]/]+)):)?(\d{1,5})\/?$/.exec(text.trim())
+export function parseAdminListener(text: string): AdminAddress | undefined {
+  const match = /^(?:https?:\/\/)?(?:(?:\[([^\]]+)\]|([^:[\]/]+)):)?(\d{1,5})\/?$/.exec(text.trim())
   const port = Number(match?.[3])
   if (!match || port > 65_535) return undefined
-  return { host: match[1] ?? match[2] ?? loopbackHost(), port }
+  return { host: match[1] ?? match[2] ?? loopbackHost(), port, ...(/^\s*https:\//.test(text) && { isHttps: true }) }
 }
 
 /** Returns the settings of the HTTP listeners for a further node on this machine. */
 export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
   const moved = (['odradek.admin.listener', 'odradek.metrics.listener'] as const).flatMap((key) => {
     const first = parseAdminListener(config[key] ?? '')
-    return first === undefined ? [] : [[key, move(first)]]
+    return first === undefined ? [] : [[key, `${first.isHttps ? 'https://' : ''}${move(first)}`]]
   })
   return Object.fromEntries(moved)
 }
@@ -51,24 +59,33 @@ export interface AdminPages {
 
 /** Serves `GET /metrics` for Prometheus and `GET /health` for supervisors: 200 if the node is up, otherwise 503. */
 export class AdminServer {
-  readonly address: HostPort
+  readonly address: AdminAddress
   readonly #server: Server
+  /** Undefined without TLS. */
+  readonly #endHandshakes: (() => void) | undefined
 
-  private constructor(server: Server, host: string) {
+  private constructor(server: Server, at: AdminAddress, endHandshakes: (() => void) | undefined) {
+    this.#endHandshakes = endHandshakes
     this.#server = server
-    this.address = { host, port: (server.address() as AddressInfo).port }
+    this.address = { ...at, port: (server.address() as AddressInfo).port }
   }
 
   /** @throws NetworkError if it cannot listen at this address */
-  static async open(at: HostPort, pages: AdminPages, key = 'odradek.admin.listener'): Promise<AdminServer> {
+  static async open(
+    at: AdminAddress,
+    pages: AdminPages,
+    tls: NodeTls | undefined,
+    key = 'odradek.admin.listener',
+  ): Promise<AdminServer> {
     const { createServer } = await import('node:http')
     const server = createServer((request, response) => void answer(request, response, pages))
+    const endHandshakes = at.isHttps ? tls!.secureAdmin(server) : undefined
     return new Promise((resolve, reject) => {
       server.once('error', (error: NodeJS.ErrnoException) =>
         reject(new NetworkError(error.code ?? 'EIO', `${key} ${formatHostPort(at)}: ${error.message}`)),
       )
       // This server alone must not keep the process alive.
-      server.listen(at.port, at.host, () => resolve(new AdminServer(server.unref(), at.host)))
+      server.listen(at.port, at.host, () => resolve(new AdminServer(server.unref(), at, endHandshakes)))
     })
   }
 
@@ -76,6 +93,7 @@ export class AdminServer {
     return new Promise((resolve) => {
       this.#server.close(() => resolve())
       this.#server.closeAllConnections()
+      this.#endHandshakes?.()
     })
   }
 }
@@ -112,6 +130,7 @@ export interface AdminOptions {
   readonly config: BrokerConfig
   readonly clock: Clock
   readonly hooks: NodeHooks | undefined
+  readonly tls?: NodeTls | undefined
   components(): NodeComponents | undefined
   status(): Health['status']
 }
@@ -149,11 +168,11 @@ export async function openAdmin(options: AdminOptions): Promise<Pick<AdminServer
       return renderMetrics(metrics ?? [])
     },
   }
-  const admin = await AdminServer.open(listener, { ...pages, ...(await controlPages(options)) })
+  const admin = await AdminServer.open(listener, { ...pages, ...(await controlPages(options)) }, options.tls)
   const second = parseAdminListener(config['odradek.metrics.listener'] ?? '')
   if (second === undefined) return admin
   try {
-    const metrics = await AdminServer.open(second, pages, 'odradek.metrics.listener')
+    const metrics = await AdminServer.open(second, pages, options.tls, 'odradek.metrics.listener')
     return { address: admin.address, close: () => admin.close().then(() => metrics.close()) }
   } catch (error) {
     await admin.close()

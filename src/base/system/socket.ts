@@ -1,0 +1,122 @@
+import net from 'node:net'
+import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '../network.ts'
+import { SocketWriter } from './socket-writer.ts'
+import { noteReceived, stepBytes } from './steps.ts'
+
+/** Number of sockets that have begun to read. */
+let readers = 0
+/** Takes the five requests of 16 KiB that a Java producer has in flight, in one read. */
+const SCRATCH_BYTES = 96 * 1024
+let scratch: Buffer | undefined
+
+/**
+ * Receives data through the `onread` option of net.Socket, without which each read allocates 64 KiB. Data goes to the
+ * receiver's buffer if it has one, else to a buffer shared by all sockets, which is only valid during the call.
+ */
+export class ReadTarget {
+  handlers: Pick<SocketHandlers, 'onData' | 'space'> | undefined
+  paused = false
+
+  readonly buffer = (): Buffer => {
+    scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES)
+    return this.handlers?.space?.() ?? scratch
+  }
+
+  readonly callback = (bytes: number, into: Uint8Array): boolean => {
+    this.handlers!.onData((into as Buffer).subarray(0, bytes))
+    // A `resume` in progress when the socket was paused restarts reading; false stops it here.
+    return !this.paused
+  }
+}
+
+/** An established connection, with or without TLS. */
+export class SystemSocket implements Socket {
+  readonly remote: HostPort
+  readonly local: HostPort
+  readonly #socket: net.Socket
+  readonly #writer: SocketWriter
+  readonly #readTarget: ReadTarget | undefined
+  #error: Error | undefined
+
+  /**
+   * @param readTarget the `onread` option of the socket
+   * @param fd see `SocketWriter`
+   */
+  constructor(socket: net.Socket, readTarget?: ReadTarget, fd?: number) {
+    this.#socket = socket
+    this.#writer = new SocketWriter(socket, stepBytes, fd)
+    this.#readTarget = readTarget
+    const { remote, local } = addressesOf(socket)
+    this.remote = remote
+    this.local = local
+    // Without a listener an error would be thrown; 'close' follows and reports it.
+    socket.on('error', (error) => {
+      this.#error = networkError(error)
+    })
+  }
+
+  handle(handlers: SocketHandlers): void {
+    const socket = this.#socket
+    if (socket.destroyed) {
+      setImmediate(() => handlers.onClose(this.#error))
+      return
+    }
+    const reader = ++readers
+    const onData = (chunk: Buffer) => {
+      noteReceived(reader, this.#writer.isBulk)
+      handlers.onData(chunk)
+    }
+    if (this.#readTarget === undefined) socket.on('data', onData)
+    else this.#readTarget.handlers = { onData, space: () => handlers.space?.() }
+    this.#writer.onDrain = () => handlers.onDrain()
+    socket.on('drain', () => handlers.onDrain())
+    // The peer sends no more data; queued data is still sent to it.
+    socket.on('end', () => this.end())
+    socket.on('close', () => handlers.onClose(this.#error))
+    socket.resume()
+  }
+
+  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+    return this.#writer.write(chunks, onTaken)
+  }
+
+  get queuedBytes(): number {
+    return this.#writer.queuedBytes
+  }
+
+  pause(): void {
+    if (this.#readTarget !== undefined) this.#readTarget.paused = true
+    this.#socket.pause()
+  }
+
+  resume(): void {
+    if (this.#readTarget !== undefined) this.#readTarget.paused = false
+    this.#socket.resume()
+  }
+
+  end(): void {
+    this.#writer.end()
+  }
+
+  destroy(): void {
+    this.#socket.destroy()
+  }
+}
+
+export const addressesOf = (socket: net.Socket): Pick<Socket, 'remote' | 'local'> => ({
+  remote: { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 },
+  local: { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 },
+})
+
+/** Converts the ::ffff:1.2.3.4 of IPv4 peers on a dual-stack listener to 1.2.3.4, as users and ACLs write it. */
+function plainHost(address: string | undefined): string {
+  if (address === undefined) return ''
+  return address.startsWith('::ffff:') && net.isIPv4(address.slice(7)) ? address.slice(7) : address
+}
+
+export function networkError(error: Error, holder?: string): NetworkError {
+  if (error instanceof NetworkError) return error
+  const { code = 'EUNKNOWN', reason } = error as { code?: string; reason?: string }
+  if (code.startsWith('ERR_SSL_')) return new NetworkError('ETLS', `TLS failed: ${reason ?? error.message}`, error)
+  return new NetworkError(code, error.message, error, holder)
+}

@@ -1,0 +1,301 @@
+// TLS by Node's `tls`. Loaded at the first listener or connection that asks for it.
+import { constants } from 'node:crypto'
+import { writeSync } from 'node:fs'
+import type { Server } from 'node:http'
+import net from 'node:net'
+import tls from 'node:tls'
+import {
+  type Handshake,
+  type HostPort,
+  NetworkError,
+  type Socket,
+  type SocketHandlers,
+  type TlsClient,
+  type TlsContext,
+  type TlsServer,
+} from '../network.ts'
+import { addressesOf, networkError, SystemSocket } from './socket.ts'
+import { systemTimers } from './time.ts'
+
+/** First byte of a record with handshake messages. */
+const HANDSHAKE_RECORD = 0x16
+const ALERT = { certificateUnknown: 46, internalError: 80 } as const
+/** A handshake takes a millisecond of this thread, so a crowd of new clients takes turns with the established ones. */
+const HANDSHAKES_A_TURN = 2
+
+const contexts = new WeakMap<TlsContext, tls.SecureContext>()
+
+/** @throws NetworkError ETLS if OpenSSL refuses the key or the suites */
+export function secureContextOf(context: TlsContext): tls.SecureContext {
+  const known = contexts.get(context)
+  if (known !== undefined) return known
+  const { key, chain, trusted, versions, ciphers } = context
+  try {
+    const made = tls.createSecureContext({
+      ...(key !== undefined && { key, cert: chain }),
+      // As in Java, a trusted certificate need not be a root.
+      ...(trusted !== undefined && { ca: [...trusted], allowPartialTrustChain: true }),
+      ...(ciphers.length > 0 && { ciphers: ciphers.join(':') }),
+      minVersion: versions[0],
+      maxVersion: versions[1],
+      dhparam: 'auto',
+      honorCipherOrder: true,
+      // No session is resumed, so each connection shows a certificate that is valid now.
+      secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+      sessionIdContext: 'odradek',
+    })
+    contexts.set(context, made)
+    return made
+  } catch (cause) {
+    throw new NetworkError('ETLS', reasonOf(cause as Error), cause)
+  }
+}
+
+/** Resolves when the handshake is complete. With TLS 1.3 a refusal of this client's certificate arrives afterwards. */
+export function connectTls({ host, port }: HostPort, timeoutMs: number, client: TlsClient): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const socket = tls.connect({
+      host,
+      port,
+      secureContext: secureContextOf(client.context()),
+      rejectUnauthorized: true,
+      ...(net.isIP(host) === 0 && { servername: host }),
+      ...(!client.checksHostName && { checkServerIdentity: () => undefined }),
+    })
+    socket.setNoDelay(true).setKeepAlive(true)
+    let isConnected = false
+    const timer = systemTimers.after(timeoutMs, () => {
+      socket.destroy(new NetworkError('ETIMEDOUT', `no connection to ${host}:${port} within ${timeoutMs} ms`))
+    })
+    const failed = (error: Error) => {
+      timer.cancel()
+      reject(isConnected && !(error instanceof NetworkError) ? refusedByClient(error) : networkError(error))
+    }
+    socket.once('connect', () => {
+      isConnected = true
+    })
+    socket.on('error', failed)
+    socket.once('secureConnect', () => {
+      timer.cancel()
+      socket.removeListener('error', failed).pause()
+      resolve(new SystemSocket(socket))
+    })
+  })
+}
+
+function refusedByClient(error: NodeJS.ErrnoException): NetworkError {
+  const isPlain = error.code === 'ECONNRESET' || error.code === 'ERR_SSL_WRONG_VERSION_NUMBER'
+  if (isPlain) return new NetworkError('ETLS', 'no answer to the TLS handshake; does this listener use TLS?', error)
+  if (error.code?.startsWith('ERR_SSL_')) return networkError(error)
+  return new NetworkError('ETLS', `its certificate is refused: ${error.message}`, error)
+}
+
+const reasonOf = (error: Error): string => (error as { reason?: string }).reason ?? error.message
+
+/** Handshakes that wait for their turn. */
+const waiting: (() => void)[] = []
+
+function inTurn(begin: () => void): void {
+  const run = () => {
+    const turn = waiting.splice(0, HANDSHAKES_A_TURN)
+    if (waiting.length > 0) systemTimers.soon(run)
+    for (const next of turn) next()
+  }
+  if (waiting.push(begin) === 1) systemTimers.soon(run)
+}
+
+/** The server's side of one handshake. A connection that sends nothing costs no memory for TLS, and is no failure. */
+class ServerHandshake {
+  readonly #raw: net.Socket
+  readonly #server: TlsServer
+  readonly #fd: number | undefined
+  #secure: tls.TLSSocket | undefined
+  #done: ((outcome: Handshake, socket?: tls.TLSSocket) => void) | undefined
+
+  /** @param fd descriptor of the accepted socket, for the alerts that Node cannot send */
+  constructor(raw: net.Socket, server: TlsServer, fd?: number) {
+    this.#raw = raw
+    this.#server = server
+    this.#fd = fd
+    // 'close' follows an error.
+    raw.on('error', () => {})
+  }
+
+  /** @param done called at most once, and with the socket if the handshake has succeeded */
+  start(done: (outcome: Handshake, socket?: tls.TLSSocket) => void): void {
+    const raw = this.#raw
+    this.#done = done
+    raw.once('data', (first) => {
+      if (first[0] !== HANDSHAKE_RECORD) return this.#fail('the client does not use TLS', ALERT.internalError)
+      raw.pause().unshift(first)
+      const { timeoutMs } = this.#server
+      const timer = systemTimers.after(timeoutMs, () => this.#fail(`it was not complete after ${timeoutMs} ms`))
+      raw.once('close', () => {
+        timer.cancel()
+        this.#fail('the client closed the connection; it may not trust the certificate of this listener')
+      })
+      inTurn(() => this.#begin(() => timer.cancel()))
+    })
+    raw.resume()
+  }
+
+  /** Closes the connection without reporting a failure. */
+  cancel(): void {
+    this.#done = undefined
+    ;(this.#secure ?? this.#raw).destroy()
+  }
+
+  #begin(onSecure: () => void): void {
+    if (this.#raw.destroyed) return
+    const { clientAuth, context } = this.#server
+    const socket = new tls.TLSSocket(this.#raw, {
+      isServer: true,
+      secureContext: secureContextOf(context()),
+      requestCert: clientAuth !== 'none',
+      // Makes OpenSSL refuse a client without a certificate. One with an invalid certificate is left to `#verify`.
+      rejectUnauthorized: clientAuth === 'required',
+    })
+    this.#secure = socket
+    socket.on('error', (error) => this.#fail(reasonOf(error)))
+    socket.once('secure', () => {
+      onSecure()
+      this.#verify(socket)
+    })
+  }
+
+  #verify(socket: tls.TLSSocket): void {
+    const certificate = socket.getPeerX509Certificate()
+    if (certificate !== undefined || this.#server.clientAuth === 'required') {
+      const problem = verificationProblem(socket)
+      if (problem !== undefined) {
+        const subject = certificate?.subject?.split('\n').reverse().join()
+        this.#fail(`the certificate of ${subject} is refused: ${problem}`, ALERT.certificateUnknown)
+        return
+      }
+    }
+    const done = this.#done
+    this.#done = undefined
+    done?.({ certificate: certificate?.raw }, socket)
+  }
+
+  #fail(problem: string, alert?: number): void {
+    const done = this.#done
+    if (done === undefined) return
+    if (alert !== undefined) this.#alert(alert)
+    this.cancel()
+    done({ problem })
+  }
+
+  /** Without an alert, a Java client would retry until its timeout instead of failing at once. */
+  #alert(description: number): void {
+    if (this.#fd === undefined || this.#raw.destroyed) return
+    try {
+      writeSync(this.#fd, Buffer.of(0x15, 3, 3, 0, 2, 2, description))
+    } catch {
+      // The client has gone.
+    }
+  }
+}
+
+/**
+ * Returns OpenSSL's verdict on the peer's certificate. Only tls.Server copies it to `authorized`, and that class takes
+ * no trusted certificate that is not a root. A runtime without the private method refuses every certificate.
+ */
+function verificationProblem(socket: tls.TLSSocket): string | undefined {
+  const { ssl } = socket as { ssl?: { verifyError?(): Error | null } }
+  return ssl?.verifyError === undefined ? 'this runtime cannot verify it' : ssl.verifyError()?.message
+}
+
+/** An accepted connection whose handshake begins with `handle`, after the limits on connections have let it in. */
+export class AcceptedTlsSocket implements Socket {
+  readonly remote: HostPort
+  readonly local: HostPort
+  readonly #raw: net.Socket
+  readonly #handshake: ServerHandshake
+  #secure: SystemSocket | undefined
+  #onHandshake: ((outcome: Handshake) => void) | undefined
+
+  constructor(raw: net.Socket, server: TlsServer, fd: number | undefined) {
+    const { remote, local } = addressesOf(raw)
+    this.remote = remote
+    this.local = local
+    this.#raw = raw
+    this.#handshake = new ServerHandshake(raw, server, fd)
+  }
+
+  onHandshake(done: (outcome: Handshake) => void): void {
+    this.#onHandshake = done
+  }
+
+  handle(handlers: SocketHandlers): void {
+    const closed = () => handlers.onClose()
+    if (this.#raw.closed) {
+      systemTimers.soon(closed)
+      return
+    }
+    this.#raw.once('close', closed)
+    this.#handshake.start((outcome, socket) => {
+      if (socket !== undefined) {
+        this.#raw.removeListener('close', closed)
+        this.#secure = new SystemSocket(socket)
+        this.#secure.handle(handlers)
+      }
+      this.#onHandshake?.(outcome)
+    })
+  }
+
+  /** Nothing is written before the handshake is complete. */
+  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+    return this.#secure?.write(chunks, onTaken) ?? true
+  }
+
+  get queuedBytes(): number {
+    return this.#secure?.queuedBytes ?? 0
+  }
+
+  pause(): void {
+    this.#secure?.pause()
+  }
+
+  resume(): void {
+    this.#secure?.resume()
+  }
+
+  end(): void {
+    if (this.#secure === undefined) this.destroy()
+    else this.#secure.end()
+  }
+
+  destroy(): void {
+    this.#handshake.cancel()
+  }
+}
+
+/**
+ * Makes an HTTP server serve HTTPS, with the handshake of the other listeners. Returns a function that closes the
+ * connections whose handshake is not complete.
+ */
+export function serveHttps(http: Server, server: TlsServer, onProblem: (from: HostPort, problem: string) => void) {
+  const serve = http.listeners('connection')
+  const pending = new Set<ServerHandshake>()
+  http.removeAllListeners('connection').on('connection', (raw) => {
+    const { remote } = addressesOf(raw)
+    const handshake = new ServerHandshake(raw, server)
+    // The server's own time limits begin after the handshake.
+    const silence = systemTimers.after(2 * server.timeoutMs, () => handshake.cancel())
+    const forget = () => {
+      silence.cancel()
+      pending.delete(handshake)
+    }
+    pending.add(handshake)
+    raw.once('close', forget)
+    handshake.start((outcome, socket) => {
+      forget()
+      if ('problem' in outcome) onProblem(remote, outcome.problem)
+      else for (const listener of serve) listener.call(http, socket!)
+    })
+  })
+  return (): void => {
+    for (const handshake of pending) handshake.cancel()
+  }
+}

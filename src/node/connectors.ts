@@ -1,0 +1,61 @@
+import type { Logger } from '../base/logger.ts'
+import type { System } from '../base/ports.ts'
+import { type ClientSecurity, Connector } from '../net/connector.ts'
+import { SECURITY_PROTOCOLS, usesSasl, usesTls } from '../net/listener.ts'
+import type { OwnCredentials } from '../security/sasl-settings.ts'
+import { ConfigError } from './config/config.ts'
+import type { NodeListeners } from './config/listeners.ts'
+import { clientLogin, type NodeSasl, nodeLogin } from './sasl.ts'
+import type { NodeTls } from './tls.ts'
+
+/** Interval of the warning that this node and another one refuse each other. */
+const REFUSALS_MS = 10_000
+
+/** Open this node's connections to the inter-broker listener and to the controller listener of other nodes. */
+export interface NodeConnectors {
+  readonly toBrokers: Connector
+  readonly toControllers: Connector
+}
+
+export function nodeConnectors(
+  system: System,
+  { interBroker, controller }: NodeListeners,
+  { sasl, tls, logger }: { sasl: NodeSasl; tls: NodeTls | undefined; logger: Logger },
+): NodeConnectors {
+  const connector = (listener: string | undefined, credentials: OwnCredentials | undefined) =>
+    new Connector(system, {
+      login: credentials && nodeLogin(system, credentials),
+      tls: tls?.client(listener),
+      onRefused: warnOccasionally(system, logger),
+    })
+  return { toBrokers: connector(interBroker, sasl.toBrokers), toControllers: connector(controller, sasl.toControllers) }
+}
+
+/** Limits how often a warning is logged: connections to other nodes are retried many times a second. */
+function warnOccasionally({ clock }: System, logger: Logger): (reason: string) => void {
+  let loggedMs = Number.NEGATIVE_INFINITY
+  return (reason) => {
+    const nowMs = clock.monotonicMs()
+    if (nowMs - loggedMs < REFUSALS_MS) return
+    loggedMs = nowMs
+    logger.warn(reason)
+  }
+}
+
+/**
+ * Returns how a client connects, from the properties that Apache Kafka's tools take as --command-config. Ignores keys
+ * that do not concern security. Throws ConfigError.
+ */
+export async function clientSecurity(
+  system: Pick<System, 'random' | 'disk'>,
+  properties: Readonly<Record<string, string>>,
+): Promise<ClientSecurity> {
+  const wanted = (properties['security.protocol'] ?? 'PLAINTEXT').trim().toUpperCase()
+  const protocol = SECURITY_PROTOCOLS.find((known) => known === wanted)
+  if (protocol === undefined)
+    throw new ConfigError(`security.protocol=${wanted} does not exist: use one of ${SECURITY_PROTOCOLS.join(', ')}.`)
+  return {
+    login: usesSasl(protocol) ? clientLogin(properties, system.random) : undefined,
+    tls: usesTls(protocol) ? (await import('./tls.ts')).clientTls(system.disk, properties) : undefined,
+  }
+}

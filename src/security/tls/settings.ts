@@ -1,0 +1,46 @@
+import { type ConfigTable, parseValue } from '../../base/config.ts'
+import type { TlsContext } from '../../base/network.ts'
+import { type TlsConfig, tlsConfig } from './config.ts'
+import { protocolsOf } from './protocols.ts'
+import type { Stores } from './stores.ts'
+import { TlsConfigError } from './tls-config-error.ts'
+
+/**
+ * Returns the value of each key by itself: `prefix + key` counts before `key`, and the default comes last. An empty
+ * value unsets a key that has no default.
+ * @param texts the settings as text. Contains secrets.
+ * @throws TlsConfigError
+ */
+export function tlsSettings(texts: ReadonlyMap<string, string>, prefix = ''): TlsConfig {
+  const values: Record<string, unknown> = {}
+  for (const [name, key] of Object.entries(tlsConfig as ConfigTable)) {
+    const text = texts.get(prefix + name) ?? texts.get(name)
+    values[name] = key.default
+    if (text === undefined || (text.trim() === '' && key.default === null)) continue
+    const parsed = parseValue(tlsConfig as ConfigTable, name, text)
+    if (!parsed.ok) throw new TlsConfigError(parsed.error)
+    values[name] = parsed.value
+  }
+  return values as TlsConfig
+}
+
+/** @throws TlsConfigError */
+export function tlsContext(config: TlsConfig, { identities, trusted }: Stores, side: 'client' | 'server'): TlsContext {
+  const [identity] = identities
+  if (identity === undefined && side === 'server')
+    throw new TlsConfigError('TLS needs a certificate: set ssl.keystore.location, or ssl.keystore.key')
+  return {
+    ...protocolsOf(config, side),
+    key: identity?.key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    chain: identity?.chain.join(''),
+    trusted: trusted?.map(String),
+  }
+}
+
+/** @throws TlsConfigError */
+export function checksHostName(config: TlsConfig): boolean {
+  const key = 'ssl.endpoint.identification.algorithm'
+  if (!/^(https|ldaps|)$/i.test(config[key]))
+    throw new TlsConfigError(`${key}=${config[key]}: expected https, or nothing`)
+  return config[key] !== ''
+}

@@ -1,0 +1,39 @@
+// Checks that spare an operator an outage. Whether a peer is trusted is decided by OpenSSL, in each handshake.
+import type { TlsConfig } from './config.ts'
+import { subjectOf } from './distinguished-name.ts'
+import { isIssuedBy, type Stores } from './stores.ts'
+
+/** Returns why peers refuse the certificate at this time. */
+export function problemOfValidity({ identities }: Stores, nowMs: number): string | undefined {
+  const own = identities[0]?.chain[0]
+  if (own === undefined) return undefined
+  const name = `the certificate of ${subjectOf(own.raw)}`
+  if (nowMs > Date.parse(own.validTo)) return `${name} expired on ${own.validTo}`
+  return nowMs < Date.parse(own.validFrom) ? `${name} is not valid before ${own.validFrom}` : undefined
+}
+
+/** Returns false if a node with the stores `theirs` refuses the certificate in `ours`. */
+export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
+  const chain = ours.identities[0]?.chain
+  if (chain === undefined || trusted === undefined) return true
+  return chain.some((link) => trusted.some((anchor) => anchor.raw.equals(link.raw) || isIssuedBy(link, anchor)))
+}
+
+/** Returns why other stores must not replace those of a running listener, by the rules of Apache Kafka (KIP-978). */
+export function problemOfChange(before: Stores, after: Stores, config: TlsConfig): string | undefined {
+  if (before.trusted === undefined && after.trusted !== undefined)
+    return 'a trust store cannot be added while the node runs'
+  const [had, has] = [before.identities.length, after.identities.length]
+  if (had !== has) return `the key store had ${had} keys and now has ${has}; this change needs a restart`
+  for (const [index, { chain }] of before.identities.entries()) {
+    const [old, next] = [chain[0], after.identities[index]!.chain[0]]
+    const [oldSubject, subject] = [subjectOf(old.raw), subjectOf(next.raw)]
+    if (!config['ssl.allow.dn.changes'] && oldSubject.toLowerCase() !== subject.toLowerCase())
+      return `the subject would change from ${oldSubject} to ${subject}, which needs ssl.allow.dn.changes=true`
+    const names = next.subjectAltName?.split(', ') ?? []
+    const lost = old.subjectAltName?.split(', ').filter((name) => !names.includes(name)) ?? []
+    if (!config['ssl.allow.san.changes'] && lost.length > 0)
+      return `the new certificate lacks ${lost.join(', ')}, which needs ssl.allow.san.changes=true`
+  }
+  return undefined
+}

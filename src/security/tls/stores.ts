@@ -1,0 +1,136 @@
+import type { KeyObject, X509Certificate } from 'node:crypto'
+import { resolve } from 'node:path'
+import type { Disk } from '../../base/disk.ts'
+import type { TlsConfig } from './config.ts'
+import { readPem, readStore, type StoreAccess, type StoreContent } from './store-formats.ts'
+import { TlsConfigError } from './tls-config-error.ts'
+
+/** The bundle of all public CAs has 0.3 MB. */
+const MAX_STORE_BYTES = 8 * 1024 * 1024
+/** Number of files whose content is kept. Listeners share files, and decrypting PKCS12 takes tenths of a second. */
+const MAX_KEPT = 16
+const STORE_TYPES = ['JKS', 'PKCS12', 'PEM']
+
+/** A private key with its certificate, and the issuers of that certificate in order. */
+export interface Identity {
+  readonly key: KeyObject
+  readonly chain: readonly [own: X509Certificate, ...issuers: X509Certificate[]]
+}
+
+export interface Stores {
+  /** The first key of the key store is used. Empty without a key store. */
+  readonly identities: readonly Identity[]
+  /** Undefined without a trust store. */
+  readonly trusted: readonly X509Certificate[] | undefined
+}
+
+/** Reads the stores that a configuration names, and refuses the combinations of keys that Apache Kafka refuses. */
+export class StoreReader {
+  readonly #disk: Pick<Disk, 'stat' | 'readFile'>
+  readonly #kept = new Map<string, { readonly bytes: Buffer; readonly content: StoreContent }>()
+
+  constructor(disk: Pick<Disk, 'stat' | 'readFile'>) {
+    this.#disk = disk
+  }
+
+  /** @throws TlsConfigError */
+  read(config: TlsConfig): Stores {
+    return { identities: this.#identities(config), trusted: this.#trusted(config) }
+  }
+
+  /** Returns a text that changes when a file of the stores does. Follows links, which Kubernetes replaces. */
+  stamp(config: TlsConfig): string {
+    const stampOf = (path: string | null) => {
+      try {
+        const stat = path === null ? undefined : this.#disk.stat(resolve(path))
+        return `${stat?.modifiedMs} ${stat?.size}`
+      } catch (error) {
+        return (error as Error).message
+      }
+    }
+    return [config['ssl.keystore.location'], config['ssl.truststore.location']].map(stampOf).join()
+  }
+
+  #identities(config: TlsConfig): Identity[] {
+    const [key, chain] = [config['ssl.keystore.key'], config['ssl.keystore.certificate.chain']]
+    if ((key === null) !== (chain === null))
+      throw new TlsConfigError('ssl.keystore.key and ssl.keystore.certificate.chain must be set together')
+    const text = key === null ? null : `${key}\n${chain}`
+    const store = this.#store(config, 'keystore', text, 'ssl.keystore.key')
+    if (store === undefined) return []
+    const { name, keys, certificates } = store
+    if (keys.length === 0) throw new TlsConfigError(`${name} has no private key`)
+    return keys.map((key) => {
+      const own = certificates.find((certificate) => certificate.checkPrivateKey(key))
+      if (own === undefined) throw new TlsConfigError(`${name} has no certificate for its private key`)
+      return { key, chain: [own, ...issuersOf(own, certificates)] }
+    })
+  }
+
+  #trusted(config: TlsConfig): readonly X509Certificate[] | undefined {
+    const store = this.#store(
+      config,
+      'truststore',
+      config['ssl.truststore.certificates'],
+      'ssl.truststore.certificates',
+    )
+    if (store?.certificates.length === 0) throw new TlsConfigError(`${store.name} has no certificate`)
+    return store?.certificates
+  }
+
+  /** Returns the content of a store and its name for messages; undefined if none is set. */
+  #store(config: TlsConfig, kind: StoreAccess['kind'], text: string | null, textKey: string) {
+    const problem = problemOfKeys(config, kind, text === null ? undefined : textKey)
+    if (problem !== undefined) throw new TlsConfigError(problem)
+    const path = config[`ssl.${kind}.location`]
+    if (path === null && text === null) return undefined
+    const name = path === null ? textKey : `ssl.${kind}.location=${path}`
+    const access = { kind, password: config[`ssl.${kind}.password`], keyPassword: config['ssl.key.password'] }
+    try {
+      return { name, ...(path === null ? readPem(text!, access) : this.#file(resolve(path), access)) }
+    } catch (cause) {
+      throw new TlsConfigError(`${name} cannot be read: ${(cause as Error).message}`, { cause })
+    }
+  }
+
+  #file(path: string, access: StoreAccess): StoreContent {
+    const stat = this.#disk.stat(path)
+    if (stat === undefined) throw new Error('there is no such file')
+    if (stat.isDirectory) throw new Error('it is a directory')
+    // Devices and pipes have no size either, and reading them may never end.
+    if (stat.size === 0) throw new Error('it is empty')
+    if (stat.size > MAX_STORE_BYTES) throw new Error(`it has ${stat.size} bytes, which is too much for a store`)
+    const bytes = this.#disk.readFile(path)
+    const id = JSON.stringify([path, access])
+    const kept = this.#kept.get(id)
+    if (kept?.bytes.equals(bytes)) return kept.content
+    const content = readStore(bytes, access)
+    if (this.#kept.size >= MAX_KEPT) this.#kept.clear()
+    this.#kept.set(id, { bytes, content })
+    return content
+  }
+}
+
+/** @param textKey the key that holds the store as PEM text, if it is set */
+function problemOfKeys(config: TlsConfig, kind: StoreAccess['kind'], textKey: string | undefined): string | undefined {
+  const [typeKey, pathKey, passwordKey] = [`ssl.${kind}.type`, `ssl.${kind}.location`, `ssl.${kind}.password`] as const
+  const type = config[typeKey].toUpperCase()
+  const [hasPath, hasPassword] = [config[pathKey] !== null, config[passwordKey] !== null]
+  if (!STORE_TYPES.includes(type))
+    return `${typeKey}=${config[typeKey]} is not supported; use ${STORE_TYPES.join(', ')}`
+  if (textKey !== undefined && type !== 'PEM') return `${textKey} needs ${typeKey}=PEM`
+  if (textKey !== undefined && hasPath) return `${textKey} and ${pathKey} are both set; keep one of them`
+  if (type === 'PEM' && hasPassword)
+    return `${typeKey}=PEM takes no ${passwordKey}; the password of an encrypted key is ssl.key.password`
+  return hasPassword && !hasPath ? `${passwordKey} is set, but ${pathKey} is not` : undefined
+}
+
+/** Returns the issuer of a certificate, the issuer of that one, and so on, as far as they are among `candidates`. */
+function issuersOf(certificate: X509Certificate, candidates: readonly X509Certificate[]): X509Certificate[] {
+  const others = candidates.filter(({ raw }) => !raw.equals(certificate.raw))
+  const issuer = others.find((other) => isIssuedBy(certificate, other))
+  return issuer === undefined ? [] : [issuer, ...issuersOf(issuer, others)]
+}
+
+export const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
+  certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey)

@@ -1,0 +1,199 @@
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import https from 'node:https'
+import net from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import tls from 'node:tls'
+import t, { type Test } from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { type Logger, silentLogger } from '../../src/base/logger.ts'
+import type { Handshake } from '../../src/base/network.ts'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { Connector } from '../../src/net/connector.ts'
+import { setUp } from '../../src/node/config/options.ts'
+import { clientSecurity } from '../../src/node/connectors.ts'
+import { Node } from '../../src/node/node.ts'
+import { clientTls } from '../../src/node/tls.ts'
+import type { KeyAndCertificate } from '../../src/security/tls/local-ca.ts'
+import { testCa } from '../security/tls/certificates.ts'
+
+type Texts = Record<string, string>
+const system = createSystem()
+
+const keyStoreOf = ({ key, cert }: KeyAndCertificate) => ({
+  'ssl.keystore.type': 'PEM',
+  'ssl.keystore.key': key,
+  'ssl.keystore.certificate.chain': cert,
+})
+
+async function secureNode(t: Test, config: Texts = {}) {
+  const dir = t.testdir()
+  const ca = testCa(dir)
+  const lines: string[] = []
+  let onLine = () => {}
+  const log = (message: string, fields = {}) => {
+    lines.push(`${message} ${JSON.stringify(fields)}`)
+    onLine()
+  }
+  const logger: Logger = { ...silentLogger, warn: log, info: log, child: () => logger }
+  const flags = {
+    listeners: 'SSL://127.0.0.1:0',
+    'ssl.keystore.location': ca.keyStore('node.pem'),
+    'ssl.truststore.location': ca.trustStore,
+    ...config,
+  }
+  const node = new Node(system, setUp({ flags, dataDir: `${dir}/data` }), logger, (error) => t.error(error))
+  await node.start()
+  const address = node.listeners[0]!.advertised
+  const connect = async (properties: Texts = {}) => {
+    const all = { 'security.protocol': 'SSL', 'ssl.truststore.location': ca.trustStore, ...properties }
+    return new Connector(system, await clientSecurity(system, all)).connect(address, { clientId: 'test' })
+  }
+  /** Resolves with the first line that matches, and forgets the lines up to it. */
+  const logged = (pattern: RegExp) =>
+    new Promise<string>((resolve) => {
+      onLine = () => {
+        const at = lines.findIndex((line) => pattern.test(line))
+        if (at < 0) return
+        onLine = () => {}
+        resolve(lines.splice(0, at + 1)[at]!)
+      }
+      onLine()
+    })
+  const shown = async (options: tls.ConnectionOptions = {}) => {
+    const socket = tls.connect({ ...address, ca: ca.cert, ...options })
+    await once(socket, 'secureConnect')
+    const seen = { serial: socket.getPeerX509Certificate()!.serialNumber, cipher: socket.getCipher().standardName }
+    socket.destroy()
+    return seen
+  }
+  return { node, ca, dir, address, connect, logged, shown }
+}
+
+const serialIn = (path: string) => new X509Certificate(readFileSync(path)).serialNumber
+
+t.test('a listener that requires a certificate refuses every other client, and logs why and from where', async (t) => {
+  const { node, ca, dir, address, connect, logged } = await secureNode(t, { 'ssl.client.auth': 'required' })
+  const stranger = testCa(dir, 'stranger')
+  const refused: [Texts, RegExp, RegExp][] = [
+    [{}, /certificate required/, /peer did not return a certificate/],
+    [{ 'ssl.protocol': 'TLSv1.2' }, /handshake failure/, /peer did not return a certificate/],
+    [keyStoreOf(ca.issue({ name: 'old', isExpired: true })), /./, /CN=old is refused: certificate has expired/],
+    [keyStoreOf(stranger.issue({ name: 'eve' })), /./, /CN=eve is refused/],
+    [{ 'ssl.truststore.location': stranger.trustStore }, /its certificate is refused/, /handshake failed/],
+    [{ 'security.protocol': 'PLAINTEXT' }, /uses TLS; connect with|closed/, /the client does not use TLS/],
+  ]
+  for (const [properties, message, line] of refused) {
+    await t.rejects(connect(properties), { message })
+    t.match(await logged(line), /"remote":"127.0.0.1:\d+","listener":"SSL"/)
+  }
+  const plain = net.connect(address.port, address.host)
+  plain.write(Buffer.alloc(20))
+  if (process.platform === 'win32') plain.destroy()
+  else t.equal((await buffer(plain)).toString('hex'), '15030300020250', 'the alert of Apache Kafka')
+  ;(await connect(keyStoreOf(ca.issue({ name: 'alice' })))).close()
+  await node.stop()
+})
+
+t.test('the subject of a certificate is mapped to the principal that ACLs see', async (t) => {
+  const { node, ca, dir, connect, logged } = await secureNode(t, {
+    'listener.name.ssl.ssl.client.auth': 'requested',
+    'ssl.principal.mapping.rules': 'RULE:^CN=(A.*)$/$1/L',
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:admin',
+  })
+  const errorOf = async (properties: Texts) => {
+    const peer = await connect(properties)
+    const { errorCode } = await peer.send(API_KEY.DESCRIBE_LOG_DIRS, { topics: null })
+    peer.close()
+    return errorCode
+  }
+  t.equal(await errorOf(keyStoreOf(ca.issue({ name: 'Admin' }))), ErrorCode.NONE)
+  t.equal(await errorOf(keyStoreOf(ca.issue({ name: 'Alice' }))), ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+  t.equal(await errorOf({}), ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+  await t.rejects(errorOf(keyStoreOf(testCa(dir, 'stranger').issue({ name: 'Admin' }))), 'an untrusted one is refused')
+  await t.rejects(errorOf(keyStoreOf(ca.issue({ name: 'bob' }))))
+  t.ok(await logged(/no rule of ssl.principal.mapping.rules matches CN=bob/))
+  await node.stop()
+})
+
+t.test('a store changes by its config or its file; a bad one keeps the old certificate', async (t) => {
+  const { node, ca, dir, connect, logged, shown } = await secureNode(t)
+  const peer = await connect()
+  const key = 'listener.name.ssl.ssl.keystore.location'
+  const alter = async (name: string, value: string, resourceName = '1') => {
+    const resources = [{ resourceType: 4, resourceName, configs: [{ name, value, configOperation: 0 }] }]
+    return (await peer.send(API_KEY.INCREMENTAL_ALTER_CONFIGS, { resources, validateOnly: false })).responses[0]!
+  }
+  const refused: [Parameters<typeof alter>, RegExp][] = [
+    [[key, `${dir}/missing`], /there is no such file/],
+    [[key, ca.keyStore('dn.pem', { name: 'other' })], /ssl.allow.dn.changes/],
+    [[key, ca.keyStore('san.pem', { hosts: ['localhost'] })], /lacks IP Address:127.0.0.1.*ssl.allow.san.changes/],
+    [[key, ca.keyStore('old.pem', { isExpired: true })], /expired on/],
+    [[key, ca.keyStore('next.pem'), ''], /cannot be set for all brokers/],
+    [['ssl.keystore.location', `${dir}/next.pem`], /set listener.name.<listener>.ssl.keystore.location/],
+  ]
+  for (const [change, errorMessage] of refused)
+    t.match(await alter(...change), { errorCode: ErrorCode.INVALID_REQUEST, errorMessage })
+  t.equal((await shown()).serial, serialIn(`${dir}/node.pem`))
+
+  t.equal((await alter(key, `${dir}/next.pem`)).errorCode, ErrorCode.NONE)
+  await logged(/uses new TLS stores/)
+  const second = serialIn(`${dir}/next.pem`)
+  t.equal((await shown()).serial, second)
+  ca.write('next.pem', 'half written')
+  await logged(/keeps its TLS stores: .* neither PEM, PKCS12 nor JKS/)
+  t.equal((await shown()).serial, second)
+  ca.keyStore('next.pem')
+  await logged(/uses new TLS stores/)
+  t.equal((await shown()).serial, serialIn(`${dir}/next.pem`))
+
+  t.equal((await alter('listener.name.ssl.ssl.key.password', 'hush')).errorCode, ErrorCode.NONE, 'connections stay')
+  const resources = [{ resourceType: 4, resourceName: '1', configurationKeys: null }]
+  const { results } = await peer.send(API_KEY.DESCRIBE_CONFIGS, { resources, includeSynonyms: true })
+  t.equal(results[0]!.configs.find(({ name }) => name === key)?.value, `${dir}/next.pem`)
+  t.notMatch(JSON.stringify(results), /hush/)
+  peer.close()
+  await node.stop()
+})
+
+t.test("cipher suites have Java's names, and HTTP can use TLS", async (t) => {
+  const suite = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'
+  const config = { 'ssl.cipher.suites': suite, 'odradek.admin.listener': 'https://127.0.0.1:0' }
+  const { node, ca, shown } = await secureNode(t, config)
+  t.equal((await shown()).cipher, suite)
+  await t.rejects(shown({ minVersion: 'TLSv1.3' }), /protocol version/)
+  const request = https.get({ ...node.adminAddress, path: '/health', ca: ca.cert, agent: false })
+  t.match(String(await buffer((await once(request, 'response'))[0])), /"status":"ok"/)
+  await t.rejects(fetch(`http://127.0.0.1:${node.adminAddress!.port}/health`))
+  await node.stop()
+})
+
+t.test('a handshake that stops half-way ends after its time; a client checks the host name', async (t) => {
+  const ca = testCa(t.testdir())
+  const { context } = clientTls(system.disk, { 'ssl.keystore.location': ca.keyStore('a.pem', { hosts: ['a.test'] }) })
+  const outcomes: Handshake[] = []
+  const server = { context, clientAuth: 'none' as const, timeoutMs: 20 }
+  const listening = await system.network.listen(
+    { host: '127.0.0.1', port: 0 },
+    (socket) => {
+      socket.onHandshake!((outcome) => outcomes.push(outcome))
+      socket.handle({ onData: () => {}, onDrain: () => {}, onClose: () => {} })
+    },
+    { tls: server },
+  )
+  const stalled = net.connect(listening.bound.port, '127.0.0.1').resume()
+  stalled.write(Buffer.of(0x16, 3, 1))
+  await once(stalled, 'close')
+  t.strictSame(outcomes, [{ problem: 'it was not complete after 20 ms' }])
+  server.timeoutMs = 30_000
+  const connect = (algorithm: string) => {
+    const properties = { 'ssl.truststore.location': ca.trustStore, 'ssl.endpoint.identification.algorithm': algorithm }
+    return system.network.connect(listening.bound, { timeoutMs: 30_000, tls: clientTls(system.disk, properties) })
+  }
+  await t.rejects(connect('https'), { code: 'ETLS', message: /does not match certificate's altnames/ })
+  ;(await connect('')).destroy()
+  await listening.close()
+})
