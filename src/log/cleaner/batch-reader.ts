@@ -21,7 +21,7 @@ export interface Pace {
 
 /** Without a backlog. Longer slices would need several reads, each of which waits for a turn of the event loop. */
 const READ_BYTES = 128 * 1024
-const MAX_READ_BYTES = 2 * 1024 * 1024
+const MAX_READ_BYTES = 8 * 1024 * 1024
 /** For each multiple of this backlog a slice takes once more its usual time. */
 const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
@@ -71,7 +71,8 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      await this.#rest()
+      // The next read leaves other work a turn of the event loop, which must do while there is a backlog.
+      if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true
   }
