@@ -101,6 +101,27 @@ export function decompress(codec: number, data: Buffer, options: DecompressOptio
   return copies.length === 1 ? copies[0]! : Buffer.concat(copies)
 }
 
+const SCRATCH_BYTES = 8 * 1024 * 1024
+const MAX_SCRATCH_PIECES = 512
+let scratch: Buffer | undefined
+
+/**
+ * Decompresses the records of a v2 batch into memory that the next call overwrites. Returns undefined if they have more
+ * than 8 MiB or very many pieces.
+ * @throws as `decompressInPieces`
+ */
+export function decompressToScratch(codec: number, data: Buffer): Buffer | undefined {
+  scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES)
+  let bytes = 0
+  let pieces = 0
+  for (const piece of decompressInPieces(codec, data)) {
+    if (bytes + piece.length > SCRATCH_BYTES || ++pieces > MAX_SCRATCH_PIECES) return undefined
+    scratch.set(piece, bytes)
+    bytes += piece.length
+  }
+  return scratch.subarray(0, bytes)
+}
+
 function checkZstdMagic(magic: Magic): void {
   if (magic < 2) throw unsupported(`zstd compression needs record format (magic) 2, got ${magic}`)
 }

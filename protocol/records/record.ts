@@ -86,18 +86,24 @@ export interface RecordScan {
   /** Smallest timestamp other than -1; Infinity if no record has one. */
   minTimestamp: number
   hasNullKey: boolean
+  /** Offset deltas are 0, 1, 2, ... */
+  isDense: boolean
 }
 
 /**
- * Checks the structure of an uncompressed v2 batch's records. Does less than `walkRecords`, and is faster.
+ * Checks the structure of a v2 batch's records. Does less than `walkRecords`, and is faster.
+ * @param body the records, decompressed
  * @throws ProtocolError INVALID_RECORD
  */
-export function scanRecords(batch: BatchView): RecordScan {
+export function scanRecords(batch: BatchView, body?: Buffer): RecordScan {
   const { baseTimestamp, recordCount } = batch
-  const cursor = new Cursor(batch.buffer, batch.start + BatchField.RECORDS, batch.end)
+  const cursor = body
+    ? new Cursor(body, 0, body.length)
+    : new Cursor(batch.buffer, batch.start + BatchField.RECORDS, batch.end)
   let maxTimestamp = NO_TIMESTAMP
   let minTimestamp = Number.POSITIVE_INFINITY
   let hasNullKey = false
+  let isDense = true
   for (let index = 0; index < recordCount; index++) {
     const length = cursor.varint()
     const start = cursor.at
@@ -106,14 +112,14 @@ export function scanRecords(batch: BatchView): RecordScan {
     const timestamp = baseTimestamp + cursor.varlong()
     if (timestamp > maxTimestamp) maxTimestamp = timestamp
     if (timestamp < minTimestamp && timestamp !== NO_TIMESTAMP) minTimestamp = timestamp
-    cursor.varint()
+    if (cursor.varint() !== index) isDense = false
     if (!cursor.skipNullableBytes()) hasNullKey = true
     cursor.skipNullableBytes()
     skipHeaders(cursor)
     if (cursor.at - start !== length) throw sizeDiffers(length, cursor.at - start)
   }
   ensureEnd(cursor)
-  return { maxTimestamp, minTimestamp, hasNullKey }
+  return { maxTimestamp, minTimestamp, hasNullKey, isDense }
 }
 
 export function skipHeaders(cursor: Cursor): void {

@@ -1,4 +1,4 @@
-import { Codec, codecOf } from '../../protocol/compression/index.ts'
+import { Codec, codecOf, decompressToScratch } from '../../protocol/compression/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { type BatchView, NO_TIMESTAMP, TimestampType } from '../../protocol/records/batch.ts'
 import { BatchWriter, producerFields, recompress } from '../../protocol/records/batch-writer.ts'
@@ -41,9 +41,21 @@ const NO_KEY = 'a compacted topic needs a key in every record'
 
 /** Returns the result for an uncompressed batch that is valid and stored as it is; otherwise undefined. */
 export function checkPlainBatch(batch: BatchView, config: TopicConfig, nowMs: number): CheckedRecords | undefined {
-  if (batch.isCompressed || targetCodec(Codec.NONE, config) !== Codec.NONE) return undefined
-  if (batch.timestampType === TimestampType.LOG_APPEND_TIME) return undefined
-  const { minTimestamp, maxTimestamp, hasNullKey } = scanRecords(batch)
+  return batch.isCompressed || !isStoredAsSent(batch, config) ? undefined : checkByScan(batch, undefined, config, nowMs)
+}
+
+const isStoredAsSent = (batch: BatchView, config: TopicConfig): boolean =>
+  targetCodec(batch.codec, config) === batch.codec && batch.timestampType === TimestampType.CREATE_TIME
+
+/** Returns undefined if some record may be invalid, and needs a closer look. */
+function checkByScan(
+  batch: BatchView,
+  body: Buffer | undefined,
+  config: TopicConfig,
+  nowMs: number,
+): CheckedRecords | undefined {
+  const { minTimestamp, maxTimestamp, hasNullKey, isDense } = scanRecords(batch, body)
+  if (body !== undefined && (!isDense || body.length > config['max.decompressed.message.bytes'])) return undefined
   const [earliest, latest] = timestampBounds(config, nowMs)
   if (minTimestamp < earliest || maxTimestamp > latest || (hasNullKey && isCompacted(config))) return undefined
   const isExact = Math.abs(batch.baseTimestamp) + maxTimestamp < MAX_SMALL_TIMESTAMP
@@ -55,6 +67,14 @@ export function checkPlainBatch(batch: BatchView, config: TopicConfig, nowMs: nu
  * @throws ProtocolError, RecordValidationError
  */
 export function* checkRecords(sent: readonly BatchView[], config: TopicConfig, nowMs: number): Steps<CheckedRecords> {
+  const first = sent[0]!
+  if (first.magic === 2 && first.isCompressed && isStoredAsSent(first, config)) {
+    // Nearly all compressed batches are small and valid.
+    const body = decompressToScratch(first.codec, first.recordBytes)
+    const checked = body && checkByScan(first, body, config, nowMs)
+    if (body !== undefined) yield body.length
+    if (checked !== undefined) return checked
+  }
   const check = new RecordCheck(config, nowMs)
   let sentCodec: number = Codec.NONE
   for (const entry of sent) {
@@ -66,7 +86,7 @@ export function* checkRecords(sent: readonly BatchView[], config: TopicConfig, n
   check.ensureValid()
   const codec = targetCodec(sentCodec, config)
   const { maxTimestamp } = check
-  if (sent[0]!.magic < 2 || codec !== sentCodec)
+  if (first.magic < 2 || codec !== sentCodec)
     return { maxTimestamp, rewritten: yield* rewrite(sent, check, codec, config) }
   if (codec !== Codec.NONE && !check.isDense)
     throw new ProtocolError(

@@ -70,6 +70,7 @@ for (const [name, codec] of Object.entries(CODECS)) {
           maxTimestamp: Math.max(-1, ...dated),
           minTimestamp: Math.min(Number.POSITIVE_INFINITY, ...dated),
           hasNullKey: records.some((record) => record.key === null),
+          isDense: true,
         })
         return batch.verifyCrc() && batch.maxTimestamp === scan.maxTimestamp && batch.recordCount === records.length
       }),
