@@ -1,5 +1,5 @@
 # docker build -t odradek . && docker run -p 9092:9092 odradek
-# Configure it with KAFKA_* variables, as the apache/kafka image. Each one overrides only its own default below.
+# Configure it with KAFKA_* variables, as the apache/kafka image. Flags and --config work too.
 FROM node:22-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
@@ -22,20 +22,13 @@ RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund \
 COPY --from=build /src/bin bin
 COPY --from=build /src/dist/program dist/program
 
-# Clients on the host reach the published port as localhost. Clients in other containers need a second listener:
-# KAFKA_LISTENERS=PLAINTEXT://:9092,DOCKER://:19092
-# KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092,DOCKER://odradek:19092
-# KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=PLAINTEXT:PLAINTEXT,DOCKER:PLAINTEXT
-ENV NODE_ENV=production \
-    KAFKA_LISTENERS=PLAINTEXT://:9092 \
-    KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092 \
-    KAFKA_LOG_DIRS=/var/lib/odradek \
-    HEALTHCHECK_BOOTSTRAP=localhost:9092
+# Turns on the defaults of the image, which rank below all settings: see src/process/container.ts.
+ENV NODE_ENV=production ODRADEK_CONTAINER_DATA=/var/lib/odradek
 USER node
 VOLUME /var/lib/odradek
 EXPOSE 9092
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=5s --timeout=5s --start-period=10s --start-interval=500ms --retries=3 \
-  CMD odradek healthcheck --bootstrap-server "$HEALTHCHECK_BOOTSTRAP"
+HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=3 \
+  CMD if [ -n "$HEALTHCHECK_BOOTSTRAP" ]; then odradek healthcheck -b "$HEALTHCHECK_BOOTSTRAP"; else odradek healthcheck --container; fi
 ENTRYPOINT ["node", "/opt/odradek/bin/odradek.js"]
 CMD ["start"]

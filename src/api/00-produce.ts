@@ -152,6 +152,6 @@ function response(services: Services, results: ProduceResult[], { apiVersion, co
         currentLeader: namesLeaders ? result.currentLeader : undefined,
       })),
     })),
-    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection.listener),
+    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection),
   }
 }

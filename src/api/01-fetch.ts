@@ -142,7 +142,7 @@ function response(
     errorCode: answer.errorCode,
     sessionId: answer.sessionId,
     responses,
-    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection.listener),
+    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection),
   }
 }
 

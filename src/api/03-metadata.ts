@@ -63,7 +63,7 @@ export const metadata = (services: Services) =>
         ...(includeClusterAuthorizedOperations
           ? { clusterAuthorizedOperations: authorizedOnCluster(services, context) }
           : {}),
-        brokers: liveBrokers(services.image(), context.connection.listener),
+        brokers: liveBrokers(services.image(), context.connection),
         clusterId: services.clusterId,
         controllerId: services.controllerId(),
         topics: includeTopicAuthorizedOperations
@@ -141,7 +141,7 @@ function describePartition(
 ): ResponseTopic['partitions'][number] {
   const { brokers } = services.image().cluster
   const alive = (id: number) => brokers.get(id)?.fenced === false
-  const reachable = brokerEndpoint(services.image(), partition.leader, connection.listener) !== undefined
+  const reachable = brokerEndpoint(services.image(), partition.leader, connection) !== undefined
   const unreachable =
     alive(partition.leader) && apiVersion >= LISTENER_NOT_FOUND_SINCE
       ? ErrorCode.LISTENER_NOT_FOUND

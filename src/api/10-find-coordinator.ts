@@ -87,7 +87,7 @@ async function leaderOf(
 ): Promise<Found> {
   if (!services.image().topics.byName.has(topic)) await createMissingTopic(services, topic)
   const partition = services.image().topics.byName.get(topic)?.partitions.get(coordinator.partitionFor(key))
-  const endpoint = partition && brokerEndpoint(services.image(), partition.leader, connection.listener)
+  const endpoint = partition && brokerEndpoint(services.image(), partition.leader, connection)
   if (!partition || !endpoint) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
   // The client sends its next request to the coordinator at once, and the topic may have been created just now.
   if (partition.leader === services.nodeId && !coordinator.isElected(partition.index)) await services.settled()

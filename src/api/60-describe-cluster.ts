@@ -15,6 +15,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { authorizedOnCluster } from './authorize.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
+import { hostFor } from './topics.ts'
 
 const ENDPOINT_TYPE = { BROKER: 1, CONTROLLER: 2 } as const
 
@@ -32,7 +33,9 @@ export const describeCluster = (services: Services) =>
         .filter(({ fenced }) => request.includeFencedBrokers || !fenced)
         .flatMap(({ id, rack, fenced, endpoints }) => {
           const endpoint = endpoints.find(({ name }) => name === context.connection.listener)
-          return endpoint ? [{ brokerId: id, host: endpoint.host, port: endpoint.port, rack, isFenced: fenced }] : []
+          if (endpoint === undefined) return []
+          const host = hostFor(context.connection, endpoint.host)
+          return [{ brokerId: id, host, port: endpoint.port, rack, isFenced: fenced }]
         })
       return {
         throttleTimeMs: 0,

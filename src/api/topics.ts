@@ -1,4 +1,5 @@
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import type { ClientConnection } from '../base/request.ts'
 import { isOnlineDirectory } from '../metadata/directory-id.ts'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { problemOfTopicName } from '../metadata/topic-names.ts'
@@ -35,16 +36,22 @@ export function groupByTopic<R extends { topic: string; topicId?: string }>(
   return [...groups.values()]
 }
 
+type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
+
+/** Returns the advertised host of a broker, or what replaces `localhost` for a client in another container. */
+export const hostFor = ({ hostForPeer }: Client, host: string): string =>
+  host === 'localhost' ? (hostForPeer ?? host) : host
+
 /** Returns a broker's address for clients of a listener; undefined if it is fenced or lacks this listener. */
 export function brokerEndpoint(
   image: MetadataImage,
   nodeId: number,
-  listener: string,
+  client: Client,
 ): { host: string; port: number; rack: string | null } | undefined {
   const broker = image.cluster.brokers.get(nodeId)
   if (!broker || broker.fenced) return undefined
-  const endpoint = broker.endpoints.find(({ name }) => name === listener)
-  return endpoint && { host: endpoint.host, port: endpoint.port, rack: broker.rack }
+  const endpoint = broker.endpoints.find(({ name }) => name === client.listener)
+  return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack: broker.rack }
 }
 
 /** Returns replicas on fenced brokers and in offline log directories (KIP-858). */
@@ -58,20 +65,20 @@ export function offlineReplicas(image: MetadataImage, { replicas, directories }:
 }
 
 /** Returns the live brokers with their addresses for a listener, sorted by node id. */
-export function liveBrokers(image: MetadataImage, listener: string) {
+export function liveBrokers(image: MetadataImage, client: Client) {
   return [...image.cluster.brokers.values()]
     .flatMap(({ id }) => {
-      const endpoint = brokerEndpoint(image, id, listener)
+      const endpoint = brokerEndpoint(image, id, client)
       return endpoint ? [{ nodeId: id, ...endpoint }] : []
     })
     .sort((one, other) => one.nodeId - other.nodeId)
 }
 
 /** Returns the addresses of the leaders in a response, each once (KIP-951). */
-export function nodeEndpoints(image: MetadataImage, nodeIds: readonly number[], listener: string) {
+export function nodeEndpoints(image: MetadataImage, nodeIds: readonly number[], client: Client) {
   if (nodeIds.length === 0) return []
   return [...new Set(nodeIds)].flatMap((nodeId) => {
-    const endpoint = brokerEndpoint(image, nodeId, listener)
+    const endpoint = brokerEndpoint(image, nodeId, client)
     return endpoint ? [{ nodeId, ...endpoint }] : []
   })
 }

@@ -74,6 +74,8 @@ export interface DirEntry {
  */
 export class DiskError extends ExpectedError {
   readonly code: string
+  /** With EACCES on Unix: the user of this process. */
+  user?: { readonly uid: number; readonly gid: number }
   constructor(code: string, message: string, cause?: unknown) {
     super(message, { cause })
     this.name = 'DiskError'

@@ -161,6 +161,7 @@ const NEVER: Timer = { cancel: () => {} }
 class KillableSocket implements Socket {
   readonly remote: HostPort
   readonly local: HostPort
+  readonly hostForPeer: string | undefined
   readonly #socket: Socket
   readonly #isAlive: () => boolean
   readonly #forget: () => void
@@ -168,6 +169,7 @@ class KillableSocket implements Socket {
   constructor(socket: Socket, isAlive: () => boolean, forget: () => void) {
     this.remote = socket.remote
     this.local = socket.local
+    this.hostForPeer = socket.hostForPeer
     this.#socket = socket
     this.#isAlive = isAlive
     this.#forget = forget

@@ -69,6 +69,8 @@ export interface Listening {
 export interface Socket {
   readonly remote: HostPort
   readonly local: HostPort
+  /** Set if the peer cannot reach this process as `localhost`: the host that it gets in its place. */
+  readonly hostForPeer?: string | undefined
   handle(handlers: SocketHandlers): void
   /** On a listener with TLS: `done` is called before the first `onData`. The handshake begins with `handle`. */
   onHandshake?(done: (outcome: Handshake) => void): void

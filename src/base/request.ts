@@ -18,6 +18,8 @@ export interface ClientConnection {
   /** Name of the listener; it determines which advertised addresses the client gets (KIP-103). */
   readonly listener: string
   readonly remote: HostPort
+  /** See `Socket.hostForPeer`. */
+  readonly hostForPeer?: string | undefined
   /** Set by the authenticator; ANONYMOUS on listeners without authentication. */
   principal: Readonly<DefaultPrincipalData>
   /** Set by ApiVersions v3 and later (KIP-511). */

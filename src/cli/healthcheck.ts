@@ -1,5 +1,10 @@
+import { existsSync, readFileSync } from 'node:fs'
 import type { CommandModule } from 'yargs'
+import { createSystem } from '../base/system/create-system.ts'
+import { formatHostPort } from '../net/listener.ts'
+import type { HealthTarget } from '../process/container.ts'
 import { withClient } from './client.ts'
+import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer as bootstrapOption } from './options.ts'
 
 /** Shorter than for other commands, as health checks run every few seconds. */
@@ -10,13 +15,33 @@ export const healthcheckCommand: CommandModule = {
   command: 'healthcheck',
   describe: 'succeed if a broker answers',
   builder: (yargs) =>
-    yargs.options(bootstrapOption).option('timeout', {
-      describe: 'time limit for an answer: milliseconds, or a duration such as 5s [default: 5s]',
-    }),
+    yargs
+      .options(bootstrapOption)
+      .option('timeout', {
+        describe: 'time limit for an answer: milliseconds, or a duration such as 5s [default: 5s]',
+      })
+      .option('container', {
+        type: 'boolean',
+        describe: 'in the Docker image: ask the broker of this container, wherever it listens',
+      }),
   handler: async (args) => {
-    const { bootstrapServer } = args as unknown as BootstrapArguments
+    const { bootstrapServer, container } = args as unknown as BootstrapArguments & { container?: boolean }
     const timeoutMs = bootstrapServer.timeoutMs ?? TIMEOUT_MS
-    await withClient({ ...bootstrapServer, timeoutMs }, (client) => client.topics([]))
+    const target = container ? await containerTarget() : undefined
+    if (target?.isOpen === false) {
+      // Without credentials, an accepted connection is all that a secured listener shows.
+      const socket = await createSystem().network.connect(target, { timeoutMs })
+      socket.destroy()
+    } else {
+      const servers = target ? formatHostPort(target) : bootstrapServer.servers
+      await withClient({ ...bootstrapServer, servers, timeoutMs }, (client) => client.topics([]))
+    }
     process.stdout.write('healthy\n')
   },
+}
+
+async function containerTarget(): Promise<HealthTarget> {
+  const { HEALTH_FILE } = await import('../process/container.ts')
+  if (!existsSync(HEALTH_FILE)) throw new CommandError('No broker of this container is ready.')
+  return JSON.parse(readFileSync(HEALTH_FILE, 'utf8')) as HealthTarget
 }

@@ -142,8 +142,10 @@ export class LogDirs {
       this.#dirs.push(new LogDir(this.#environment.disk, dirPath, logger))
     } catch (error) {
       if (!(error instanceof DiskError) || error.code === 'ELOCKED') throw error
-      const { code } = error
-      const problem = PROBLEMS.get(code) ?? error.message
+      const { code, user } = error
+      const problem = user
+        ? `uid ${user.uid} may not write to it; run chown -R ${user.uid}:${user.gid} on it, or on the volume that holds it`
+        : (PROBLEMS.get(code) ?? error.message)
       this.#failure = new DiskError(code, `log directory ${dirPath} cannot be used: ${problem}`, error)
       this.#dirs.push({ path: dirPath, isOnline: false, failure: this.#failure })
       logger.error('cannot open a log directory; its replicas stay offline until the node restarts', {

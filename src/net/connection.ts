@@ -84,6 +84,7 @@ interface Failure {
 export class Connection implements ClientConnection {
   readonly listener: string
   readonly remote: HostPort
+  readonly hostForPeer: string | undefined
   principal: Readonly<DefaultPrincipalData>
   /** Client id of the latest request. */
   clientId: string | null = null
@@ -117,6 +118,7 @@ export class Connection implements ClientConnection {
     this.#socket = socket
     this.listener = options.listener
     this.remote = socket.remote
+    this.hostForPeer = socket.hostForPeer
     this.principal = options.principal
     this.lastActiveMs = options.clock.monotonicMs()
     this.#frames = new FrameReader(options.authenticator?.maxFrameBytes ?? options.maxRequestBytes, options.slabs)

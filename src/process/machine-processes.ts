@@ -4,6 +4,7 @@ import { machineNodes } from '../node/config/machine-nodes.ts'
 import { type NodeSetup, setUp } from '../node/config/options.ts'
 import { banner } from './banner.ts'
 import { ChildNodes, type ChildOrder, type ChildReport } from './child-nodes.ts'
+import { noteListener, withContainerDefaults } from './container.ts'
 import { announce, type ProcessOptions, runNode } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, readyLine } from './ready-line.ts'
@@ -18,7 +19,7 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
  */
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)
-  const { first, others, unused } = machineNodes(options, count)
+  const { first, others, unused } = machineNodes(withContainerDefaults(options, false), count)
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
   for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
@@ -31,6 +32,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const reports = await Promise.all(
     others.map((other) => children.start({ options: other, clusterId: node.clusterId })),
   )
+  noteListener(node, logger)
   await node.createTopics(first.topics).catch((error) => {
     end.begin()
     throw error

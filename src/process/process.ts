@@ -16,6 +16,7 @@ import { Node } from '../node/node.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
 import { QuorumError } from '../quorum/quorum-error.ts'
 import { banner, clusterBanner } from './banner.ts'
+import { inContainer, noteListener, withContainerDefaults } from './container.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, readyLine } from './ready-line.ts'
 import { refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
@@ -34,11 +35,12 @@ const HAND_OVER_WITHIN_MS = 35_000
 /** Runs one node as this process. Writes the banner to standard output and the log to standard error. */
 export async function startProcess(options: ProcessOptions): Promise<void> {
   const end = new ProcessShutdown(options)
-  const setup = setUp(options)
+  const setup = setUp(withContainerDefaults(options, false))
   refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
   const node = await runNode(setup, logger, end)
+  noteListener(node, logger)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values)
   announce(options.owned ? readyLine(node.clusterId, [addresses]) : banner(node, addresses, setup))
@@ -61,7 +63,7 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
     process.exit(1)
   }
   process.on('uncaughtException', fail)
-  const system = createSystem()
+  const system = inContainer(createSystem(), setup.config.values, logger)
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, onFatal: fail })
     : { node: new Node(system, withSeeds(setup, system), logger, fail), controls: undefined }
@@ -84,7 +86,8 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
 }
 
 /** Runs a cluster as this process. Each node has its own directory in the data directory. */
-export async function startClusterProcess(options: ProcessOptions & { brokers: number }): Promise<void> {
+export async function startClusterProcess(given: ProcessOptions & { brokers: number }): Promise<void> {
+  const options = withContainerDefaults(given, true)
   const end = new ProcessShutdown(options)
   const { dataDir, temporary, warnings, clusterId, topics, logLevel, logFormat } = setUpCluster(options)
   const logger = createLogger({ level: logLevel, format: logFormat })
@@ -104,7 +107,9 @@ export async function startClusterProcess(options: ProcessOptions & { brokers: n
     process.exit(1)
   }
   process.on('uncaughtException', (error) => fail(error, 'the cluster'))
-  const cluster = new Cluster(createSystem(), setup, logger, (error, nodeId) => fail(error, `node ${nodeId}`))
+  const { values } = resolveConfig(setup.options)
+  const system = inContainer(createSystem(), values, logger)
+  const cluster = new Cluster(system, setup, logger, (error, nodeId) => fail(error, `node ${nodeId}`))
   await awaitDataDirs(cluster.dataDirs, logger)
   const starting = cluster.start(topics)
   end.stopWith(
@@ -114,8 +119,8 @@ export async function startClusterProcess(options: ProcessOptions & { brokers: n
     () => cluster.flushedLogs,
   )
   await starting
+  noteListener(cluster.nodes[0]!.broker!, logger)
   warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
-  const { values } = resolveConfig(setup.options)
   const nodes = cluster.nodes.map(({ broker }, place) =>
     nodeAddresses(broker!, { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) }),
   )

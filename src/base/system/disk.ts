@@ -243,7 +243,10 @@ function attempt<T>(what: string, file: string, action: () => T): T {
 function diskError(what: string, file: string, cause: unknown): DiskError {
   if (cause instanceof DiskError) return cause
   const code = (cause as NodeJS.ErrnoException).code ?? 'EIO'
-  return new DiskError(code, `cannot ${what} ${file}: ${code}`, cause)
+  const message = `cannot ${what} ${file}: ${code}`
+  const [uid, gid] = code === 'EACCES' ? [process.getuid?.(), process.getgid?.()] : []
+  if (uid === undefined || gid === undefined) return new DiskError(code, message, cause)
+  return Object.assign(new DiskError(code, `${message} for uid ${uid}`, cause), { user: { uid, gid } })
 }
 
 function unlessMissing(action: () => void): void {

@@ -1,0 +1,92 @@
+// What differs in the Docker image, which sets ODRADEK_CONTAINER_DATA.
+import { writeFileSync } from 'node:fs'
+import type { Logger } from '../base/logger.ts'
+import type { HostPort, Socket } from '../base/network.ts'
+import type { System } from '../base/ports.ts'
+import { isWildcard } from '../net/listener.ts'
+import { type BrokerConfig, resolveConfig } from '../node/config/config.ts'
+import { isController, nodeListeners } from '../node/config/listeners.ts'
+import { DEFAULT_PORT, type StartOptions, setUp } from '../node/config/options.ts'
+import { isLoopback } from '../node/loopback.ts'
+import type { Node } from '../node/node.ts'
+import { isSibling } from './siblings.ts'
+
+/** Names the listener for `healthcheck --container`. /dev/shm is writable also in a read-only container. */
+export const HEALTH_FILE = '/dev/shm/odradek-listener.json'
+
+export interface HealthTarget extends HostPort {
+  /** Whether the listener answers a client without TLS and credentials. */
+  readonly isOpen: boolean
+}
+
+/** The image's advertised address of a listener. Port 0 is the port that the listener has bound. */
+const DEFAULT_ADDRESS = '://localhost:0'
+
+const volume = (): string | undefined => process.env.ODRADEK_CONTAINER_DATA || undefined
+
+/** Adds the defaults of the image, each only if no flag, variable or file decides the matter. Throws ConfigError. */
+export function withContainerDefaults<T extends StartOptions>(options: T, isCluster: boolean): T {
+  const dataDir = volume()
+  if (dataDir === undefined) return options
+  const { given } = resolveConfig(options)
+  const file = { ...options.file }
+  if (!given.has('log.dirs') && !given.has('log.dir')) file['log.dirs'] = dataDir
+  if (!given.has('listeners')) file.listeners = `PLAINTEXT://:${DEFAULT_PORT}`
+  const bindsByFlags = isCluster || options.port !== undefined
+  const bound = { ...options, file, ...(bindsByFlags && { host: options.host ?? '' }) }
+  if (given.has('advertised.listeners')) return bound
+  const advertised = defaultAddresses(setUp(bound).config.values)
+  return advertised === '' ? bound : { ...bound, file: { ...file, 'advertised.listeners': advertised } }
+}
+
+/** A node with other nodes in other containers keeps the default of Apache Kafka, its host name. */
+function defaultAddresses(config: BrokerConfig): string {
+  const quorum = [...config['controller.quorum.voters'], ...config['controller.quorum.bootstrap.servers']]
+  if (!isController(config) || quorum.length > 1) return ''
+  const onAllInterfaces = nodeListeners(config).clients.filter(({ host }) => isWildcard(host))
+  return onAllInterfaces.map(({ name }) => `${name}${DEFAULT_ADDRESS}`).join()
+}
+
+/**
+ * Lets the image's default address serve two kinds of clients: those on the host get `localhost`, where the port is
+ * published, and those in other containers get the address that they have connected to.
+ */
+export function inContainer(system: System, config: BrokerConfig, logger: Logger): System {
+  const hasDefaults = config['advertised.listeners']?.every((entry) => entry.endsWith(DEFAULT_ADDRESS))
+  if (volume() === undefined || !hasDefaults) return system
+  let hasHinted = false
+  const located = (socket: Socket): Socket => {
+    if (isLoopback(socket.remote.host)) return socket
+    if (isSibling(socket.remote.host)) return Object.assign(socket, { hostForPeer: socket.local.host })
+    if (!hasHinted)
+      logger.info(
+        `clients outside the container's network are sent to localhost:${socket.local.port}; if the port is published ` +
+          'under another number or host, set KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://HOST:PORT',
+      )
+    hasHinted = true
+    return socket
+  }
+  const { network } = system
+  return {
+    ...system,
+    network: {
+      listen: (address, onSocket, options) => network.listen(address, (socket) => onSocket(located(socket)), options),
+      connect: (address, options) => network.connect(address, options),
+    },
+  }
+}
+
+/** Tells the health check of the image where a node that is ready listens. */
+export function noteListener({ listeners, controllerEndpoint }: Node, logger: Logger): void {
+  if (volume() === undefined) return
+  const open = listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT')
+  const { host, port } = (open ?? listeners[0])?.bound[0] ?? controllerEndpoint!
+  const target: HealthTarget = { host: isWildcard(host) ? '127.0.0.1' : host, port, isOpen: open !== undefined }
+  try {
+    writeFileSync(HEALTH_FILE, JSON.stringify(target))
+  } catch (error) {
+    logger.warn('the health check cannot find the listener: set HEALTHCHECK_BOOTSTRAP=HOST:PORT', {
+      reason: (error as Error).message,
+    })
+  }
+}
