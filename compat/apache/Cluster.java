@@ -103,7 +103,7 @@ public class Cluster {
 
     static void fillNew(Admin admin, String bootstrap, String round) throws Exception {
         String topic = "topic-" + round;
-        // Odradek does not support group.version, so a cluster that it has formatted does not have the feature enabled.
+        // A cluster that an earlier release of Odradek has formatted does not have the feature.
         var features = admin.describeFeatures().featureMetadata().get().finalizedFeatures();
         if (!features.containsKey("group.version")) {
             var on = new FeatureUpdate((short) 1, FeatureUpdate.UpgradeType.UPGRADE);

@@ -28,12 +28,12 @@ export const ConsumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
+    // Null is not the default, so it is written: without the tag Apache Kafka takes the member for a classic one.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),
     })
       .nullable()
-      .default(null)
       .tag(0),
   },
 )

@@ -5,6 +5,7 @@ import {
   isOptional,
   isPresent,
   type NamedField,
+  nullMarker,
   type StructType,
   type Type,
 } from './types.ts'
@@ -56,7 +57,7 @@ w.tagged(${spec.tag}, t)
     if (!nullable) return write
     if (spec.type.kind === 'array') return `if (${x} === null) ${this.#length(writer, '-1', compact)}; else ${write}`
     if (spec.type.kind !== 'struct') return write
-    return `if (${x} === null) ${writer}.int8(-1); else { ${writer}.int8(1); ${write} }`
+    return `if (${x} === null) ${writer}.int8(${nullMarker(spec)}); else { ${writer}.int8(1); ${write} }`
   }
 
   #type(writer: string, x: string, type: Type, flexible: boolean, nullable: boolean): string {

@@ -3,7 +3,16 @@ import type { Reader } from '../wire/reader.ts'
 import { Writer } from '../wire/writer.ts'
 import { EncodedArray } from './encoded-array.ts'
 import type { Decoder, Encoder, Layout } from './message.ts'
-import { defaultOf, type FieldSpec, isOptional, isPresent, minBytes, type StructType, type Type } from './types.ts'
+import {
+  defaultOf,
+  type FieldSpec,
+  isOptional,
+  isPresent,
+  minBytes,
+  nullMarker,
+  type StructType,
+  type Type,
+} from './types.ts'
 
 /**
  * Codecs made of nested closures. They replace the compiled codecs where Node runs with
@@ -143,19 +152,19 @@ const within =
   }
 
 function fieldWriter(spec: FieldSpec, version: number, flexible: boolean): Write {
-  return typeWriter(spec.type, version, flexible && !spec.neverCompact, spec.nullableSince <= version)
+  const nullable = spec.nullableSince <= version
+  const write = typeWriter(spec.type, version, flexible && !spec.neverCompact, nullable)
+  if (!nullable || spec.type.kind !== 'struct') return write
+  return (writer, value) => {
+    writer.int8(value === null ? nullMarker(spec) : 1)
+    if (value !== null) write(writer, value)
+  }
 }
 
 function typeWriter(type: Type, version: number, flexible: boolean, nullable: boolean): Write {
   switch (type.kind) {
-    case 'struct': {
-      const write = structWriter(type, version, flexible)
-      if (!nullable) return write
-      return (writer, value) => {
-        writer.int8(value === null ? -1 : 1)
-        if (value !== null) write(writer, value)
-      }
-    }
+    case 'struct':
+      return structWriter(type, version, flexible)
     case 'array':
       return arrayWriter(type.element, version, flexible, nullable)
     case 'string':

@@ -237,3 +237,6 @@ function emptyOf(type: Type): unknown {
       return 0
   }
 }
+
+/** Returns the byte that stands for a null struct. In a tagged field Apache Kafka reads it as an unsigned varint. */
+export const nullMarker = (spec: FieldSpec): number => (spec.tag === undefined ? -1 : 0)

@@ -192,9 +192,9 @@ export class Reader {
     return this.#elements(this.uvarint() - 1, elementSize)
   }
 
-  /** Reads the byte before a struct that may be null: negative for null, else 1. Returns whether the struct follows. */
+  /** Reads the byte before a struct that may be null: -1 or 0 for null, else 1. Returns whether the struct follows. */
   present(): boolean {
-    return this.int8() >= 0
+    return this.int8() > 0
   }
 
   /** Returns the next `length` bytes, by reference. */

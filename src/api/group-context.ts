@@ -1,4 +1,5 @@
 import type { GroupRequestContext } from '../coordinator/group/group-coordinator.ts'
+import { FEATURE } from '../metadata/features.ts'
 import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -8,4 +9,13 @@ export function groupContext(
   { apiVersion, clientId, connection }: RequestContext,
 ): GroupRequestContext {
   return { apiVersion, clientId, clientHost: `/${connection.remote.host}`, now: clock.wallMs() }
+}
+
+/** Returns why consumer groups (KIP-848) are switched off, and what to do; undefined if they are on. */
+export function whyNoConsumerGroups({ config, image }: Services): string | undefined {
+  if (!config['group.coordinator.rebalance.protocols'].includes('consumer')) {
+    return 'The consumer protocol is switched off: add consumer to group.coordinator.rebalance.protocols.'
+  }
+  if (image().features.levels.has(FEATURE.GROUP_VERSION)) return undefined
+  return 'The consumer protocol is switched off in this cluster: run `odradek features set group.version=1`.'
 }

@@ -64,6 +64,8 @@ import { unregisterBroker } from './64-unregister-broker.ts'
 import { describeTransactions } from './65-describe-transactions.ts'
 import { listTransactions } from './66-list-transactions.ts'
 import { allocateProducerIds } from './67-allocate-producer-ids.ts'
+import { consumerGroupHeartbeat } from './68-consumer-group-heartbeat.ts'
+import { consumerGroupDescribe } from './69-consumer-group-describe.ts'
 import { controllerRegistration } from './70-controller-registration.ts'
 import { assignReplicasToDirs } from './73-assign-replicas-to-dirs.ts'
 import { listConfigResources } from './74-list-config-resources.ts'
@@ -85,8 +87,6 @@ export interface HandlerDispatcher {
 
 /** APIs of Apache Kafka that this node does not serve. They are not advertised; a request closes the connection. */
 const NOT_SERVED = [
-  API_KEY.CONSUMER_GROUP_HEARTBEAT,
-  API_KEY.CONSUMER_GROUP_DESCRIBE,
   API_KEY.GET_TELEMETRY_SUBSCRIPTIONS,
   API_KEY.PUSH_TELEMETRY,
   API_KEY.SHARE_GROUP_HEARTBEAT,
@@ -184,6 +184,8 @@ function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Recor
     [API_KEY.DESCRIBE_TRANSACTIONS]: describeTransactions(services),
     [API_KEY.LIST_TRANSACTIONS]: listTransactions(services),
     [API_KEY.ALLOCATE_PRODUCER_IDS]: allocateProducerIds(services),
+    [API_KEY.CONSUMER_GROUP_HEARTBEAT]: consumerGroupHeartbeat(services),
+    [API_KEY.CONSUMER_GROUP_DESCRIBE]: consumerGroupDescribe(services),
     [API_KEY.CONTROLLER_REGISTRATION]: controllerRegistration(services),
     [API_KEY.ASSIGN_REPLICAS_TO_DIRS]: assignReplicasToDirs(services),
     [API_KEY.LIST_CONFIG_RESOURCES]: listConfigResources(services),

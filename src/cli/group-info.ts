@@ -1,8 +1,14 @@
-import { API_KEY, type ApiOf } from '../../protocol/api/index.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Connection, check } from './client.ts'
+import { partitionsOf } from './group-members.ts'
 
-type Member = ApiOf<typeof API_KEY.DESCRIBE_GROUPS>['response']['T']['groups'][number]['members'][number]
+interface Member {
+  readonly memberId: string
+  readonly clientId: string
+  readonly clientHost: string
+  readonly partitions: readonly { topic: string; partition: number }[]
+}
 
 export interface GroupInfo {
   readonly state: string
@@ -19,9 +25,29 @@ export interface CommittedOffset {
 export async function describeGroup(coordinator: Connection, groupId: string): Promise<GroupInfo> {
   const { groups } = await coordinator.send(API_KEY.DESCRIBE_GROUPS, { groups: [groupId] })
   const { errorCode, errorMessage, groupState: state, members } = groups[0]!
-  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return { state: 'Dead', members: [] }
+  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return describeConsumerGroup(coordinator, groupId)
   check(errorCode, `Group ${groupId}`, errorMessage)
-  return { state, members }
+  return { state, members: members.map((member) => ({ ...member, partitions: partitionsOf(member) })) }
+}
+
+/** Describes a group of KIP-848, which DescribeGroups does not know. */
+async function describeConsumerGroup(coordinator: Connection, groupId: string): Promise<GroupInfo> {
+  const dead = { state: 'Dead', members: [] }
+  if (!coordinator.versions.has(API_KEY.CONSUMER_GROUP_DESCRIBE)) return dead
+  const request = { groupIds: [groupId], includeAuthorizedOperations: false }
+  const { groups } = await coordinator.send(API_KEY.CONSUMER_GROUP_DESCRIBE, request)
+  const { errorCode, errorMessage, groupState: state, members } = groups[0]!
+  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) return dead
+  check(errorCode, `Group ${groupId}`, errorMessage)
+  return {
+    state,
+    members: members.map((member) => ({
+      ...member,
+      partitions: member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+        partitions.map((partition) => ({ topic, partition })),
+      ),
+    })),
+  }
 }
 
 /** Returns the committed offsets of a group, without the partitions that have none. */

@@ -3,7 +3,6 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Client, check, withClient } from './client.ts'
 import { committedOffsets, describeGroup } from './group-info.ts'
-import { partitionsOf } from './group-members.ts'
 import { type ResetArguments, resetOffsets, resetOptions } from './groups-reset.ts'
 import { OFFSET_OF, tryOffsetsAt } from './offsets.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
@@ -87,7 +86,7 @@ async function describedGroup(client: Client, group: string): Promise<DescribedG
   const { state, members } = await describeGroup(coordinator, group)
   const committed = await committedOffsets(coordinator, group)
   if (state === 'Dead' && committed.length === 0) check(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${group}`)
-  const assigned = members.flatMap((member) => partitionsOf(member).map((partition) => ({ ...partition, member })))
+  const assigned = members.flatMap((member) => member.partitions.map((partition) => ({ ...partition, member })))
   const owners = new Map(assigned.map((one) => [partitionKey(one), one.member]))
   const offsets = new Map(committed.map((one) => [partitionKey(one), one.offset]))
   const shown = new Map([...committed, ...assigned].map((one) => [partitionKey(one), one]))
@@ -101,7 +100,7 @@ async function describedGroup(client: Client, group: string): Promise<DescribedG
     const { topic, partition } = one
     return { topic, partition, currentOffset, logEndOffset, lag, ...ownerOf(owners.get(key)) }
   })
-  const idle = members.filter((member) => partitionsOf(member).length === 0)
+  const idle = members.filter((member) => member.partitions.length === 0)
   const nothing = { topic: null, partition: null, currentOffset: null, logEndOffset: null, lag: null }
   const partitions = [...rows, ...idle.map((member) => ({ ...nothing, ...ownerOf(member) }))]
   return { group, state, members: members.length, partitions }

@@ -8,6 +8,7 @@ import { consumeCommand } from './consume.ts'
 import { controlCommand } from './control.ts'
 import { dumpLogCommand } from './dump-log.ts'
 import { electCommand } from './elect.ts'
+import { featuresCommand } from './features.ts'
 import { groupsCommand } from './groups.ts'
 import { healthcheckCommand } from './healthcheck.ts'
 import { readBootstrap } from './options.ts'
@@ -44,6 +45,7 @@ export function createProgram(args: readonly string[]): Argv {
     .command(consumeCommand)
     .command(clusterCommand)
     .command(quorumCommand)
+    .command(featuresCommand)
     .command(reassignCommand)
     .command(electCommand)
     .command(storageCommand)

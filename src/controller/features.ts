@@ -12,6 +12,7 @@ import { MIN_ISR } from './topic-configs.ts'
 const FRESH_LEVELS = new Map<string, number>([
   [FEATURE.METADATA_VERSION, METADATA_VERSION.CORDONED_DIRS],
   [FEATURE.ELR_VERSION, 1],
+  [FEATURE.GROUP_VERSION, 1],
   [FEATURE.TRANSACTION_VERSION, 2],
 ])
 

@@ -31,6 +31,15 @@ export async function findGroup(view: ClusterView, groupId: string): Promise<Des
 }
 
 async function describeGroup(broker: BrokerPart, groupId: string): Promise<DescribedGroup | undefined> {
+  const consumers = broker.groups.consumers.describe(groupId)
+  if (consumers.errorCode === ErrorCode.NONE) {
+    const { groupState: state, members } = consumers
+    const topics = members.flatMap(({ subscribedTopicNames, targetAssignment }) => [
+      ...subscribedTopicNames,
+      ...targetAssignment.topicPartitions.map(({ topicName }) => topicName),
+    ])
+    return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
+  }
   const request = { groups: [groupId], includeAuthorizedOperations: false }
   const { errorCode, groupState, members } = (await broker.call(API_KEY.DESCRIBE_GROUPS, request)).groups[0]!
   if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return undefined

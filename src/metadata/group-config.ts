@@ -13,13 +13,13 @@ import {
 const DURATION = /^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d+)?S)?)?$/i
 const KINDS = ['consumer', 'share', 'streams']
 
-/** Group configs (KIP-848, KIP-932, KIP-1071). They are stored, but have no effect: classic groups do not use them. */
+/** For configs of share groups (KIP-932) and streams groups (KIP-1071), which this broker does not serve. */
 const STORED_ONLY = { update: 'cluster-wide', inert: true } as const
 
 /** Configs of a single group. The default is the broker key with the same meaning. */
 export const groupKeys = configTable({
   'consumer.assignment.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 1000,
     min: 0,
     synonyms: ['group.consumer.assignment.interval.ms'],
@@ -33,14 +33,14 @@ export const groupKeys = configTable({
     doc: 'Whether assignments are computed apart from the coordinator.',
   }),
   'consumer.heartbeat.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 5000,
     min: 1,
     synonyms: ['group.consumer.heartbeat.interval.ms'],
     doc: 'Heartbeat interval of the members.',
   }),
   'consumer.session.timeout.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 45000,
     min: 1,
     synonyms: ['group.consumer.session.timeout.ms'],
@@ -206,6 +206,30 @@ export const groupKeys = configTable({
   }),
 })
 
+export type GroupSetting = `consumer.${'assignment.interval' | 'heartbeat.interval' | 'session.timeout'}.ms`
+
+/**
+ * Returns the value of a config for a group. A value of its own is kept within the limits of this broker, which may have
+ * changed since the value was set.
+ */
+export function groupSetting(
+  name: GroupSetting,
+  overrides: ReadonlyMap<string, string>,
+  broker: Readonly<Record<string, unknown>>,
+): number {
+  const raw = overrides.get(name)
+  const parsed = raw === undefined ? undefined : parseValue(groupKeys, name, raw)
+  if (!parsed?.ok) return Number(broker[`group.${name}`])
+  const [least = 0, most = Number.POSITIVE_INFINITY] = boundsOf(name, broker)
+  return Math.min(Math.max(Number(parsed.value), least), most)
+}
+
+/** Returns the limits of consumer.x: group.consumer.min.x and group.consumer.max.x, if the broker has them. */
+function boundsOf(name: string, broker: Readonly<Record<string, unknown>>): (number | undefined)[] {
+  const [, kind, key = ''] = /^([a-z]+)\.(?:num\.)?(.+)$/.exec(name) ?? []
+  return ['min', 'max'].map((end) => broker[`group.${kind}.${end}.${key}`] as number | undefined)
+}
+
 /**
  * Returns what is wrong with all configs of a group together; undefined if they are valid.
  *
@@ -234,14 +258,12 @@ export function problemOfGroupConfig(
   return undefined
 }
 
-/** Checks consumer.x against the limits group.consumer.min.x and group.consumer.max.x, if the broker has them. */
 function problemOfBounds(name: string, value: unknown, broker: Readonly<Record<string, unknown>>): string | undefined {
   if (name === 'streams.assignor.name') {
     const known = (broker['group.streams.assignors'] ?? ['sticky']) as readonly string[]
     return known.includes(String(value)) ? undefined : `${name}=${value}: expected one of ${known.join(', ')}`
   }
-  const [, kind, key = ''] = /^([a-z]+)\.(?:num\.)?(.+)$/.exec(name) ?? []
-  const [least, most] = ['min', 'max'].map((end) => broker[`group.${kind}.${end}.${key}`]) as (number | undefined)[]
+  const [least, most] = boundsOf(name, broker)
   if (typeof value !== 'number') return undefined
   if (least !== undefined && value < least)
     return `${name}=${value}: must be at least ${least} (minimum in the broker configuration)`

@@ -23,6 +23,7 @@ t.test('ApiVersions', async (t) => {
       {
         'metadata.version': 30,
         'eligible.leader.replicas.version': 1,
+        'group.version': 1,
         'transaction.version': 2,
         'kraft.version': 1,
       },

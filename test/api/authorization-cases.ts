@@ -210,6 +210,18 @@ export const CASES: readonly Case[] = [
   of(API_KEY.HEARTBEAT, 4, heartbeat, { refusal: GROUP, grants: [[onGroup('READ', 'g')]] }),
   of(API_KEY.LEAVE_GROUP, 2, heartbeat, { refusal: GROUP, grants: [[onGroup('READ', 'g')]] }),
   of(API_KEY.SYNC_GROUP, 4, { ...heartbeat, assignments: [] }, { refusal: GROUP, grants: [[onGroup('READ', 'g')]] }),
+  of(
+    API_KEY.CONSUMER_GROUP_HEARTBEAT,
+    1,
+    { groupId: 'g', memberId: 'm', memberEpoch: 1, subscribedTopicNames: ['t'] },
+    { refusal: GROUP, grants: [[onGroup('READ', 'g'), onTopic('DESCRIBE', 't')]] },
+  ),
+  of(
+    API_KEY.CONSUMER_GROUP_DESCRIBE,
+    1,
+    { groupIds: ['g'], includeAuthorizedOperations: false },
+    { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] },
+  ),
   of(API_KEY.DESCRIBE_GROUPS, 5, { groups: ['g'] }, { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] }),
   of(
     API_KEY.DESCRIBE_PRODUCERS,

@@ -70,6 +70,8 @@ export const SERVED: Readonly<Record<number, readonly [oldest: number, newest: n
   64: [0, 0],
   65: [0, 0],
   66: [0, 2],
+  68: [0, 1],
+  69: [0, 1],
   74: [0, 1],
   75: [0, 0],
 }

@@ -36,6 +36,7 @@ t.test('a new cluster gets its feature levels in one transaction', async (t) => 
       ['BeginTransactionRecord', 'Bootstrap records'],
       ['FeatureLevelRecord', 'metadata.version', 30],
       ['FeatureLevelRecord', 'eligible.leader.replicas.version', 1],
+      ['FeatureLevelRecord', 'group.version', 1],
       ['FeatureLevelRecord', 'transaction.version', 2],
       ['ConfigRecord', 4, '', 'min.insync.replicas', '1'],
       ['EndTransactionRecord'],

@@ -78,7 +78,7 @@ t.test('a new cluster has the feature levels of the release, and keeps to them',
   const levels = {
     '3.3': { 'metadata.version': 7 },
     '3.9': { 'metadata.version': 21, 'kraft.version': 1 },
-    '4.0': { 'metadata.version': 25, 'kraft.version': 1, 'transaction.version': 2 },
+    '4.0': { 'metadata.version': 25, 'kraft.version': 1, 'group.version': 1, 'transaction.version': 2 },
   }
   for (const [asVersion, wanted] of Object.entries(levels)) {
     const broker = await TestBroker.start(t, { asVersion })

@@ -165,7 +165,8 @@ const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField
 /** Returns the default of a field in Apache Kafka, in the form of our definitions. */
 function factDefault(field: FactField, spec: FieldSpec): unknown {
   const { default: value } = field
-  if (value === null || value === 'null') return null
+  // Only the text makes null the default. That matters for a tagged field, which is left out if it has its default.
+  if (value === 'null' || (value === null && spec.tag === undefined)) return null
   switch (spec.type.kind) {
     case 'array':
       return []

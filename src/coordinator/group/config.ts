@@ -26,8 +26,7 @@ export const groupConfig = configTable({
     default: ['classic', 'consumer', 'streams'],
     values: ['consumer', 'classic', 'share', 'streams', 'unknown'],
     notEmpty: true,
-    inert: true,
-    doc: 'Only the classic protocol is supported.',
+    doc: 'Protocols that clients may use. Without consumer, KIP-848 is switched off. share and streams have no effect.',
     validate: (protocols) => (protocols.includes('classic') ? undefined : 'must contain classic'),
   }),
   'group.coordinator.threads': int({
@@ -104,50 +103,42 @@ export const groupConfig = configTable({
   'group.consumer.session.timeout.ms': int({
     default: 45000,
     min: 1,
-    inert: true,
     doc: 'Session timeout of members of consumer groups (KIP-848).',
   }),
   'group.consumer.min.session.timeout.ms': int({
     default: 45000,
     min: 1,
-    inert: true,
     doc: 'Shortest session timeout that may be set for a consumer group.',
   }),
   'group.consumer.max.session.timeout.ms': int({
     default: 60000,
     min: 1,
-    inert: true,
     doc: 'Longest session timeout that may be set for a consumer group.',
   }),
   'group.consumer.heartbeat.interval.ms': int({
     default: 5000,
     min: 1,
-    inert: true,
     doc: 'Milliseconds between two heartbeats of a member of a consumer group.',
   }),
   'group.consumer.min.heartbeat.interval.ms': int({
     default: 5000,
     min: 1,
-    inert: true,
     doc: 'Shortest heartbeat interval that may be set for a consumer group.',
   }),
   'group.consumer.max.heartbeat.interval.ms': int({
     default: 15000,
     min: 1,
-    inert: true,
     doc: 'Longest heartbeat interval that may be set for a consumer group.',
   }),
   'group.consumer.max.size': int({
     default: INT_MAX,
     min: 1,
-    inert: true,
     doc: 'Largest number of members of a consumer group.',
   }),
   'group.consumer.assignors': list({
     default: ['uniform', 'range'],
     notEmpty: true,
-    inert: true,
-    doc: 'Assignors that consumer groups may choose; the first is the default.',
+    doc: 'Assignors that consumer groups may choose, of uniform and range; the first is the default.',
   }),
   'group.consumer.migration.policy': string({
     default: 'bidirectional',
@@ -155,33 +146,28 @@ export const groupConfig = configTable({
       MIGRATION_POLICIES.includes(policy.toLowerCase())
         ? undefined
         : `expected one of ${MIGRATION_POLICIES.join(', ')}`,
-    inert: true,
     doc: 'Whether classic groups are converted to consumer groups and back when members of the other protocol join.',
   }),
   'group.consumer.regex.refresh.interval.ms': int({
     default: 600000,
     min: 10000,
     internal: true,
-    inert: true,
     doc: 'Milliseconds between searches for topics that match subscribed regular expressions.',
   }),
   'group.consumer.assignment.interval.ms': int({
     default: 1000,
     min: 0,
     update: 'cluster-wide',
-    inert: true,
     doc: 'Shortest time between two target assignments of a consumer group.',
   }),
   'group.consumer.min.assignment.interval.ms': int({
     default: 0,
     min: 0,
-    inert: true,
     doc: 'Shortest assignment interval that may be set for a consumer group.',
   }),
   'group.consumer.max.assignment.interval.ms': int({
     default: 15000,
     min: 0,
-    inert: true,
     doc: 'Longest assignment interval that may be set for a consumer group.',
   }),
 

@@ -1,6 +1,7 @@
+import type { GroupSetting } from '../../metadata/group-config.ts'
 import type { Outcome, ShardTimers } from '../runtime/ports.ts'
 import type { GroupConfig } from './config.ts'
-import type { GroupEvent } from './ports.ts'
+import type { GroupEvent, TopicDirectory } from './ports.ts'
 import type { GroupRecord } from './records.ts'
 
 /** Result of an operation without a response of its own: a timer, or a request that answers through a `reply`. */
@@ -12,10 +13,19 @@ export const NOTHING: Decision = { records: [], response: undefined }
 export interface GroupEnvironment {
   readonly config: GroupConfig
   readonly timers: ShardTimers<GroupRecord>
+  readonly topics: TopicDirectory
+  /** Names of the assignors for consumer groups; the first is the default. */
+  readonly assignors: readonly string[]
+  /** Counted since the start of this node. */
+  readonly counters: { consumerRebalances: number; topicCreations: number }
+  /** Returns the value of a group config: the group's own, or else the broker's. */
+  setting(groupId: string, name: GroupSetting): number
   /** Wall clock, for timestamps in records. */
   nowMs(): number
   /** Returns a random UUID in Java's format, with dashes. */
   uuid(): string
+  /** Returns a random UUID in Kafka's format, for a member of a consumer group. */
+  memberId(): string
   /** Called for each join of a member and each rebalance. */
   note(event: GroupEvent): void
 }

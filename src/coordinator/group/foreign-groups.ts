@@ -4,12 +4,11 @@ import { type Group, isAnonymous } from './group.ts'
 import type { ForeignKind, ForeignPart, ForeignRecord } from './records.ts'
 
 /**
- * Groups of types that this coordinator does not serve: consumer (KIP-848), share (KIP-932) and streams groups
- * (KIP-1071). Their records come from an Apache Kafka broker of the same cluster, or from one that used this data
- * directory before.
+ * Groups of types that this coordinator does not serve: share (KIP-932) and streams groups (KIP-1071). Their records
+ * come from an Apache Kafka broker of the same cluster, or from one that used this data directory before.
  *
- * The records are kept. As in Apache Kafka, a consumer or streams group without members can be replaced by a classic
- * group, be deleted, and get offsets from admin clients.
+ * The records are kept. As in Apache Kafka, a streams group without members can be replaced by a classic group, be
+ * deleted, and get offsets from admin clients.
  */
 export class ForeignGroups {
   readonly #kinds: TimelineMap<string, ForeignKind>
@@ -96,13 +95,13 @@ export class ForeignGroups {
       return { type: 'foreign', kind, part, groupId, memberId, exists: false }
     }
     const ofMembers = (part: ForeignPart) => memberIds.map((memberId) => tombstone(part, memberId))
-    const rest: ForeignPart[] = kind === 'consumer' ? ['partitions', 'group'] : ['group', 'topology']
     return [
       ...ofMembers('member assignment'),
       ...ofMembers('member target'),
       tombstone('assignment'),
       ...ofMembers('member'),
-      ...rest.map((part) => tombstone(part)),
+      tombstone('group'),
+      tombstone('topology'),
     ]
   }
 }

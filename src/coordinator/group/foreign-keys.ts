@@ -3,9 +3,8 @@ import { Writer } from '../../../protocol/wire/writer.ts'
 import type { EncodedRecord } from '../runtime/ports.ts'
 import type { ForeignKind, ForeignPart, ForeignRecord } from './records.ts'
 
-/** Record key types of consumer (KIP-848), share (KIP-932) and streams groups (KIP-1071). */
+/** Record key types of share (KIP-932) and streams groups (KIP-1071). */
 const KEY_TYPES: Readonly<Record<ForeignKind, Readonly<Partial<Record<ForeignPart, number>>>>> = {
-  consumer: { group: 3, partitions: 4, member: 5, assignment: 6, 'member target': 7, 'member assignment': 8 },
   share: { member: 10, group: 11, assignment: 12, 'member target': 13, 'member assignment': 14 },
   streams: { group: 17, member: 19, assignment: 20, 'member target': 21, 'member assignment': 22, topology: 23 },
 }

@@ -1,20 +1,25 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import { uuidFromRandom, ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { coordinatorPartition } from '../../base/hash.ts'
 import type { Logger } from '../../base/logger.ts'
 import type { Random } from '../../base/random.ts'
 import type { Clock, Timers } from '../../base/time.ts'
+import { groupSetting } from '../../metadata/group-config.ts'
 import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
 import type { CoordinatorLog } from '../runtime/ports.ts'
 import { CoordinatorRuntime } from '../runtime/runtime.ts'
 import type { GroupConfig } from './config.ts'
-import { type GroupCounts, GroupShard } from './group-shard.ts'
+import { assignorName, offeredAssignors } from './consumer/assignors/names.ts'
+import type { GroupEnvironment } from './environment.ts'
+import type { GroupType } from './group.ts'
+import { GroupShard } from './group-shard.ts'
 import { javaUuid } from './java-uuid.ts'
 import { dropTopics } from './offsets/removal.ts'
 import type { GroupEvent, TopicDirectory } from './ports.ts'
 import { groupRecordCodec } from './record-codec.ts'
 import type { GroupRecord } from './records.ts'
 import { AdminRequests } from './requests/admin.ts'
+import { ConsumerRequests } from './requests/consumer.ts'
 import { MembershipRequests } from './requests/membership.ts'
 import { OffsetRequests } from './requests/offsets.ts'
 import { TransactionRequests } from './requests/transactions.ts'
@@ -37,7 +42,12 @@ export interface GroupCoordinatorOptions {
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
 }
 
-const NO_GROUPS: GroupCounts = { groups: 0, offsets: 0 }
+interface GroupCounts {
+  /** Number of groups by type, then by state. */
+  readonly groups: ReadonlyMap<GroupType, ReadonlyMap<string, number>>
+  readonly offsets: number
+  readonly consumerRebalances: number
+}
 
 /**
  * Coordinates the groups whose partition of `__consumer_offsets` this node leads. Promises resolve when the changes
@@ -46,6 +56,8 @@ const NO_GROUPS: GroupCounts = { groups: 0, offsets: 0 }
 export class GroupCoordinator {
   /** JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */
   readonly membership: MembershipRequests
+  /** ConsumerGroupHeartbeat and ConsumerGroupDescribe. */
+  readonly consumers: ConsumerRequests
   /** OffsetCommit, OffsetFetch and OffsetDelete. */
   readonly offsets: OffsetRequests
   /** TxnOffsetCommit and WriteTxnMarkers. */
@@ -54,20 +66,17 @@ export class GroupCoordinator {
   readonly admin: AdminRequests
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
   readonly #partitionCount: () => number
+  readonly #counters: GroupEnvironment['counters']
 
   constructor(options: GroupCoordinatorOptions) {
-    const { config, clock, timers, log, logger, random, topics } = options
-    const nowMs = () => clock.wallMs()
-    const note = (event: GroupEvent) => {
-      if (event.event === 'rebalance')
-        logger.debug('a group rebalances', { group: event.groupId, reason: event.reason })
-      options.onEvent?.(event)
-    }
+    const { config, clock, timers, log, logger, topics } = options
+    const env = environmentOf(options)
+    this.#counters = env.counters
     this.#partitionCount = () => options.partitionCount?.() ?? config['offsets.topic.num.partitions']
     this.#runtime = new CoordinatorRuntime<GroupShard, GroupRecord>({
       log,
       codec: groupRecordCodec,
-      createState: (context) => new GroupShard(context, { config, nowMs, uuid: () => javaUuid(random), note }),
+      createState: (context) => new GroupShard(context, env),
       clock,
       timers,
       logger,
@@ -77,8 +86,9 @@ export class GroupCoordinator {
       writeTimeoutMs: config['offsets.commit.timeout.ms'],
     })
     const partitionFor = (groupId: string) => this.partitionFor(groupId)
-    const deps = { config, runtime: this.#runtime, log, topics, nowMs, partitionFor }
+    const deps = { config, runtime: this.#runtime, env, log, topics, nowMs: env.nowMs, partitionFor }
     this.membership = new MembershipRequests(deps)
+    this.consumers = new ConsumerRequests(deps)
     this.offsets = new OffsetRequests(deps)
     this.transactions = new TransactionRequests(deps)
     this.admin = new AdminRequests(deps)
@@ -111,6 +121,11 @@ export class GroupCoordinator {
     this.#runtime.resign(partition, leaderEpoch)
   }
 
+  /** Makes groups that subscribe by regular expression look for new topics. */
+  onTopicsCreated(): void {
+    this.#counters.topicCreations++
+  }
+
   /** Deletes the offsets of deleted topics in all groups. A topic without an id is matched by name only. */
   async onTopicsDeleted(deleted: readonly { name: string; topicId?: string }[]): Promise<void> {
     const topics = new Map(deleted.map(({ name, topicId }) => [name, topicId ?? ZERO_UUID]))
@@ -126,21 +141,46 @@ export class GroupCoordinator {
 
   /** Returns the counts of all partitions that this node serves. */
   counts(): GroupCounts {
-    const total = { groups: 0, offsets: 0 }
-    for (const { partition } of this.#runtime.shards()) {
-      const { groups, offsets } = this.#runtime.read(
-        partition,
-        ({ counts }) => counts,
-        () => NO_GROUPS,
-      )
-      total.groups += groups
-      total.offsets += offsets
+    const groups = new Map<GroupType, Map<string, number>>()
+    let offsets = 0
+    const count = (shard: GroupShard) => {
+      offsets += shard.offsets.count
+      for (const [, group] of shard.committedGroups()) {
+        const { groupState } = group.listed()
+        const states = groups.get(group.type) ?? new Map<string, number>()
+        groups.set(group.type, states.set(groupState, (states.get(groupState) ?? 0) + 1))
+      }
     }
-    return total
+    for (const { partition } of this.#runtime.shards()) this.#runtime.read(partition, count, () => {})
+    return { groups, offsets, consumerRebalances: this.#counters.consumerRebalances }
   }
 
   /** Fails pending requests with NOT_COORDINATOR and stops all timers. */
   shutdown(): void {
     this.#runtime.close()
+  }
+}
+
+function environmentOf(options: GroupCoordinatorOptions): Omit<GroupEnvironment, 'timers'> {
+  const { config, clock, logger, random, topics } = options
+  const configured = config['group.consumer.assignors']
+  const assignors = offeredAssignors(configured)
+  for (const entry of configured.filter((one) => !assignors.includes(assignorName(one)))) {
+    logger.warn(`group.consumer.assignors: ${entry} is ignored; the assignors of this broker are uniform and range`)
+  }
+  return {
+    config,
+    topics,
+    assignors,
+    counters: { consumerRebalances: 0, topicCreations: 0 },
+    setting: (groupId, name) => groupSetting(name, topics.configsOfGroup(groupId), config),
+    nowMs: () => clock.wallMs(),
+    uuid: () => javaUuid(random),
+    memberId: () => uuidFromRandom(random.bytes(16)),
+    note(event) {
+      if (event.event === 'rebalance')
+        logger.debug('a group rebalances', { group: event.groupId, reason: event.reason })
+      options.onEvent?.(event)
+    },
   }
 }

@@ -1,13 +1,16 @@
-import type { ErrorCode } from '../../../protocol/errors.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
 import type { CoordinatorState, RecordOrigin, TransactionalProducer } from '../runtime/ports.ts'
 import type { ShardContext } from '../runtime/shard.ts'
 import { storageErrorToResponse } from '../runtime/storage-error.ts'
-import { TimelineMap } from '../runtime/timeline.ts'
+import { type Timeline, TimelineMap } from '../runtime/timeline.ts'
 import { joinTimer, sessionTimer, syncTimer } from './classic/generation.ts'
-import { ClassicGroup } from './classic/group.ts'
+import type { ClassicGroup } from './classic/group.ts'
 import { joinFailed, syncFailed } from './classic/member.ts'
 import { prepareRebalance, prolongSession } from './classic/rebalance.ts'
 import { groupFromStored } from './classic/stored.ts'
+import { ConsumerGroup } from './consumer/consumer-group.ts'
+import type { ConsumerRecord } from './consumer/records.ts'
+import { awaitRevocation, renewSession } from './consumer/sessions.ts'
 import { type GroupEnvironment, NOTHING } from './environment.ts'
 import { ForeignGroups } from './foreign-groups.ts'
 import type { Group } from './group.ts'
@@ -16,18 +19,12 @@ import { expireOffsets } from './offsets/removal.ts'
 import type { GroupMetadataRecord, GroupRecord, StoredGroup } from './records.ts'
 import { simpleGroup } from './simple-group.ts'
 
-export interface GroupCounts {
-  readonly groups: number
-  readonly offsets: number
-}
-
 /**
  * State of the groups of one partition of `__consumer_offsets`.
  *
- * Stored groups and offsets change only when records are replayed. In addition the leader keeps a ClassicGroup object
- * for every stored group, and for groups whose first record is not committed yet, with state that is not in records:
- * connected members and parked requests. A group without such an object is a simple group: it has only offsets,
- * committed without joining.
+ * Offsets, consumer groups and stored classic groups change only when records are replayed. In addition the leader
+ * keeps a ClassicGroup object for every stored classic group, and for those whose first record is not committed yet,
+ * with state that is not in records: connected members and parked requests.
  */
 export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly env: GroupEnvironment
@@ -35,11 +32,15 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly foreign: ForeignGroups
   readonly #stored: TimelineMap<string, StoredGroup>
   readonly #live = new Map<string, ClassicGroup>()
+  readonly #consumers: TimelineMap<string, ConsumerGroup>
+  readonly #timeline: Timeline
 
   constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
     this.env = { ...env, timers }
     this.offsets = new OffsetStore(timeline)
     this.#stored = new TimelineMap(timeline)
+    this.#consumers = new TimelineMap(timeline)
+    this.#timeline = timeline
     this.foreign = new ForeignGroups(timeline)
   }
 
@@ -50,6 +51,9 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
         break
       case 'group':
         this.#replayGroup(record)
+        break
+      case 'consumer':
+        this.#replayConsumer(record)
         break
       case 'foreign':
         this.foreign.replay(record)
@@ -63,6 +67,12 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   /** Restores the groups after loading. Members have one session timeout to find this coordinator. */
   loaded(): void {
     for (const [groupId, value] of this.#stored.entries()) this.#restore(groupId, value)
+    for (const { groupId, members } of this.#consumers.values()) {
+      for (const member of members.values()) {
+        renewSession(this, groupId, member)
+        awaitRevocation(this, groupId, member)
+      }
+    }
     this.#scheduleExpiry()
     if (!this.foreign.hasMembers) return
     this.env.timers.schedule('foreign sessions', this.env.config['group.consumer.max.session.timeout.ms'], () => {
@@ -91,13 +101,14 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
 
   /** Returns the group with this id, of any type. */
   group(groupId: string): Group | undefined {
-    const group = this.#live.get(groupId) ?? this.foreign.get(groupId)
+    const group = this.#live.get(groupId) ?? this.consumer(groupId) ?? this.foreign.get(groupId)
     return group ?? (this.offsets.hasAny(groupId) ? simpleGroup(groupId) : undefined)
   }
 
   /** Returns the group with this id as of the high watermark. */
   committedGroup(groupId: string): Group | undefined {
-    const group = this.committedClassic(groupId) ?? this.foreign.getCommitted(groupId)
+    const group =
+      this.committedClassic(groupId) ?? this.committedConsumer(groupId) ?? this.foreign.getCommitted(groupId)
     return group ?? (this.offsets.hasAnyCommitted(groupId) ? simpleGroup(groupId) : undefined)
   }
 
@@ -106,50 +117,74 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return this.#live.get(groupId)
   }
 
-  /** Returns the classic group with this id if its first record is committed. */
+  /** Returns the classic group with this id if its first record is committed, and its tombstone is not. */
   committedClassic(groupId: string): ClassicGroup | undefined {
-    const isOnItsWay = this.#stored.has(groupId) && this.#stored.getCommitted(groupId) === undefined
-    return isOnItsWay ? undefined : this.#live.get(groupId)
+    const committed = this.#stored.getCommitted(groupId)
+    if (committed) return this.#live.get(groupId) ?? groupFromStored(groupId, committed)
+    return this.#stored.has(groupId) ? undefined : this.#live.get(groupId)
   }
 
-  createClassic(groupId: string): ClassicGroup {
-    const group = new ClassicGroup(groupId, this.env.nowMs())
-    this.#live.set(groupId, group)
-    return group
+  consumer(groupId: string): ConsumerGroup | undefined {
+    return this.#consumers.get(groupId)
   }
 
-  /** Returns the ids of all groups, of any type. */
+  committedConsumer(groupId: string): ConsumerGroup | undefined {
+    return this.#consumers.getCommitted(groupId)
+  }
+
+  /** Adds a classic group, and starts the sessions of its members. */
+  addClassic(group: ClassicGroup): void {
+    this.#live.set(group.groupId, group)
+    for (const member of group.members.values()) prolongSession(this.env, group, member)
+  }
+
+  /** Returns the ids of all groups, of any type. Some of them may have been deleted. */
   groupIds(): Iterable<string> {
-    return new Set([...this.#live.keys(), ...this.offsets.groupIds(), ...this.foreign.groupIds()])
+    return new Set([
+      ...this.#live.keys(),
+      ...this.#consumers.keys(),
+      ...this.offsets.groupIds(),
+      ...this.foreign.groupIds(),
+    ])
   }
 
-  /** Numbers of groups and of committed offsets. */
-  get counts(): GroupCounts {
-    let groups = this.#live.size
-    for (const groupId of this.offsets.groupIds()) {
-      if (!this.#live.has(groupId) && this.offsets.hasAny(groupId)) groups++
+  /** Yields the committed groups with their ids. */
+  *committedGroups(): Iterable<readonly [string, Group]> {
+    for (const groupId of this.groupIds()) {
+      const group = this.committedGroup(groupId)
+      if (group) yield [groupId, group]
     }
-    return { groups, offsets: this.offsets.count }
   }
 
   #hasOnlyOffsets(groupId: string): boolean {
-    return this.foreign.get(groupId) === undefined && this.offsets.hasAny(groupId)
+    return !this.#consumers.has(groupId) && this.foreign.get(groupId) === undefined && this.offsets.hasAny(groupId)
   }
 
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
+      // Releases that did not serve consumer groups replaced them without deleting their regular expressions.
+      this.#consumers.delete(groupId)
       return
     }
     this.#stored.delete(groupId)
     const group = this.#live.get(groupId)
-    if (group) this.#remove(group)
+    // Only a group that becomes a consumer group has members now.
+    if (group) this.#fail(group, ErrorCode.REBALANCE_IN_PROGRESS)
+  }
+
+  #replayConsumer(record: ConsumerRecord): void {
+    const { groupId, part, value } = record
+    if (value !== null && !this.#consumers.has(groupId)) {
+      this.#consumers.set(groupId, new ConsumerGroup(groupId, this.#timeline, this.env.topics))
+    }
+    if (part === 'group' && value === null) this.#consumers.delete(groupId)
+    else this.#consumers.get(groupId)?.replay(record)
   }
 
   #restore(groupId: string, value: StoredGroup): void {
     const group = groupFromStored(groupId, value)
-    this.#live.set(groupId, group)
-    for (const member of group.members.values()) prolongSession(this.env, group, member)
+    this.addClassic(group)
     const maxSize = this.env.config['group.max.size']
     if (group.members.size > maxSize) prepareRebalance(this.env, group, `the group has more than ${maxSize} members`)
   }
@@ -160,10 +195,6 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
       group.answerJoin(member, joinFailed(member.memberId, code))
       group.answerSync(member, syncFailed(code))
     }
-    this.#remove(group)
-  }
-
-  #remove(group: ClassicGroup): void {
     this.#live.delete(group.groupId)
     group.transitionTo('Dead', this.env.nowMs())
     this.env.timers.cancel(joinTimer(group))

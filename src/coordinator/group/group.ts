@@ -1,6 +1,7 @@
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import type { CommitCommand } from './offsets/commit.ts'
 import type { CommittedOffset } from './offsets/committed-offset.ts'
+import type { FetchCommand } from './offsets/fetch.ts'
 import type { GroupRecord } from './records.ts'
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
@@ -17,6 +18,8 @@ export interface Group {
   listed(): { readonly protocolType: string; readonly groupState: string }
   /** Checks that the client may commit offsets. */
   checkCommit(command: CommitCommand): ErrorCode
+  /** Checks the member that asks for offsets. Groups without member epochs check nothing. */
+  checkFetch?(command: FetchCommand): ErrorCode
   /** Checks that offsets of topics without subscribers may be deleted. */
   checkOffsetDelete(): ErrorCode
   /** Checks that the group may be deleted, or be replaced by a group of another type. */

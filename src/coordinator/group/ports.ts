@@ -1,4 +1,4 @@
-/** Topics in the newest metadata of this node. */
+/** Topics and group configs in the newest metadata of this node. */
 export interface TopicDirectory {
   /** Returns undefined for a topic that does not exist. */
   topicIdOf(name: string): string | undefined
@@ -6,6 +6,15 @@ export interface TopicDirectory {
   topicNameOf(topicId: string): string | undefined
   /** Returns 0 for a topic that does not exist. */
   partitionCountOf(name: string): number
+  names(): Iterable<string>
+  /** Returns the hash of id, name, partitions and racks of a topic (see `topicHash`); undefined if it does not exist. */
+  hashOf(name: string): bigint | undefined
+  /** Returns a number that changes whenever a hash may have changed. */
+  revision(): number
+  /** Returns the offset of the metadata. */
+  offset(): number
+  /** Returns the configs that are set for a group. */
+  configsOfGroup(groupId: string): ReadonlyMap<string, string>
 }
 
 /** Client and version of a request. */

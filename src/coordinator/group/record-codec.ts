@@ -2,6 +2,7 @@ import { decodeGroupRecord, encodeGroupRecord } from '../../../protocol/group/in
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { EncodedRecord, RecordCodec } from '../runtime/ports.ts'
+import { fromWire, toWire } from './consumer/record-codec.ts'
 import { decodeForeign, encodeForeign } from './foreign-keys.ts'
 import type { GroupRecord, StoredGroup } from './records.ts'
 
@@ -11,8 +12,8 @@ const OFFSET_VALUE_VERSION = 4
 /** The only version with an expire timestamp, for requests with a retention time. */
 const EXPIRING_OFFSET_VALUE_VERSION = 1
 
-/** Key types of offsets (0 and 1) and classic groups (2). */
-const OWN_TYPES: ReadonlySet<number> = new Set([0, 1, 2])
+/** Key types of offsets (0 and 1), classic groups (2) and consumer groups (3 to 8, 16). */
+const OWN_TYPES: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 6, 7, 8, 16])
 
 /** Codec for the records of `__consumer_offsets`. */
 export const groupRecordCodec: RecordCodec<GroupRecord> = { encode, decode }
@@ -39,6 +40,8 @@ function encode(record: GroupRecord): EncodedRecord {
         value,
       })
     }
+    case 'consumer':
+      return encodeGroupRecord(toWire(record))
     case 'foreign':
       return encodeForeign(record)
   }
@@ -58,7 +61,7 @@ function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
     case 'GroupMetadata':
       return { type: 'group', groupId: record.key.group, value: record.value && ownBytes(record.value) }
     default:
-      return undefined
+      return record && fromWire(record)
   }
 }
 

@@ -1,3 +1,5 @@
+import type { ConsumerRecord } from './consumer/records.ts'
+
 /** Value of a GroupMetadata record. */
 export interface StoredGroup {
   /** '' if none. */
@@ -30,7 +32,7 @@ export interface StoredOffset {
   readonly commitTimestamp: number
   /** Wall clock in ms; -1 if offsets.retention.minutes applies. */
   readonly expireTimestamp: number
-  /** ZERO_UUID if committed by name. */
+  /** ZERO_UUID if an earlier release committed it by name. */
   readonly topicId: string
 }
 
@@ -62,13 +64,6 @@ export interface ForeignRecord {
   readonly exists: boolean
 }
 
-export type ForeignKind = 'consumer' | 'share' | 'streams'
-export type ForeignPart =
-  | 'group'
-  | 'partitions'
-  | 'topology'
-  | 'assignment'
-  | 'member'
-  | 'member target'
-  | 'member assignment'
-export type GroupRecord = GroupMetadataRecord | OffsetRecord | ForeignRecord
+export type ForeignKind = 'share' | 'streams'
+export type ForeignPart = 'group' | 'topology' | 'assignment' | 'member' | 'member target' | 'member assignment'
+export type GroupRecord = GroupMetadataRecord | OffsetRecord | ConsumerRecord | ForeignRecord

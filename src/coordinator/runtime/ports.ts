@@ -119,5 +119,6 @@ export interface CoordinatorState<Record> {
 export interface ShardTimers<Record> {
   /** Runs `operation` after the delay. Replaces a timer of the same name. */
   schedule(name: string, delayMs: number, operation: () => Outcome<Record, void>): void
+  has(name: string): boolean
   cancel(name: string): void
 }

@@ -38,6 +38,10 @@ export class NamedTimers<Record> implements ShardTimers<Record> {
     this.#arm(name, deadlineMs, operation)
   }
 
+  has(name: string): boolean {
+    return this.#entries.has(name)
+  }
+
   cancel(name: string): void {
     this.#entries.get(name)?.timer.cancel()
     this.#entries.delete(name)

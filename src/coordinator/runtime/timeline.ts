@@ -171,3 +171,31 @@ export class TimelineMaps<Key, K, V extends NonNullable<unknown>> {
     for (const [key, map] of this.#maps) if (map.size === 0 && !map.isChanging && !isNeeded(key)) this.#maps.delete(key)
   }
 }
+
+/** One value with a newest and a committed view. */
+export class TimelineValue<V extends NonNullable<unknown>> implements Restorable {
+  readonly #timeline: Timeline
+  #latest: V
+
+  constructor(timeline: Timeline, initial: V) {
+    this.#timeline = timeline
+    this.#latest = initial
+  }
+
+  get(): V {
+    return this.#latest
+  }
+
+  set(value: V): void {
+    this.#timeline.noteBefore(this, undefined, this.#latest)
+    this.#latest = value
+  }
+
+  getCommitted(): V {
+    return (this.#timeline.committedBefore(this, undefined)?.value as V | undefined) ?? this.#latest
+  }
+
+  restore(_key: unknown, value: unknown): void {
+    this.#latest = value as V
+  }
+}

@@ -11,7 +11,7 @@ export interface Electable {
   onResignation(partition: number, leaderEpoch?: number): void
 }
 
-/** Starts and stops coordinators with the leadership of their partitions, and reports deleted topics to groups. */
+/** Starts and stops coordinators with the leadership of their partitions, and reports changes of topics to groups. */
 export class CoordinatorElections {
   readonly #groups: GroupCoordinator
   /** By internal topic. */
@@ -30,6 +30,7 @@ export class CoordinatorElections {
 
   /** @param changes changes that the replica manager has applied */
   apply(delta: MetadataDelta, changes: LocalChanges): void {
+    if ([...delta.topics.changed.values()].some(({ created }) => created)) this.#groups.onTopicsCreated()
     const deleted = [...delta.topics.deleted.values()].map(({ name, id }) => ({ name, topicId: id }))
     if (deleted.length > 0) this.#track(this.#groups.onTopicsDeleted(deleted))
     for (const { topic, index } of changes.deletes) this.#coordinators.get(topic)?.onResignation(index)

@@ -1,9 +1,38 @@
 import type { TopicDirectory } from '../../coordinator/group/group-coordinator.ts'
-import type { MetadataImage } from '../../metadata/image.ts'
+import { topicHash } from '../../coordinator/group/metadata-hash.ts'
+import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
 
 /** Returns the topics of the current metadata image, for the group coordinator. */
-export const topicDirectory = (image: () => MetadataImage): TopicDirectory => ({
-  topicIdOf: (name) => image().topics.byName.get(name)?.id,
-  topicNameOf: (topicId) => image().topics.byId.get(topicId)?.name,
-  partitionCountOf: (name) => image().topics.byName.get(name)?.partitions.size ?? 0,
-})
+export function topicDirectory(image: () => MetadataImage): TopicDirectory {
+  // Consecutive images share the objects that have not changed.
+  let seen: Partial<Pick<MetadataImage, 'topics' | 'cluster'>> = {}
+  let hashes = new WeakMap<TopicImage, bigint>()
+  let changes = 0
+  const revision = () => {
+    const { topics, cluster } = image()
+    if (topics === seen.topics && cluster === seen.cluster) return changes
+    if (cluster !== seen.cluster) hashes = new WeakMap()
+    seen = { topics, cluster }
+    return ++changes
+  }
+  return {
+    topicIdOf: (name) => image().topics.byName.get(name)?.id,
+    topicNameOf: (topicId) => image().topics.byId.get(topicId)?.name,
+    partitionCountOf: (name) => image().topics.byName.get(name)?.partitions.size ?? 0,
+    names: () => image().topics.byName.keys(),
+    offset: () => image().offset,
+    configsOfGroup: (groupId) => image().configs.of(RESOURCE.GROUP, groupId),
+    revision,
+    hashOf(name) {
+      revision()
+      const topic = image().topics.byName.get(name)
+      if (topic && !hashes.has(topic)) hashes.set(topic, topicHash(topic.id, name, racksOf(image(), topic)))
+      return topic && hashes.get(topic)
+    },
+  }
+}
+
+const racksOf = ({ cluster }: MetadataImage, { partitions }: TopicImage): string[][] =>
+  Array.from({ length: partitions.size }, (_, index) =>
+    (partitions.get(index)?.replicas ?? []).flatMap((id) => cluster.brokers.get(id)?.rack ?? []),
+  )

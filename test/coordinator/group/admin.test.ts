@@ -14,15 +14,19 @@ t.test('the partition of a group follows from the hash of its id', async (t) => 
 
 t.test('groups with members or offsets are counted, and their offsets', async (t) => {
   const g = await Harness.start()
-  t.strictSame(g.coordinator.counts(), { groups: 0, offsets: 0 })
+  const counts = () => {
+    const { groups, offsets } = g.coordinator.counts()
+    return { groups: Object.fromEntries(groups.get('classic') ?? []), offsets }
+  }
+  t.strictSame(counts(), { groups: {}, offsets: 0 })
   await g.stable('a', 'b')
   for (const groupId of ['x', 'y']) await commitSimple(g, groupId)
   await commitSimple(g, 'x')
-  t.strictSame(g.coordinator.counts(), { groups: 3, offsets: 2 })
+  t.strictSame(counts(), { groups: { Stable: 1, Empty: 2 }, offsets: 2 })
   await g.now(g.delete('x'))
-  t.strictSame(g.coordinator.counts(), { groups: 2, offsets: 1 })
+  t.strictSame(counts(), { groups: { Stable: 1, Empty: 1 }, offsets: 1 })
   g.coordinator.onResignation(0, 1)
-  t.strictSame(g.coordinator.counts(), { groups: 0, offsets: 0 })
+  t.strictSame(counts(), { groups: {}, offsets: 0 })
 })
 
 t.test('DescribeGroups returns members and assignments of a Stable group, and reports unknown groups', async (t) => {

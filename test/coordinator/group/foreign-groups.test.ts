@@ -21,19 +21,18 @@ const consumerGroup = (groupId: string): GroupRecordInput[] => [
   { type: 'ConsumerGroupMetadata', key: { groupId }, version: 0, value: { epoch: 3 } },
   { type: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId }, version: 0, value: { assignmentEpoch: 3 } },
 ]
-const consumer = (groupId: string, memberId: string): GroupRecordInput => ({
-  type: 'ConsumerGroupMemberMetadata',
+const streamsMember = (groupId: string, memberId: string): GroupRecordInput => ({
+  type: 'StreamsGroupMemberMetadata',
   key: { groupId, memberId },
   version: 0,
   value: {
     instanceId: null,
     rackId: null,
     clientId: 'c',
-    clientHost: '/127.0.0.1',
-    subscribedTopicNames: ['orders'],
-    subscribedTopicRegex: null,
-    rebalanceTimeoutMs: 60_000,
-    serverAssignor: null,
+    clientHost: '/::1',
+    topologyEpoch: 0,
+    processId: 'p',
+    clientTags: [],
   },
 })
 const streamsGroup = (groupId: string): GroupRecordInput => ({
@@ -89,58 +88,57 @@ t.test('a classic member replaces an empty consumer or streams group by a classi
   })
 })
 
-t.test('a consumer group stays if its replacement cannot be written', async (t) => {
-  const g = await harnessWith(...consumerGroup('c'), offsetOf('c'))
+t.test('a streams group stays if its replacement cannot be written', async (t) => {
+  const g = await harnessWith(streamsGroup('c'), offsetOf('c'))
   g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
   t.match(await g.now(g.join(3, { groupId: 'c' })), { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE })
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupType: 'consumer' }] })
+  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupType: 'streams' }] })
   t.match(await g.now(g.join(4, { groupId: 'c' })), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
 })
 
-t.test('a consumer group stays if its tombstones do not fit into one batch', async (t) => {
-  const members = Array.from({ length: 12 }, (_, i) => consumer('c', `${i}${'m'.repeat(30_000)}`))
-  const g = await harnessWith(...consumerGroup('c'), ...members)
+t.test('a streams group stays if its tombstones do not fit into one batch', async (t) => {
+  const members = Array.from({ length: 12 }, (_, i) => streamsMember('c', `${i}${'m'.repeat(30_000)}`))
+  const g = await harnessWith(streamsGroup('c'), ...members)
   await g.time.run(60_000)
   t.match(await g.now(g.join(3, { groupId: 'c' })), { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupType: 'consumer' }] })
+  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupType: 'streams' }] })
 })
 
-t.test('a consumer group with members refuses classic members and admin clients', async (t) => {
-  const g = await harnessWith(...consumerGroup('c'), consumer('c', 'm'), offsetOf('c'))
+t.test('a streams group with members refuses classic members and admin clients', async (t) => {
+  const g = await harnessWith(streamsGroup('c'), streamsMember('c', 'm'), offsetOf('c'))
   t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
   t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.NON_EMPTY_GROUP }] })
   t.equal(await codeOfCommit(g, 'c'), ErrorCode.UNKNOWN_MEMBER_ID)
   const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
   const deleted = await g.now(g.offsetDelete({ groupId: 'c', topics }))
   t.equal(deleted!.topics[0]!.partitions[0]!.errorCode, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Stable', groupType: 'consumer' }] })
+  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Stable', groupType: 'streams' }] })
 
   await g.time.run(60_000)
   t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Empty' }] }, 'sessions expired')
   t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
   t.same(g.newRecords().map(summaryOf), [
-    'consumer c member assignment m deleted',
-    'consumer c member target m deleted',
-    'consumer c assignment deleted',
-    'consumer c member m deleted',
-    'consumer c partitions deleted',
-    'consumer c group deleted',
+    'streams c member assignment m deleted',
+    'streams c member target m deleted',
+    'streams c assignment deleted',
+    'streams c member m deleted',
+    'streams c group deleted',
+    'streams c topology deleted',
     'group c gen=0 type= []',
   ])
 })
 
-t.test('admin clients can commit to, describe and delete an empty consumer group', async (t) => {
-  const g = await harnessWith(...consumerGroup('c'))
+t.test('admin clients can commit to and delete an empty streams group', async (t) => {
+  const g = await harnessWith(streamsGroup('c'))
   t.equal(await codeOfCommit(g, 'c', 3, 'm'), ErrorCode.UNKNOWN_MEMBER_ID)
   t.equal(await codeOfCommit(g, 'c'), ErrorCode.NONE)
   t.same(g.newRecords().map(summaryOf), ['offset c orders-0 9'], 'the group type stays')
-  t.match(await g.now(g.describe(6, 'c')), { groups: [{ errorCode: 0, groupState: 'Empty', members: [] }] })
   t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.NONE }] })
   t.same(g.newRecords().map(summaryOf), [
     'offset c orders-0 deleted',
-    'consumer c assignment deleted',
-    'consumer c partitions deleted',
-    'consumer c group deleted',
+    'streams c assignment deleted',
+    'streams c group deleted',
+    'streams c topology deleted',
   ])
   t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.GROUP_ID_NOT_FOUND }] })
 })
@@ -157,13 +155,32 @@ t.test('requests for share groups are refused, and their records stay', async (t
   t.same(g.newRecords(), [])
 })
 
-t.test('an empty consumer group is deleted with its last expired offset', async (t) => {
-  const g = await harnessWith(...consumerGroup('c'), offsetOf('c'))
+t.test('an empty streams group is deleted with its last expired offset', async (t) => {
+  const g = await harnessWith(streamsGroup('c'), offsetOf('c'))
   await g.time.run(8 * 86_400_000)
   t.same(g.newRecords().map(summaryOf), [
     'offset c orders-0 deleted',
-    'consumer c assignment deleted',
-    'consumer c partitions deleted',
-    'consumer c group deleted',
+    'streams c assignment deleted',
+    'streams c group deleted',
+    'streams c topology deleted',
   ])
+})
+
+t.test('a classic group hides a regular expression that its replacement of a consumer group left behind', async (t) => {
+  const g = await harnessWith(
+    {
+      type: 'ConsumerGroupRegularExpression',
+      key: { groupId: 'c', regularExpression: '.*' },
+      version: 0,
+      value: { topics: [], version: 1, timestamp: 1 },
+    },
+    {
+      type: 'GroupMetadata',
+      key: { group: 'c' },
+      version: 3,
+      value: { protocolType: '', generation: 0, protocol: null, leader: null, members: [] },
+    },
+  )
+  t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.NONE }] })
+  t.same((await g.now(g.list(5)))!.groups, [])
 })

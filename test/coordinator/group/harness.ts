@@ -9,6 +9,10 @@ import { ListGroupsRequest, ListGroupsResponse } from '../../../protocol/api/16-
 import { TxnOffsetCommitRequest } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../../protocol/api/42-delete-groups.ts'
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../../protocol/api/47-offset-delete.ts'
+import {
+  ConsumerGroupHeartbeatRequest,
+  ConsumerGroupHeartbeatResponse,
+} from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
@@ -20,6 +24,8 @@ import { defaultsOf } from '../../../src/base/config.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { type GroupConfig, groupConfig } from '../../../src/coordinator/group/config.ts'
 import { GroupCoordinator, type GroupRequestContext } from '../../../src/coordinator/group/group-coordinator.ts'
+import { topicHash } from '../../../src/coordinator/group/metadata-hash.ts'
+import type { GroupEvent } from '../../../src/coordinator/group/ports.ts'
 import { groupRecordCodec } from '../../../src/coordinator/group/record-codec.ts'
 import type { GroupRecord } from '../../../src/coordinator/group/records.ts'
 import type { CommitResult } from '../../../src/coordinator/group/requests/transactions.ts'
@@ -55,6 +61,10 @@ export class Harness {
     ['orders', { topicId: ORDERS_ID, partitions: 3 }],
     ['payments', { topicId: PAYMENTS_ID, partitions: 1 }],
   ])
+  /** Configs of every group. */
+  readonly groupConfigs = new Map<string, string>()
+  readonly events: GroupEvent[] = []
+  #revision = 0
   #recordsSeen = 0
 
   constructor({
@@ -74,11 +84,20 @@ export class Harness {
         topicIdOf: (name) => this.topics.get(name)?.topicId,
         topicNameOf: (id) => [...this.topics].find(([, { topicId }]) => topicId === id)?.[0],
         partitionCountOf: (name) => this.topics.get(name)?.partitions ?? 0,
+        names: () => this.topics.keys(),
+        hashOf: (name) => {
+          const topic = this.topics.get(name)
+          return topic && topicHash(topic.topicId, name, new Array(topic.partitions).fill([]))
+        },
+        revision: () => this.#revision,
+        offset: () => this.#revision,
+        configsOfGroup: () => this.groupConfigs,
       },
       clock: time,
       timers: time,
       random: new SeededRandom(seed),
       logger: silentLogger,
+      onEvent: (event) => this.events.push(event),
     })
     if (isElected) void this.coordinator.onElection(0, 0)
   }
@@ -94,6 +113,38 @@ export class Harness {
     this.coordinator.shutdown()
     await this.time.settle()
     return Harness.start({ log: this.log, time: this.time, seed: 2, ...options })
+  }
+
+  /** Creates a topic, or changes its number of partitions. */
+  setTopic(name: string, partitions: number): string {
+    const topicId = this.topics.get(name)?.topicId ?? Buffer.from(name.padEnd(16)).toString('base64url')
+    this.topics.set(name, { topicId, partitions })
+    this.#revision++
+    this.coordinator.onTopicsCreated()
+    return topicId
+  }
+
+  /** Sends ConsumerGroupHeartbeat. With epoch 0 the member subscribes to orders unless `input` says otherwise. */
+  beat(
+    memberId: string,
+    memberEpoch: number,
+    input: Partial<typeof ConsumerGroupHeartbeatRequest.Input> = {},
+    mayDescribe = (_topic: string) => true,
+  ) {
+    const first = memberEpoch === 0 && {
+      rebalanceTimeoutMs: 20_000,
+      subscribedTopicNames: ['orders'],
+      topicPartitions: [],
+    }
+    const request = { groupId: 'g', memberId, memberEpoch, ...first, ...input }
+    return this.#call(
+      ConsumerGroupHeartbeatRequest,
+      ConsumerGroupHeartbeatResponse,
+      1,
+      request,
+      'client',
+      (decoded, context) => this.coordinator.consumers.heartbeat(decoded, context, mayDescribe),
+    )
   }
 
   join(version: number, input: Partial<typeof JoinGroupRequest.Input>, clientId = 'client') {
@@ -287,6 +338,10 @@ export function summaryOf(record: GroupRecord): string {
   if (record.type === 'offset') {
     const { groupId, topic, partition, value } = record
     return `offset ${groupId} ${topic}-${partition} ${value ? value.offset : 'deleted'}`
+  }
+  if (record.type === 'consumer') {
+    const { groupId, part, value } = record
+    return `consumer ${groupId} ${part}${'memberId' in record ? ` ${record.memberId}` : ''}${value ? '' : ' deleted'}`
   }
   if (record.type === 'foreign') {
     const { kind, part, groupId, memberId, exists } = record

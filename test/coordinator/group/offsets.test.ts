@@ -41,7 +41,7 @@ t.test('each committed offset is one record with value version 4', async (t) => 
         metadata: 'meta',
         commitTimestamp: g.time.wallMs(),
         expireTimestamp: -1,
-        topicId: ZERO_UUID,
+        topicId: ORDERS_ID,
       },
     },
   ])
@@ -50,7 +50,8 @@ t.test('each committed offset is one record with value version 4', async (t) => 
   t.equal(key.toString('hex'), '0001000167' + '00066f7264657273' + '00000001')
   const timestamp = Buffer.alloc(8)
   timestamp.writeBigInt64BE(BigInt(g.time.wallMs()))
-  t.equal(value.toString('hex'), `0004000000000000002a00000007056d657461${timestamp.toString('hex')}00`)
+  const topicId = `010010${Buffer.from(ORDERS_ID, 'base64url').toString('hex')}`
+  t.equal(value.toString('hex'), `0004000000000000002a00000007056d657461${timestamp.toString('hex')}${topicId}`)
 })
 
 t.test('v10 commits and fetches by topic id', async (t) => {
@@ -331,11 +332,12 @@ t.test('a group with a pending member id is not deleted', async (t) => {
 })
 
 t.test('deleting a topic deletes its offsets in all groups', async (t) => {
-  const g = await Harness.start()
+  let g = await Harness.start()
   const topics = [...orders(commitOf(0, 1), commitOf(1, 1)), { name: 'payments', partitions: [commitOf(0, 1)] }]
-  await codesOf(g, 7, { groupId: 'one', topics })
+  // With a retention time the record has no topic id.
+  await codesOf(g, 4, { groupId: 'one', topics, retentionTimeMs: 60_000 })
   await codesOf(g, 10, { groupId: 'two', topics: [{ topicId: ORDERS_ID, partitions: [commitOf(2, 1)] }] })
-  g.newRecords()
+  g = await g.restart()
   const done = g.coordinator.onTopicsDeleted([{ name: 'orders', topicId: 'b3RoZXJvdGhlcm90aGVyMA' }])
   await g.time.settle()
   await done

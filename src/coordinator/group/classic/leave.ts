@@ -23,8 +23,7 @@ export function leaveClassicGroup(
   }
   const codes = leaving.map((member) => leaveOne(env, group, member))
   if (!codes.includes(ErrorCode.NONE)) return { records: [], response: codes }
-  const left = leaving.filter((_, i) => codes[i] === ErrorCode.NONE).map(nameOf)
-  const { records, settled } = afterRemoval(env, group, `left: ${left.join(', ')}`)
+  const { records, settled } = afterRemoval(env, group, leftReason(leaving, codes))
   return { records, response: codes, ...(settled && { settled }) }
 }
 
@@ -38,5 +37,10 @@ function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMe
   return code
 }
 
-const nameOf = ({ memberId, groupInstanceId, reason }: LeavingMember): string =>
-  withReason(`member ${memberId || groupInstanceId}`, reason)
+/** Returns the reason of the rebalance for the members whose code is NONE. */
+export function leftReason(leaving: readonly LeavingMember[], codes: readonly ErrorCode[]): string {
+  const left = leaving
+    .filter((_, i) => codes[i] === ErrorCode.NONE)
+    .map(({ memberId, groupInstanceId, reason }) => withReason(`member ${memberId || groupInstanceId}`, reason))
+  return `left: ${left.join(', ')}`
+}

@@ -73,7 +73,7 @@ export function metadataOf(member: ClassicMember, protocolName: string | null): 
 }
 
 /** Returns whether the member has exactly these protocols, in this order. */
-export function offersSame(member: ClassicMember, protocols: readonly MemberProtocol[]): boolean {
+export function offersSame(member: Pick<ClassicMember, 'protocols'>, protocols: readonly MemberProtocol[]): boolean {
   if (member.protocols.length !== protocols.length) return false
   return member.protocols.every(({ name, metadata }, i) => {
     const other = protocols[i]!

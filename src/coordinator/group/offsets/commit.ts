@@ -13,8 +13,8 @@ export interface CommitCommand {
   readonly generationId: number
   /** v2 to v4: time to keep the offsets; -1 for the broker's retention. */
   readonly retentionTimeMs: number
-  /** The client understands GROUP_ID_NOT_FOUND. */
-  readonly knowsGroupIdNotFound: boolean
+  /** The client understands STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND. */
+  readonly knowsMemberEpochs: boolean
   /** Set if the offsets are committed in a transaction. */
   readonly producer?: NonNullable<Outcome<GroupRecord, unknown>['producer']>
   /** Wall clock of the request. */
@@ -24,7 +24,6 @@ export interface CommitCommand {
 
 export interface OffsetToCommit {
   readonly topic: string
-  /** ZERO_UUID if committed by name. */
   readonly topicId: string
   readonly partition: number
   readonly offset: number
@@ -65,7 +64,7 @@ function checkCommit(shard: GroupShard, command: CommitCommand): ErrorCode {
   const group = shard.group(command.groupId)
   if (group) return group.checkCommit(command)
   if (command.generationId < 0) return ErrorCode.NONE
-  return command.knowsGroupIdNotFound ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
+  return command.knowsMemberEpochs ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
 }
 
 /** Adds a duration, which may be any int64, and limits the result to safe timestamps. */

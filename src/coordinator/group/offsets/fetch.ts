@@ -6,6 +6,9 @@ import type { CommittedOffset } from './committed-offset.ts'
 /** An OffsetFetch of one group, independent of the request version. */
 export interface FetchCommand {
   readonly groupId: string
+  /** Member of a consumer group, since v9; null and -1 for other clients. */
+  readonly memberId: string | null
+  readonly memberEpoch: number
   /** Null for all topics of the group. */
   readonly topics: readonly WantedTopic[] | null
   /** Reads the newest state, and reports offsets that an open transaction may change as unstable (KIP-447). */
@@ -32,9 +35,11 @@ export interface FetchedOffset {
   readonly errorCode: ErrorCode
 }
 
-/** Returns the committed offsets of a group; -1 for partitions without one. */
-export function fetchGroupOffsets(shard: GroupShard, command: FetchCommand): FetchedTopic[] {
+/** Returns the committed offsets of a group; -1 for partitions without one. Returns an error for a wrong member. */
+export function fetchGroupOffsets(shard: GroupShard, command: FetchCommand): FetchedTopic[] | ErrorCode {
   const { groupId, topics, requireStable } = command
+  const code = (requireStable ? shard.group(groupId) : shard.committedGroup(groupId))?.checkFetch?.(command)
+  if (code) return code
   if (topics === null) return fetchAll(shard, groupId, requireStable)
   return topics.map(({ name, topicId, partitions }) => ({
     name,

@@ -77,8 +77,7 @@ function describe(shard: GroupShard, groupId: string, knowsNotFound: boolean): D
   const group = shard.committedClassic(groupId)
   if (group) return { ...described, ...describeClassic(group) }
   const other = shard.committedGroup(groupId)
-  // Apache Kafka refuses a consumer group, and clients use ConsumerGroupDescribe first. That is not served here.
-  if (other?.type === 'classic' || other?.type === 'consumer') return { ...described, ...other.listed() }
+  if (other?.type === 'classic') return { ...described, ...other.listed() }
   const dead = { ...described, groupState: 'Dead' }
   if (!knowsNotFound) return dead
   const errorMessage = other ? `Group ${groupId} is not a classic group.` : `Group ${groupId} not found.`
@@ -103,9 +102,5 @@ function describeClassic(group: ClassicGroup) {
   }
 }
 
-function list(shard: GroupShard): ListedGroup[] {
-  return [...shard.groupIds()].flatMap((groupId) => {
-    const group = shard.committedGroup(groupId)
-    return group ? { groupId, ...group.listed(), groupType: group.type } : []
-  })
-}
+const list = (shard: GroupShard): ListedGroup[] =>
+  Array.from(shard.committedGroups(), ([groupId, group]) => ({ groupId, ...group.listed(), groupType: group.type }))

@@ -2,6 +2,7 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { CoordinatorLog } from '../../runtime/ports.ts'
 import type { CoordinatorRuntime } from '../../runtime/runtime.ts'
 import type { GroupConfig } from '../config.ts'
+import type { GroupEnvironment } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { TopicDirectory } from '../ports.ts'
 import type { GroupRecord } from '../records.ts'
@@ -10,6 +11,7 @@ import type { GroupRecord } from '../records.ts'
 export interface RequestDeps {
   readonly config: GroupConfig
   readonly runtime: CoordinatorRuntime<GroupShard, GroupRecord>
+  readonly env: Omit<GroupEnvironment, 'timers'>
   readonly log: CoordinatorLog
   readonly topics: TopicDirectory
   /** Wall clock in ms. */

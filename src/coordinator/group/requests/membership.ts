@@ -4,12 +4,14 @@ import type { LeaveGroupRequest, LeaveGroupResponse } from '../../../../protocol
 import type { SyncGroupRequest, SyncGroupResponse } from '../../../../protocol/api/14-sync-group.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
+import { ClassicGroup } from '../classic/group.ts'
 import { heartbeatClassicGroup } from '../classic/heartbeat.ts'
 import { type JoinCommand, joinClassicGroup } from '../classic/join.ts'
 import { type LeavingMember, leaveClassicGroup } from '../classic/leave.ts'
 import { type JoinAnswer, joinFailed, type Reply, type SyncAnswer, syncFailed } from '../classic/member.ts'
 import { newGroupRecord } from '../classic/stored.ts'
 import { syncClassicGroup } from '../classic/sync.ts'
+import { heartbeatAsClassic, joinAsClassic, leaveAsClassic, syncAsClassic } from '../consumer/classic-members.ts'
 import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { GroupRequestContext } from '../ports.ts'
@@ -19,7 +21,8 @@ import type { RequestDeps } from './deps.ts'
 const keep = (bytes: Buffer): Buffer => Buffer.from(bytes)
 
 /**
- * Handles the requests of group members. Operations on a group run on the shard of its partition.
+ * Handles the requests of the classic protocol, for classic groups and for classic members of consumer groups.
+ * Operations on a group run on the shard of its partition.
  *
  * JoinGroup and SyncGroup can be parked, so their operations return no response. They call `reply`: at once, when the
  * rebalance has reached the next step, or when the record that the response depends on is committed.
@@ -74,6 +77,8 @@ export class MembershipRequests {
         (shard) => {
           const group = shard.classic(groupId)
           if (group) return syncClassicGroup(shard.env, group, command, reply)
+          const consumers = shard.consumer(groupId)
+          if (consumers) return syncAsClassic(shard, consumers, command, reply)
           reply(syncFailed(ErrorCode.UNKNOWN_MEMBER_ID))
           return NOTHING
         },
@@ -91,8 +96,9 @@ export class MembershipRequests {
       partitionFor(groupId),
       (shard) => {
         const group = shard.classic(groupId)
-        if (!group) return ErrorCode.UNKNOWN_MEMBER_ID
-        return heartbeatClassicGroup(shard.env, group, memberId, groupInstanceId, generationId)
+        if (group) return heartbeatClassicGroup(shard.env, group, memberId, groupInstanceId, generationId)
+        const consumers = shard.consumer(groupId)
+        return consumers ? heartbeatAsClassic(shard, consumers, request) : ErrorCode.UNKNOWN_MEMBER_ID
       },
       (code) => (code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : code),
     )
@@ -114,6 +120,8 @@ export class MembershipRequests {
       (shard) => {
         const group = shard.classic(groupId)
         if (group) return leaveClassicGroup(shard.env, group, leaving)
+        const consumers = shard.consumer(groupId)
+        if (consumers) return leaveAsClassic(shard, consumers, leaving)
         return { records: [], response: leaving.map(() => ErrorCode.UNKNOWN_MEMBER_ID) }
       },
       storageErrorToResponse,
@@ -159,6 +167,8 @@ function joinOrCreateGroup(
 ): Decision {
   const known = shard.classic(groupId)
   if (known) return joinClassicGroup(shard.env, known, command, reply)
+  const consumers = shard.consumer(groupId)
+  if (consumers && !consumers.isUnused) return joinAsClassic(shard, consumers, command, reply)
   const other = shard.group(groupId)
   if (other && other.checkDelete() !== ErrorCode.NONE) {
     reply(joinFailed(command.memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
@@ -168,7 +178,8 @@ function joinOrCreateGroup(
     reply(joinFailed(command.memberId, ErrorCode.UNKNOWN_MEMBER_ID))
     return NOTHING
   }
-  const group = shard.createClassic(groupId)
+  const group = new ClassicGroup(groupId, shard.env.nowMs())
+  shard.addClassic(group)
   // A simple group exists already by its offsets.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The response must wait until the new group is committed.

@@ -5,7 +5,13 @@ import { ErrorCode } from '../../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
 import { commitGroupOffsets, type OffsetToCommit } from '../offsets/commit.ts'
-import { type FetchedTopic, fetchGroupOffsets, noOffset, type WantedTopic } from '../offsets/fetch.ts'
+import {
+  type FetchCommand,
+  type FetchedTopic,
+  fetchGroupOffsets,
+  noOffset,
+  type WantedTopic,
+} from '../offsets/fetch.ts'
 import { deleteGroupOffsets, type OffsetDeletion } from '../offsets/removal.ts'
 import type { GroupRequestContext, TopicDirectory } from '../ports.ts'
 import { hasPartition, type RequestDeps, refusalOf } from './deps.ts'
@@ -38,7 +44,9 @@ export class OffsetRequests {
         if (apiVersion < FIRST_VERSION) return { code: ErrorCode.UNSUPPORTED_VERSION }
         const code = refusalOf(this.#deps.topics, named?.name, partition.partitionIndex)
         if (code !== ErrorCode.NONE) return { code }
-        return { place: accepted.push(offsetToCommit(named!, partition)) - 1 }
+        // Offsets are stored with the topic id, also if they are committed by name.
+        const topicId = this.#deps.topics.topicIdOf(named!.name)!
+        return { place: accepted.push(offsetToCommit({ ...named!, topicId }, partition)) - 1 }
       })
     })
     const codes = accepted.length === 0 ? [] : await commitAccepted(this.#deps, request, apiVersion, accepted, now)
@@ -67,7 +75,7 @@ export class OffsetRequests {
       return { groups: await Promise.all(answers) }
     }
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
-    const question = { groupId: request.groupId, topics }
+    const question = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics }
     const answer = await fetchGroup(this.#deps, question, requireStable, apiVersion)
     // v0 and v1 have no error code for the group, so each partition gets it.
     const inPartitions = apiVersion < 2 && answer.errorCode !== ErrorCode.NONE
@@ -133,7 +141,7 @@ function commitAccepted(
     groupInstanceId,
     generationId: generationIdOrMemberEpoch,
     retentionTimeMs,
-    knowsGroupIdNotFound: apiVersion >= 9,
+    knowsMemberEpochs: apiVersion >= 9,
     nowMs: now ?? nowMs(),
     offsets,
   }
@@ -144,7 +152,7 @@ function commitAccepted(
   )
 }
 
-/** Returns name and id of a topic, undefined for an unknown id. Offsets committed by name are stored without an id. */
+/** Returns name and id of a topic, undefined for an unknown id. */
 function nameTopic(
   topics: TopicDirectory,
   name: string,
@@ -157,8 +165,7 @@ function nameTopic(
 }
 
 /** Query for one group, independent of the request version. */
-interface GroupQuery {
-  readonly groupId: string
+interface GroupQuery extends Pick<FetchCommand, 'groupId' | 'memberId' | 'memberEpoch'> {
   readonly topics: readonly { name: string; topicId: string; partitionIndexes: readonly number[] }[] | null
 }
 
@@ -186,7 +193,7 @@ async function fetchGroup(
       const named = nameTopic(deps.topics, name, topicId, apiVersion)
       return { isKnown: named !== undefined, ...(named ?? { name: '', topicId }), partitions }
     }) ?? null
-  const command = { groupId, topics: wanted?.filter(({ isKnown }) => isKnown) ?? null, requireStable }
+  const command = { ...question, topics: wanted?.filter(({ isKnown }) => isKnown) ?? null, requireStable }
   const refused = (code: ErrorCode) => fetchErrorToResponse(code)
   const partition = deps.partitionFor(groupId)
   const found = requireStable

@@ -12,7 +12,7 @@ import { offsetToCommit } from './offsets.ts'
 const ABORTABLE_SINCE = 4
 /** First version whose partition of `__consumer_offsets` the coordinator adds to the transaction (KIP-890). */
 const ADDS_SINCE = 5
-/** First version with topic ids instead of names, and with GROUP_ID_NOT_FOUND. */
+/** First version with topic ids instead of names, and with GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH. */
 const TOPIC_IDS_SINCE = 6
 
 /** Result for one partition. The topic id is ZERO_UUID for an unknown name, the name empty for an unknown id. */
@@ -84,7 +84,7 @@ export class TransactionRequests {
       groupInstanceId,
       generationId: request.generationIdOrMemberEpoch,
       retentionTimeMs: -1,
-      knowsGroupIdNotFound: apiVersion >= TOPIC_IDS_SINCE,
+      knowsMemberEpochs: apiVersion >= TOPIC_IDS_SINCE,
       producer: { ...producer, proof },
       nowMs: now ?? nowMs(),
       offsets,

@@ -1,0 +1,54 @@
+/**
+ * ConsumerGroupHeartbeat: v0-1
+ *
+ * Behavior
+ * - Joins a consumer group (epoch 0), keeps the session and exchanges partitions, or leaves (epoch -1, or -2 for a static
+ *   member that will return). The coordinator assigns the partitions (KIP-848).
+ * - Requires READ on the group and DESCRIBE on each topic that is subscribed by name. A regular expression matches only
+ *   topics that the client may describe.
+ * - UNSUPPORTED_VERSION if the protocol is switched off.
+ *
+ * Version notes
+ * - v1 regular expressions, and member ids that the client chooses (KIP-1082).
+ */
+import {
+  ConsumerGroupHeartbeatRequest,
+  ConsumerGroupHeartbeatResponse,
+} from '../../protocol/api/68-consumer-group-heartbeat.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { demand, rightTo } from './authorize.ts'
+import { groupContext, whyNoConsumerGroups } from './group-context.ts'
+import { handlerFor } from './handler.ts'
+import type { Services } from './services.ts'
+
+export const consumerGroupHeartbeat = (services: Services) => {
+  let hasWarned = false
+  return handlerFor(ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, {
+    versions: [0, 1],
+    requiredClusterAccess: 'per resource',
+    handle(request, context) {
+      const why = whyNoConsumerGroups(services)
+      if (why !== undefined) {
+        // Some clients show only the error code.
+        if (!hasWarned) services.logger.warn(`refused a consumer with group.protocol=consumer. ${why}`)
+        hasWarned = true
+        return failed(ErrorCode.UNSUPPORTED_VERSION, why)
+      }
+      demand(services, context, 'READ', 'GROUP', request.groupId)
+      const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
+      if (request.subscribedTopicNames?.some((name) => !mayDescribe(name))) {
+        return failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      }
+      return services.groups.consumers.heartbeat(request, groupContext(services, context), mayDescribe)
+    },
+    refuse: (_request, errorCode) => failed(errorCode),
+  })
+}
+
+const failed = (errorCode: ErrorCode, errorMessage: string | null = null) => ({
+  throttleTimeMs: 0,
+  errorCode,
+  errorMessage,
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+})

@@ -1,0 +1,115 @@
+import { type Assignor, append, subscribersByTopic } from './assignor.ts'
+
+const NO_OWNER = -1
+/** Most passes over all topics when subscriptions differ, as in Apache Kafka. */
+const MAX_PASSES = 16
+
+/** Members are known by their place in the list. */
+interface Topic {
+  readonly topicId: string
+  readonly subscribers: readonly number[]
+  /** Owner of each partition. */
+  readonly owners: Int32Array
+}
+
+/** Gives all members about the same number of partitions, and moves as few partitions as it can. */
+export const uniformAssignor: Assignor = (members, partitionCounts) => {
+  const loads = members.map(() => 0)
+  const topics = [...subscribersByTopic(members)].map(([topicId, subscribers]): Topic => {
+    const owners = new Int32Array(partitionCounts.get(topicId)!).fill(NO_OWNER)
+    for (const member of subscribers) {
+      for (const partition of members[member]!.previous.get(topicId) ?? []) {
+        if (owners[partition] !== NO_OWNER) continue
+        owners[partition] = member
+        loads[member]!++
+      }
+    }
+    return { topicId, subscribers, owners }
+  })
+  if (topics.every(({ subscribers }) => subscribers.length === members.length)) assignByQuota(topics, loads)
+  else assignByLoad(topics, loads)
+  const targets = members.map(() => new Map<string, number[]>())
+  for (const { topicId, owners } of topics) {
+    for (const [partition, member] of owners.entries()) append(targets[member]!, topicId, partition)
+  }
+  return targets
+}
+
+/** For members that all have the same topics. Partitions that do not divide evenly go to those that have the most. */
+function assignByQuota(topics: readonly Topic[], loads: readonly number[]): void {
+  const total = topics.reduce((sum, { owners }) => sum + owners.length, 0)
+  const room = loads.map(() => Math.floor(total / loads.length))
+  const mostLoadedFirst = [...loads.keys()].sort((one, other) => loads[other]! - loads[one]!)
+  for (const member of mostLoadedFirst.slice(0, total % loads.length)) room[member]!++
+  for (const { owners } of topics) {
+    for (const [partition, member] of owners.entries()) {
+      if (member !== NO_OWNER && room[member]! > 0) room[member]!--
+      else owners[partition] = NO_OWNER
+    }
+  }
+  let taker = 0
+  for (const { owners } of topics) {
+    for (const [partition, member] of owners.entries()) {
+      if (member !== NO_OWNER) continue
+      while (room[taker] === 0) taker++
+      owners[partition] = taker
+      room[taker]!--
+    }
+  }
+}
+
+/** For members with different topics. Topics with the most partitions for each subscriber leave the least choice. */
+function assignByLoad(topics: readonly Topic[], loads: number[]): void {
+  const share = ({ owners, subscribers }: Topic) => owners.length / subscribers.length
+  const sorted = topics.toSorted((one, other) => share(other) - share(one))
+  for (const { owners, subscribers } of sorted) {
+    const takers = byLevel(subscribers, (member) => loads[member]!)
+    for (const [partition, owner] of owners.entries()) {
+      if (owner !== NO_OWNER) continue
+      const { member } = takers.next().value!
+      owners[partition] = member
+      loads[member]!++
+    }
+  }
+  for (let pass = 0, moves = 1; pass < MAX_PASSES && moves > 0; pass++) {
+    moves = sorted.reduce((sum, topic) => sum + balance(topic, loads), 0)
+  }
+}
+
+/** Moves partitions of a topic from its most loaded owners to its least loaded subscribers. Returns their number. */
+function balance({ owners, subscribers }: Topic, loads: number[]): number {
+  const held = new Map<number, number[]>()
+  for (const [partition, member] of owners.entries()) append(held, member, partition)
+  const takers = byLevel(subscribers, (member) => loads[member]!)
+  const givers = byLevel(
+    [...held.keys()],
+    (member) => -loads[member]!,
+    (member) => held.get(member)!.length > 0,
+  )
+  let moves = 0
+  for (const giver of givers) {
+    const taker = takers.next().value!
+    if (-giver.level - taker.level <= 1) break
+    owners[held.get(giver.member)!.pop()!] = taker.member
+    loads[giver.member]!--
+    loads[taker.member]!++
+    moves++
+  }
+  return moves
+}
+
+/** Yields again and again the member at the lowest level, and raises it by one, as long as `canGoOn` is true for it. */
+function* byLevel(
+  members: readonly number[],
+  levelOf: (member: number) => number,
+  canGoOn: (member: number) => boolean = () => true,
+): Generator<{ member: number; level: number }, undefined> {
+  const waiting = members.map((member) => ({ member, level: levelOf(member) })).sort((a, b) => b.level - a.level)
+  let lowest: number[] = []
+  for (let level = 0; lowest.length > 0 || waiting.length > 0; level++) {
+    if (lowest.length === 0) level = waiting.at(-1)!.level
+    while (waiting.at(-1)?.level === level) lowest.push(waiting.pop()!.member)
+    for (const member of lowest) yield { member, level }
+    lowest = lowest.filter(canGoOn)
+  }
+}

@@ -1,0 +1,194 @@
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Outcome } from '../../runtime/ports.ts'
+import type { JoinCommand } from '../classic/join.ts'
+import { type LeavingMember, leftReason } from '../classic/leave.ts'
+import { type JoinAnswer, joinFailed, type Reply, type SyncAnswer, syncFailed } from '../classic/member.ts'
+import type { SyncCommand } from '../classic/sync.ts'
+import { type Decision, NOTHING, withReason } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import type { GroupRecord } from '../records.ts'
+import { GroupChange } from './change.ts'
+import type { ConsumerGroup } from './consumer-group.ts'
+import { admitsClassicMembers, downgrade, isDowngradeDue } from './conversion.ts'
+import { byTopicId, decodeSubscription, encodeAssignment } from './embedded-protocol.ts'
+import { MEMBER_STATE, type Member, type MemberMetadata, sortedNames } from './member.ts'
+import { owns, withoutEpochs } from './partitions.ts'
+import { reconcile } from './reconcile.ts'
+import { decisionOf, removeMembers, renewSession, setDeadline, timerName } from './sessions.ts'
+import { checkRoom, findMember, isRefusal, replaceMember, updateMember } from './subscribe.ts'
+import { maybeAssign } from './target.ts'
+
+/**
+ * Members of the classic protocol in a consumer group. The coordinator plays their leader: JoinGroup moves a member
+ * towards its target, SyncGroup returns its partitions, and Heartbeat makes it join again for the next step. Its
+ * generation is its member epoch.
+ */
+
+const PROTOCOL_TYPE = 'consumer'
+
+export function joinAsClassic(
+  shard: GroupShard,
+  group: ConsumerGroup,
+  command: JoinCommand,
+  reply: Reply<JoinAnswer>,
+): Decision {
+  const { env } = shard
+  const { groupInstanceId: instanceId } = command
+  const memberId = command.memberId || env.memberId()
+  const change = new GroupChange(env, group)
+  const subscription = command.protocols[0] && decodeSubscription(command.protocols[0].metadata)
+  const code = checkJoin(change, command, memberId)
+  if (code !== ErrorCode.NONE || !subscription) {
+    const id = code === ErrorCode.MEMBER_ID_REQUIRED ? memberId : ''
+    reply(joinFailed(id, code || ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
+    return NOTHING
+  }
+
+  const holder = group.staticMember(instanceId)
+  if (holder && command.memberId === '') replaceMember(change, holder, memberId)
+  const old = change.member(memberId).metadata
+  const metadata: MemberMetadata = {
+    ...old,
+    instanceId: instanceId ?? old.instanceId,
+    rackId: subscription.rackId || old.rackId,
+    clientId: command.clientId,
+    clientHost: command.clientHost,
+    topicNames: sortedNames(subscription.topics),
+    topicRegex: '',
+    rebalanceTimeoutMs: command.rebalanceTimeoutMs,
+    classic: { sessionTimeoutMs: command.sessionTimeoutMs, protocols: command.protocols },
+  }
+  const joined = withReason(`member ${memberId} joined${old.classic ? ' again' : ''}`, command.reason)
+  const hasNewSubscription = updateMember(change, memberId, metadata, joined)
+  const report = { owned: byTopicId(env.topics, subscription.ownedPartitions), hasNewSubscription }
+  const replacesLastNewMember =
+    holder?.metadata.classic === null && isDowngradeDue(env, group.members.size, group.index.classicMembers + 1)
+  if (replacesLastNewMember) {
+    const isOutdated = change.header.assignmentEpoch < change.header.epoch
+    if (!isOutdated) reconcile(change, memberId, report)
+    const reason = isOutdated ? `${joined}; the group is classic again` : undefined
+    downgrade(shard, change, change.members.toMap().values(), reason)
+  } else {
+    maybeAssign(change)
+    reconcile(change, memberId, report)
+    awaitSync(shard, group.groupId, change.member(memberId))
+  }
+  return replyWhenCommitted(decisionOf(shard, change), reply, {
+    ...joinFailed(memberId, ErrorCode.NONE),
+    generationId: change.member(memberId).current.epoch,
+    protocolType: PROTOCOL_TYPE,
+    protocolName: command.protocols[0]!.name,
+  })
+}
+
+function checkJoin(change: GroupChange, command: JoinCommand, memberId: string): ErrorCode {
+  const { index } = change.group
+  const identity = { memberId, instanceId: command.groupInstanceId }
+  if (!admitsClassicMembers(change.env)) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
+  if (checkRoom(change, identity)) return ErrorCode.GROUP_MAX_SIZE_REACHED
+  // The classic members need a protocol in common for when the group becomes classic.
+  const isCommon = command.protocols.some(
+    ({ name }) => (index.classicProtocols.get(name) ?? 0) === index.classicMembers,
+  )
+  if (command.protocolType !== PROTOCOL_TYPE || !isCommon) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
+  if (command.requireKnownMemberId) return ErrorCode.MEMBER_ID_REQUIRED
+  if (command.memberId === '' || identity.instanceId === null) return ErrorCode.NONE
+  const member = findMember(change.group, identity)
+  return isRefusal(member) ? member.errorCode : ErrorCode.NONE
+}
+
+function awaitSync(shard: GroupShard, groupId: string, member: Member): void {
+  shard.env.timers.cancel(timerName('join', groupId, member.memberId))
+  renewSession(shard, groupId, member)
+  setDeadline(shard, 'sync', groupId, member, member.metadata.rebalanceTimeoutMs)
+}
+
+/** If the records fail, the caller of the operation replies. */
+const replyWhenCommitted = <T>(decision: Decision, reply: Reply<T>, answer: T): Decision => ({
+  ...decision,
+  settled: (code) => {
+    if (code === ErrorCode.NONE) reply(answer)
+    return decision.settled?.(code)
+  },
+})
+
+type Sender = Pick<SyncCommand, 'memberId' | 'groupInstanceId' | 'generationId'>
+
+function findSender(group: ConsumerGroup, { memberId, groupInstanceId, generationId }: Sender): Member | ErrorCode {
+  const member = findMember(group, { memberId, instanceId: groupInstanceId })
+  if (isRefusal(member)) return member.errorCode
+  if (!member.metadata.classic) return ErrorCode.UNKNOWN_MEMBER_ID
+  return member.current.epoch === generationId ? member : ErrorCode.ILLEGAL_GENERATION
+}
+
+/** Returns the error that makes a member join again, which it must do within its rebalance timeout. */
+function demandJoin(shard: GroupShard, groupId: string, member: Member): ErrorCode {
+  if (!shard.env.timers.has(timerName('join', groupId, member.memberId))) {
+    setDeadline(shard, 'join', groupId, member, member.metadata.rebalanceTimeoutMs)
+  }
+  return ErrorCode.REBALANCE_IN_PROGRESS
+}
+
+export function syncAsClassic(
+  shard: GroupShard,
+  group: ConsumerGroup,
+  command: SyncCommand,
+  reply: Reply<SyncAnswer>,
+): Decision {
+  const refuse = (code: ErrorCode) => replyWhenCommitted(NOTHING, reply, syncFailed(code))
+  const member = findSender(group, command)
+  if (typeof member === 'number') return refuse(member)
+  const { protocolType, protocolName } = command
+  const protocol = member.metadata.classic!.protocols[0]!
+  if ((protocolType ?? PROTOCOL_TYPE) !== PROTOCOL_TYPE || (protocolName ?? protocol.name) !== protocol.name) {
+    return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+  }
+  const { epoch, state, assigned } = member.current
+  // A member that must give up partitions learns which from this response.
+  if (epoch < group.header.get().assignmentEpoch && state !== MEMBER_STATE.UNREVOKED) {
+    return refuse(demandJoin(shard, group.groupId, member))
+  }
+  shard.env.timers.cancel(timerName('sync', group.groupId, member.memberId))
+  renewSession(shard, group.groupId, member)
+  const assignment = encodeAssignment(shard.env.topics, withoutEpochs(assigned), protocol.metadata)
+  return replyWhenCommitted(NOTHING, reply, { errorCode: ErrorCode.NONE, protocolType, protocolName, assignment })
+}
+
+export function heartbeatAsClassic(shard: GroupShard, group: ConsumerGroup, sender: Sender): ErrorCode {
+  const member = findSender(group, sender)
+  if (typeof member === 'number') return member
+  renewSession(shard, group.groupId, member)
+  return canTakeStep(group, member) ? demandJoin(shard, group.groupId, member) : ErrorCode.NONE
+}
+
+/** A member that waits for partitions joins again only when all of them are free. */
+function canTakeStep(group: ConsumerGroup, { memberId, current }: Member): boolean {
+  if (current.epoch < group.header.get().assignmentEpoch || current.state === MEMBER_STATE.UNREVOKED) return true
+  if (current.state !== MEMBER_STATE.UNRELEASED) return false
+  return [...(group.targets.get(memberId) ?? [])].every(([topicId, partitions]) =>
+    partitions.every(
+      (partition) => owns(current.assigned, topicId, partition) || !group.index.isOwned(topicId, partition),
+    ),
+  )
+}
+
+/** Handles LeaveGroup, with which admin clients also remove members of the new protocol. Returns a code for each. */
+export function leaveAsClassic(
+  shard: GroupShard,
+  group: ConsumerGroup,
+  leaving: readonly LeavingMember[],
+): Outcome<GroupRecord, readonly ErrorCode[]> {
+  const members = new Set<Member>()
+  const response = leaving.map(({ memberId, groupInstanceId: instanceId }) => {
+    // Admin clients remove static members by instance id only.
+    const member = findMember(group, {
+      memberId: memberId || (group.staticMember(instanceId)?.memberId ?? ''),
+      instanceId,
+    })
+    if (isRefusal(member)) return member.errorCode
+    members.add(member)
+    return ErrorCode.NONE
+  })
+  if (members.size === 0) return { records: [], response }
+  return { ...removeMembers(shard, group, [...members], leftReason(leaving, response)), response }
+}

@@ -1,0 +1,141 @@
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import { Timeline } from '../../runtime/timeline.ts'
+import { ClassicGroup } from '../classic/group.ts'
+import { type ClassicMember, metadataOf, NO_BYTES } from '../classic/member.ts'
+import { prepareRebalance } from '../classic/rebalance.ts'
+import { groupRecord } from '../classic/stored.ts'
+import type { GroupEnvironment } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { GroupChange } from './change.ts'
+import { ConsumerGroup } from './consumer-group.ts'
+import { byTopicId, decodeAssignment, decodeSubscription, encodeAssignment } from './embedded-protocol.ts'
+import { MEMBER_STATE, type Member, NEW_MEMBER, sortedNames } from './member.ts'
+import { fromList, NO_PARTITIONS, withEpoch, withoutEpochs } from './partitions.ts'
+import { type Refusal, refusal } from './subscribe.ts'
+
+/** A group changes its type while its members keep their partitions: generation and group epoch are one number. */
+
+const MALFORMED = 'the embedded consumer protocol is malformed'
+const CUSTOM_ASSIGNOR =
+  'an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor ' +
+  'before re-attempting the upgrade'
+
+const migrationPolicy = ({ config }: GroupEnvironment): string =>
+  config['group.consumer.migration.policy'].toLowerCase()
+
+export const admitsClassicMembers = (env: GroupEnvironment): boolean => migrationPolicy(env) !== 'disabled'
+
+const mayConvert = (env: GroupEnvironment, direction: 'upgrade' | 'downgrade'): boolean =>
+  [direction, 'bidirectional'].includes(migrationPolicy(env))
+
+/** Returns a group for an operation to look at. The shard creates its own when it replays the operation's records. */
+export const unstoredGroup = (env: GroupEnvironment, groupId: string): ConsumerGroup =>
+  new ConsumerGroup(groupId, new Timeline(), env.topics)
+
+/** Returns a change whose first records replace a classic group by a consumer group with the same members. */
+export function upgrade(env: GroupEnvironment, classic: ClassicGroup): GroupChange | Refusal {
+  const { groupId, generationId } = classic
+  const members = convertMembers(env, classic)
+  if (typeof members === 'string') {
+    const message = `Cannot upgrade classic group ${groupId} to consumer group because ${members}.`
+    return refusal(ErrorCode.GROUP_ID_NOT_FOUND, message)
+  }
+  const group = unstoredGroup(env, groupId)
+  const creation = new GroupChange(env, group, classic.tombstones())
+  for (const { memberId, metadata } of members) creation.setMetadata(memberId, metadata)
+  creation.setEpoch(generationId)
+  for (const { memberId, current } of members) creation.setTarget(memberId, withoutEpochs(current.assigned))
+  creation.endAssignment(0)
+  for (const { memberId, current } of members) creation.setCurrent(memberId, current)
+  for (const record of creation.records) if (record.type === 'consumer') group.replay(record)
+  return new GroupChange(env, group, creation.records)
+}
+
+/** Returns the members, or why the group cannot be converted. */
+function convertMembers(env: GroupEnvironment, classic: ClassicGroup): Member[] | string {
+  if (!mayConvert(env, 'upgrade')) return 'online upgrade is disabled'
+  if (!classic.usesConsumerProtocol) return 'the group does not use the consumer embedded protocol'
+  if (classic.members.size > env.config['group.consumer.max.size']) {
+    return 'the group size exceeds the consumer group maximum size'
+  }
+  const members: Member[] = []
+  const owned = new Set<string>()
+  for (const classicMember of classic.members.values()) {
+    const member = convertMember(env, classic, classicMember)
+    if (typeof member === 'string') return member
+    for (const [topicId, partitions] of member.current.assigned) {
+      const expected = owned.size + partitions.size
+      for (const partition of partitions.keys()) owned.add(`${topicId}:${partition}`)
+      // The leader gave one partition to several members.
+      if (owned.size < expected) return CUSTOM_ASSIGNOR
+    }
+    members.push(member)
+  }
+  return members
+}
+
+function convertMember({ topics }: GroupEnvironment, group: ClassicGroup, member: ClassicMember): Member | string {
+  const { memberId, clientId, clientHost, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = member
+  // Before its first generation a member may not have the protocol of the group.
+  const protocol = protocols.find(({ name }) => name === group.protocolName) ?? protocols[0]
+  const subscription = protocol && decodeSubscription(protocol.metadata)
+  const assignment =
+    member.assignment.length === 0 ? { assignedPartitions: [], userData: null } : decodeAssignment(member.assignment)
+  if (!subscription || !assignment) return MALFORMED
+  if (assignment.userData?.length) return CUSTOM_ASSIGNOR
+  const epoch = group.generationId
+  const assigned = withEpoch(fromList(byTopicId(topics, assignment.assignedPartitions)), epoch)
+  return {
+    memberId,
+    metadata: {
+      ...NEW_MEMBER.metadata,
+      instanceId: member.groupInstanceId,
+      rackId: subscription.rackId || null,
+      clientId,
+      clientHost,
+      topicNames: sortedNames(subscription.topics),
+      rebalanceTimeoutMs,
+      classic: { sessionTimeoutMs, protocols },
+    },
+    current: { epoch, previousEpoch: epoch, state: MEMBER_STATE.STABLE, assigned, revoking: NO_PARTITIONS },
+  }
+}
+
+/** Returns whether a group becomes classic when `remaining` members stay, of which `classic` use that protocol. */
+export const isDowngradeDue = (env: GroupEnvironment, remaining: number, classic: number): boolean =>
+  remaining > 0 && classic === remaining && remaining <= env.config['group.max.size'] && mayConvert(env, 'downgrade')
+
+/**
+ * Replaces a consumer group by a classic group.
+ * @param members those that stay; all use the classic protocol
+ * @param rebalanceReason undefined if the targets are up to date
+ */
+export function downgrade(
+  shard: GroupShard,
+  change: GroupChange,
+  members: Iterable<Member>,
+  rebalanceReason: string | undefined,
+): void {
+  const { env } = change
+  const group = new ClassicGroup(change.group.groupId, env.nowMs())
+  for (const member of members) group.add(toClassicMember(member), 'consumer')
+  group.generationId = change.group.header.get().epoch
+  group.protocolName = group.selectProtocol()
+  group.restoreState('Stable', env.nowMs())
+  group.refreshSubscriptions()
+  for (const member of group.members.values()) {
+    const target = change.targets.get(member.memberId) ?? NO_PARTITIONS
+    member.assignment = encodeAssignment(env.topics, target, metadataOf(member, group.protocolName))
+  }
+  change.removeGroup()
+  change.records.push(groupRecord(group))
+  shard.addClassic(group)
+  // No member has joined yet, so the rebalance only starts and has no record.
+  if (rebalanceReason !== undefined) prepareRebalance(env, group, rebalanceReason)
+}
+
+function toClassicMember({ memberId, metadata }: Member): ClassicMember {
+  const { instanceId: groupInstanceId, clientId, clientHost, rebalanceTimeoutMs, classic } = metadata
+  const idle = { assignment: NO_BYTES, isNew: false, join: undefined, sync: undefined }
+  return { memberId, groupInstanceId, clientId, clientHost, rebalanceTimeoutMs, ...classic!, ...idle }
+}

@@ -1,0 +1,168 @@
+import type {
+  ConsumerGroupHeartbeatRequest,
+  ConsumerGroupHeartbeatResponse,
+} from '../../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Outcome } from '../../runtime/ports.ts'
+import type { GroupShard } from '../group-shard.ts'
+import type { GroupRecord } from '../records.ts'
+import { GroupChange } from './change.ts'
+import { unstoredGroup, upgrade } from './conversion.ts'
+import { EPOCH, MEMBER_STATE, type Member, type MemberMetadata, sortedNames } from './member.ts'
+import { NO_PARTITIONS, owns, toList, withEpoch, withoutEpochs } from './partitions.ts'
+import { reconcile } from './reconcile.ts'
+import { checkRegex, maybeSearchTopics } from './regex.ts'
+import { awaitRevocation, decisionOf, removeMembers, renewSession } from './sessions.ts'
+import { checkRoom, findMember, isRefusal, type Refusal, refusal, replaceMember, updateMember } from './subscribe.ts'
+import { maybeAssign } from './target.ts'
+
+/** A valid request with a member id. Null fields, and -1 for the timeout, are those of the member's last request. */
+export interface HeartbeatCommand extends ConsumerGroupHeartbeatRequest {
+  readonly clientId: string
+  readonly clientHost: string
+  mayDescribe(topic: string): boolean
+}
+
+type Answer = Omit<typeof ConsumerGroupHeartbeatResponse.Input, 'throttleTimeMs'>
+export type HeartbeatOutcome = Outcome<GroupRecord, Answer | Refusal>
+
+const ABANDON = 'The member must abandon all its partitions and rejoin.'
+
+const refused = (response: Refusal): HeartbeatOutcome => ({ records: [], response })
+
+/**
+ * Handles a heartbeat of a member that joins or stays: stores its subscription, computes a target assignment if one is
+ * due, and moves the member towards its target.
+ */
+export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
+  const { groupId, memberId, instanceId, topicPartitions: owned } = command
+  const change = openGroup(shard, command)
+  if (isRefusal(change)) return refused(change)
+  const problem = checkRoom(change, command) ?? checkMember(change, command) ?? checkSubscription(change, command)
+  if (problem) return refused(problem)
+
+  const isJoining = command.memberEpoch === EPOCH.JOIN
+  const predecessor = isJoining ? change.group.staticMember(instanceId) : undefined
+  if (predecessor) replaceMember(change, predecessor, memberId)
+  const before = change.member(memberId)
+  const joined = predecessor ? `static member ${instanceId} started again` : `member ${memberId} joined`
+  const metadata = metadataOf(before.metadata, command)
+  const hasNewSubscription = updateMember(change, memberId, metadata, isJoining ? joined : undefined)
+  maybeSearchTopics(shard, change, command.mayDescribe)
+  maybeAssign(change)
+  reconcile(change, memberId, { owned, hasNewSubscription })
+
+  const member = change.member(memberId)
+  renewSession(shard, groupId, member)
+  if (member.current !== before.current) awaitRevocation(shard, groupId, member)
+  if (shard.classic(groupId)) adoptClassicMembers(shard, change)
+  // A client sends all fields after an error, when it may have missed a response.
+  const isFull = command.rebalanceTimeoutMs !== -1 && hasSubscription(command) && owned !== null
+  const { epoch, assigned } = member.current
+  const sendsAssignment = isFull || assigned !== before.current.assigned
+  const response = {
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch: epoch,
+    heartbeatIntervalMs: shard.env.setting(groupId, 'consumer.heartbeat.interval.ms'),
+    assignment: sendsAssignment ? { topicPartitions: toList(withoutEpochs(assigned)) } : null,
+  }
+  return { ...decisionOf(shard, change), response }
+}
+
+/** Handles the last heartbeat of a member. A static member with epoch -2 keeps its partitions for one session. */
+export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
+  const { groupId, memberId, memberEpoch } = command
+  const group = shard.consumer(groupId)
+  if (!group) return refused(notFound(shard, groupId, `Group ${groupId} not found.`))
+  const member = findMember(group, command)
+  if (isRefusal(member)) return refused(member)
+  const response = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 }
+  if (memberEpoch === EPOCH.LEAVE)
+    return { ...removeMembers(shard, group, [member], `left: member ${memberId}`), response }
+  const change = new GroupChange(shard.env, group)
+  // The successor starts at epoch 0, and may commit these partitions with any epoch that it has had since.
+  const assigned = withEpoch(withoutEpochs(member.current.assigned), 0)
+  change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_PARTITIONS })
+  return { records: change.records, response }
+}
+
+export const hasSubscription = (request: ConsumerGroupHeartbeatRequest): boolean =>
+  request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null
+
+const notFound = (shard: GroupShard, groupId: string, ifNone: string): Refusal =>
+  refusal(ErrorCode.GROUP_ID_NOT_FOUND, shard.group(groupId) ? `Group ${groupId} is not a consumer group.` : ifNone)
+
+/** Begins the change of the group. A member that joins creates the group, or converts a classic group. */
+function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand): GroupChange | Refusal {
+  const { env } = shard
+  const known = shard.consumer(groupId)
+  if (known) return new GroupChange(env, known)
+  const other = shard.group(groupId)
+  if (memberEpoch !== EPOCH.JOIN || (other && other.type !== 'classic')) {
+    return notFound(shard, groupId, `Consumer group ${groupId} not found.`)
+  }
+  const classic = shard.classic(groupId)
+  if (classic && classic.members.size > 0) return upgrade(env, classic)
+  return new GroupChange(env, unstoredGroup(env, groupId), other?.tombstones())
+}
+
+/** Starts the sessions of the members of a converted group. Their parked requests fail when its tombstone is replayed. */
+function adoptClassicMembers(shard: GroupShard, { group }: GroupChange): void {
+  for (const member of group.members.values()) renewSession(shard, group.groupId, member)
+}
+
+function checkMember({ group }: GroupChange, command: HeartbeatCommand): Refusal | undefined {
+  const { memberId, instanceId } = command
+  if (command.memberEpoch !== EPOCH.JOIN) {
+    const member = findMember(group, command)
+    return isRefusal(member) ? member : checkEpoch(member, command)
+  }
+  const holder = group.staticMember(instanceId)
+  // A classic member does not say when it stops, so it can be replaced at any time.
+  if (!holder || holder.metadata.classic || holder.current.epoch === EPOCH.STATIC_LEAVE) return undefined
+  return refusal(
+    ErrorCode.UNRELEASED_INSTANCE_ID,
+    `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is ` +
+      `owned by ${holder.memberId} member.`,
+  )
+}
+
+/** Accepts the previous epoch too if the member has no partition that it must not have: it has missed a response. */
+function checkEpoch(
+  { current }: Member,
+  { memberEpoch, topicPartitions: owned }: HeartbeatCommand,
+): Refusal | undefined {
+  const fenced = (what: string) =>
+    refusal(ErrorCode.FENCED_MEMBER_EPOCH, `The consumer group member ${what}. ${ABANDON}`)
+  if (current.state > MEMBER_STATE.UNRELEASED && owned?.length !== 0) return fenced('is in a unknown state')
+  if (memberEpoch === current.epoch) return undefined
+  const isSmaller = memberEpoch < current.epoch
+  const isWithinAssignment = owned?.every(({ topicId, partitions }) =>
+    partitions.every((partition) => owns(current.assigned, topicId, partition)),
+  )
+  if (isSmaller && memberEpoch === current.previousEpoch && isWithinAssignment) return undefined
+  return fenced(
+    `has a ${isSmaller ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one known by the group ` +
+      `coordinator (${current.epoch})`,
+  )
+}
+
+function checkSubscription({ group }: GroupChange, { subscribedTopicRegex: regex }: HeartbeatCommand) {
+  return regex && !group.index.regexes.has(regex) ? checkRegex(regex) : undefined
+}
+
+function metadataOf(old: MemberMetadata, command: HeartbeatCommand): MemberMetadata {
+  const { clientId, clientHost, subscribedTopicNames, rebalanceTimeoutMs } = command
+  return {
+    instanceId: command.instanceId ?? old.instanceId,
+    rackId: command.rackId ?? old.rackId,
+    clientId,
+    clientHost,
+    topicNames: subscribedTopicNames ? sortedNames(subscribedTopicNames) : old.topicNames,
+    topicRegex: command.subscribedTopicRegex ?? old.topicRegex,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? old.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    assignor: command.serverAssignor ?? old.assignor,
+    classic: null,
+  }
+}

@@ -1,0 +1,71 @@
+import type { CurrentAssignment, Member, MemberMetadata } from './member.ts'
+
+/** Number of occurrences of each key. Keys that do not occur are absent. */
+export class Tally<Key> extends Map<Key, number> {
+  count(keys: Iterable<Key>, change: 1 | -1): void {
+    for (const key of keys) {
+      const count = (this.get(key) ?? 0) + change
+      if (count > 0) this.set(key, count)
+      else this.delete(key)
+    }
+  }
+}
+
+/** The keys that a member adds to each tally of the index. */
+export const KEYS_OF = {
+  topicNames: ({ topicNames }) => topicNames,
+  regexes: ({ topicRegex }) => (topicRegex === '' ? [] : [topicRegex]),
+  assignors: ({ assignor }) => (assignor === null ? [] : [assignor]),
+  classicProtocols: ({ classic }) => new Set(classic?.protocols.map(({ name }) => name)),
+} satisfies Record<string, (metadata: MemberMetadata) => Iterable<string>>
+
+export type TallyName = keyof typeof KEYS_OF
+
+/** Sums over the members of a group, so that a heartbeat need not visit the other members. */
+export class MemberIndex {
+  readonly topicNames = new Tally<string>()
+  readonly regexes = new Tally<string>()
+  readonly assignors = new Tally<string>()
+  readonly classicProtocols = new Tally<string>()
+  /** Member ids by instance id. */
+  readonly instances = new Map<string, string>()
+  classicMembers = 0
+  /** Partitions that are assigned or being revoked, by topic id. */
+  readonly #owned = new Map<string, Tally<number>>()
+
+  constructor(members: Iterable<Member>) {
+    for (const member of members) this.replace(undefined, member)
+  }
+
+  replace(old: Member | undefined, member: Member | undefined): void {
+    if (old?.metadata !== member?.metadata) {
+      if (old) this.#countMetadata(old, -1)
+      if (member) this.#countMetadata(member, 1)
+    }
+    if (old?.current !== member?.current) {
+      if (old) this.#countPartitions(old.current, -1)
+      if (member) this.#countPartitions(member.current, 1)
+    }
+  }
+
+  isOwned(topicId: string, partition: number): boolean {
+    return this.#owned.get(topicId)?.has(partition) === true
+  }
+
+  #countMetadata({ memberId, metadata }: Member, change: 1 | -1): void {
+    for (const name of Object.keys(KEYS_OF) as TallyName[]) this[name].count(KEYS_OF[name](metadata), change)
+    if (metadata.classic) this.classicMembers += change
+    if (metadata.instanceId === null) return
+    if (change > 0) this.instances.set(metadata.instanceId, memberId)
+    else this.instances.delete(metadata.instanceId)
+  }
+
+  #countPartitions({ assigned, revoking }: CurrentAssignment, change: 1 | -1): void {
+    for (const [topicId, epochs] of [...assigned, ...revoking]) {
+      const partitions = this.#owned.get(topicId) ?? new Tally()
+      partitions.count(epochs.keys(), change)
+      if (partitions.size > 0) this.#owned.set(topicId, partitions)
+      else this.#owned.delete(topicId)
+    }
+  }
+}

@@ -1,0 +1,63 @@
+/** Partition numbers by topic id, ascending. No list is empty. */
+export type Partitions = ReadonlyMap<string, readonly number[]>
+
+/** Partitions of a member by topic id, each with the member epoch at which the member got it (KIP-1251). */
+export type OwnedPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>
+
+/** Partitions as requests, responses and records have them. */
+export type PartitionList = readonly { readonly topicId: string; readonly partitions: readonly number[] }[]
+
+export const NO_PARTITIONS: ReadonlyMap<string, never> = new Map<string, never>()
+
+export const ascending = (partitions: Iterable<number>): number[] => [...partitions].sort((a, b) => a - b)
+
+export const toList = (partitions: Partitions) =>
+  [...partitions].map(([topicId, numbers]) => ({ topicId, partitions: [...numbers] }))
+
+export const fromList = (list: PartitionList): Partitions =>
+  new Map(
+    list.flatMap(({ topicId, partitions }) =>
+      partitions.length > 0 ? [[topicId, ascending(new Set(partitions))] as const] : [],
+    ),
+  )
+
+export const withoutEpochs = (owned: OwnedPartitions): Partitions =>
+  new Map([...owned].map(([topicId, epochs]) => [topicId, ascending(epochs.keys())]))
+
+export const withEpoch = (partitions: Partitions, epoch: number): OwnedPartitions =>
+  new Map([...partitions].map(([topicId, numbers]) => [topicId, new Map(numbers.map((number) => [number, epoch]))]))
+
+/** Returns the partitions for which `keep` is true; the same object if it is true for all. */
+export function filterOwned(
+  owned: OwnedPartitions,
+  keep: (topicId: string, partition: number) => boolean,
+): OwnedPartitions {
+  const kept = new Map<string, Map<number, number>>()
+  let isWhole = true
+  for (const [topicId, epochs] of owned) {
+    const rest = new Map([...epochs].filter(([partition]) => keep(topicId, partition)))
+    if (rest.size > 0) kept.set(topicId, rest)
+    if (rest.size < epochs.size) isWhole = false
+  }
+  return isWhole ? owned : kept
+}
+
+/** Returns the partitions of both; `one` itself if `other` is empty. */
+export function mergeOwned(one: OwnedPartitions, other: OwnedPartitions): OwnedPartitions {
+  if (other.size === 0) return one
+  const merged = new Map(one)
+  for (const [topicId, epochs] of other) merged.set(topicId, new Map([...(one.get(topicId) ?? []), ...epochs]))
+  return merged
+}
+
+export const owns = (owned: OwnedPartitions, topicId: string, partition: number): boolean =>
+  owned.get(topicId)?.has(partition) === true
+
+export const sameItems = <T>(one: readonly T[], other: readonly T[]): boolean =>
+  one === other || (one.length === other.length && one.every((item, i) => item === other[i]))
+
+export function samePartitions(one: Partitions, other: Partitions): boolean {
+  if (one.size !== other.size) return false
+  for (const [topicId, numbers] of one) if (!sameItems(numbers, other.get(topicId) ?? [])) return false
+  return true
+}

@@ -1,0 +1,90 @@
+import type { GroupChange } from './change.ts'
+import { type CurrentAssignment, isReconciled, MEMBER_STATE, type Member } from './member.ts'
+import {
+  filterOwned,
+  mergeOwned,
+  NO_PARTITIONS,
+  type OwnedPartitions,
+  owns,
+  type PartitionList,
+  withEpoch,
+} from './partitions.ts'
+
+const { STABLE, UNREVOKED, UNRELEASED } = MEMBER_STATE
+
+/** What a request says about the member. */
+export interface Report {
+  /** Partitions that the client has; null if they are those of its last request. */
+  readonly owned: PartitionList | null
+  readonly hasNewSubscription: boolean
+}
+
+/**
+ * Moves a member one step towards its target. First it gives up the partitions that are not in its target, and keeps
+ * its epoch. When it has confirmed that, it gets the target's epoch, and each partition as soon as no other member owns
+ * it.
+ */
+export function reconcile(change: GroupChange, memberId: string, report: Report): void {
+  const member = change.member(memberId)
+  const { current } = member
+  const isRevoking = current.state === UNREVOKED && ownsAny(report, current.revoking)
+  const staysAtEpoch = isRevoking || isReconciled(member, change.header.assignmentEpoch)
+  if (staysAtEpoch && !report.hasNewSubscription) return
+  const { topics } = change.env
+  const subscribed = new Set([...change.topicsOf(member)].map((name) => topics.topicIdOf(name)))
+  const next = staysAtEpoch
+    ? withoutUnsubscribed(current, subscribed, report)
+    : towardsTarget(change, member, subscribed, report)
+  if (!isSame(current, next)) change.setCurrent(memberId, next)
+}
+
+/** Revokes the partitions of topics that the member has left, before there is a new target. */
+function withoutUnsubscribed(
+  current: CurrentAssignment,
+  subscribed: ReadonlySet<string | undefined>,
+  report: Report,
+): CurrentAssignment {
+  const assigned = filterOwned(current.assigned, (topicId) => subscribed.has(topicId))
+  if (assigned === current.assigned) return current
+  const lost = filterOwned(current.assigned, (topicId) => !subscribed.has(topicId))
+  const revoking = mergeOwned(current.revoking, lost)
+  const next = { ...current, previousEpoch: current.epoch, assigned }
+  return ownsAny(report, revoking) ? { ...next, state: UNREVOKED, revoking } : next
+}
+
+function towardsTarget(
+  { targets, header, group }: GroupChange,
+  { memberId, current }: Member,
+  subscribed: ReadonlySet<string | undefined>,
+  report: Report,
+): CurrentAssignment {
+  const epoch = header.assignmentEpoch
+  const target = withEpoch(targets.get(memberId) ?? NO_PARTITIONS, epoch)
+  const wanted = filterOwned(target, (topicId) => subscribed.has(topicId))
+  const kept = filterOwned(current.assigned, (topicId, partition) => owns(wanted, topicId, partition))
+  const revoking = filterOwned(current.assigned, (topicId, partition) => !owns(wanted, topicId, partition))
+  const previousEpoch = current.epoch
+  if (revoking.size > 0 && ownsAny(report, revoking)) {
+    return { epoch: current.epoch, previousEpoch, state: UNREVOKED, assigned: kept, revoking }
+  }
+  const missing = filterOwned(wanted, (topicId, partition) => !owns(kept, topicId, partition))
+  const free = filterOwned(
+    missing,
+    (topicId, partition) => !group.index.isOwned(topicId, partition) || owns(current.revoking, topicId, partition),
+  )
+  const state = free === missing ? STABLE : UNRELEASED
+  return { epoch, previousEpoch, state, assigned: mergeOwned(kept, free), revoking: NO_PARTITIONS }
+}
+
+/** Returns whether the client may still have one of the partitions. */
+const ownsAny = ({ owned }: Report, partitions: OwnedPartitions): boolean =>
+  owned?.some((topic) => topic.partitions.some((partition) => owns(partitions, topic.topicId, partition))) ?? true
+
+/** The functions of partitions.ts return the same object for the same partitions. */
+const isSame = (one: CurrentAssignment, other: CurrentAssignment): boolean =>
+  one === other ||
+  (one.epoch === other.epoch &&
+    one.previousEpoch === other.previousEpoch &&
+    one.state === other.state &&
+    one.assigned === other.assigned &&
+    one.revoking.size + other.revoking.size === 0)

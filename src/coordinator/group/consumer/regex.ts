@@ -1,0 +1,117 @@
+import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
+import { compilePattern } from '../../../base/pattern.ts'
+import { type Decision, NOTHING } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { GroupChange } from './change.ts'
+import type { ConsumerGroup } from './consumer-group.ts'
+import { type Refusal, refusal } from './subscribe.ts'
+
+/** A search gives way to other clients after this time. */
+const SLICE_MS = 2
+/**
+ * The next search of a group waits this many times as long as the last one took, up to MAX_PAUSE_MS. Apache Kafka
+ * always waits for the maximum, so a new topic is found later there.
+ */
+const PAUSE_FACTOR = 100
+const MAX_PAUSE_MS = 10_000
+
+type Matches = Map<string, Set<string>>
+
+export function checkRegex(regex: string): Refusal | undefined {
+  const compiled = compile(regex)
+  if (typeof compiled === 'function') return undefined
+  const message = `SubscribedTopicRegex \`${regex}\` is not a valid regular expression: ${compiled}.`
+  return refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, message)
+}
+
+/** Returns the test for a whole topic name, or what is wrong with the regular expression. */
+function compile(regex: string): ((name: string) => boolean) | string {
+  try {
+    return compilePattern(regex)
+  } catch (error) {
+    if (error instanceof ProtocolError)
+      return /^error parsing regexp: (.*?): `/.exec(error.message)?.[1] ?? error.message
+    throw error
+  }
+}
+
+/**
+ * Starts a search for the topics of a group's regular expressions, if one is due. As in Apache Kafka, the rights of the
+ * member whose heartbeat starts the search decide for the whole group.
+ */
+export function maybeSearchTopics(
+  shard: GroupShard,
+  change: GroupChange,
+  mayDescribe: (topic: string) => boolean,
+): void {
+  const { env, group } = change
+  const regexes = change.tally('regexes')
+  const timer = `regex/${group.groupId}`
+  if (regexes.size === 0 || env.timers.has(timer) || !isDue(change, regexes.size)) return
+  const topicCreations = env.counters.topicCreations
+  const found = { version: env.topics.offset(), timestamp: env.nowMs() }
+  const search = searchTopics([...regexes.keys()], () => env.topics.names(), mayDescribe)
+  let tookMs = 0
+  const slice = (): Decision => {
+    const startMs = env.nowMs()
+    let step = search.next()
+    while (!step.done && Math.abs(env.nowMs() - startMs) < SLICE_MS) step = search.next()
+    tookMs += Math.abs(env.nowMs() - startMs)
+    if (!step.done) env.timers.schedule(timer, 0, slice)
+    const stored = shard.consumer(group.groupId)
+    if (!step.done || !stored) return NOTHING
+    stored.lastSearch = { topicCreations, endedMs: env.nowMs(), tookMs }
+    return storeMatches(shard, stored, step.value, found)
+  }
+  env.timers.schedule(timer, 0, slice)
+}
+
+function isDue({ env, group }: GroupChange, regexCount: number): boolean {
+  const last = group.lastSearch
+  if (!last || group.regexes.size === 0) return true
+  const ageMs = Math.abs(env.nowMs() - last.endedMs)
+  if (ageMs < Math.min(last.tookMs * PAUSE_FACTOR, MAX_PAUSE_MS)) return false
+  if (regexCount !== group.regexes.size || last.topicCreations !== env.counters.topicCreations) return true
+  // ACLs may have changed.
+  return ageMs > env.config['group.consumer.regex.refresh.interval.ms']
+}
+
+function* searchTopics(
+  regexes: readonly string[],
+  names: () => Iterable<string>,
+  mayDescribe: (topic: string) => boolean,
+): Generator<void, Matches> {
+  const matches: Matches = new Map()
+  for (const regex of regexes) {
+    const topics = new Set<string>()
+    matches.set(regex, topics)
+    const test = compile(regex)
+    // Apache Kafka may have accepted a regular expression that is too large here.
+    if (typeof test !== 'function') continue
+    for (const name of names()) {
+      yield
+      if (test(name) && mayDescribe(name)) topics.add(name)
+    }
+  }
+  return matches
+}
+
+/** Writes the results that differ from the stored ones, and starts a group epoch if the group's topics change. */
+function storeMatches(
+  { env }: GroupShard,
+  group: ConsumerGroup,
+  matches: Matches,
+  found: { readonly version: number; readonly timestamp: number },
+): Decision {
+  const change = new GroupChange(env, group)
+  const changed: string[] = []
+  for (const [regex, topics] of matches) {
+    if (!group.index.regexes.has(regex)) continue
+    const old = group.regexes.get(regex)?.topics
+    const isSame = topics.size === (old?.size ?? 0) && [...topics].every((name) => old?.has(name))
+    if (!old || !isSame) change.setRegex(regex, { topics, ...found })
+    if (!isSame) changed.push(regex)
+  }
+  if (changed.length > 0) change.rebalance(`the topics that match ${changed.join(', ')} changed`)
+  return { records: change.records, response: undefined }
+}

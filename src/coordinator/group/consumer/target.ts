@@ -1,0 +1,51 @@
+import type { Subscriber } from './assignors/assignor.ts'
+import { ASSIGNORS, preferredAssignor } from './assignors/names.ts'
+import type { GroupChange } from './change.ts'
+import { NO_PARTITIONS, samePartitions } from './partitions.ts'
+
+/**
+ * Computes the target assignment if the group epoch is ahead of it, but at most once in each assignment interval, so
+ * that many members that join together cause few assignments (KIP-1263).
+ */
+export function maybeAssign(change: GroupChange): void {
+  const { env, group, header } = change
+  if (header.assignmentEpoch >= header.epoch) return
+  const nowMs = env.nowMs()
+  const sinceMs = nowMs - header.assignmentTimestamp
+  // The last coordinator's clock may have been ahead of this one.
+  const isTooEarly = sinceMs >= 0 && sinceMs < env.setting(group.groupId, 'consumer.assignment.interval.ms')
+  if (header.assignmentTimestamp !== 0 && isTooEarly) return
+
+  const { subscribers, partitionCounts } = subscriptionsOf(change)
+  const assign = ASSIGNORS.get(preferredAssignor(env.assignors, change.tally('assignors')))!
+  for (const [place, target] of assign(subscribers, partitionCounts).entries()) {
+    const { memberId } = subscribers[place]!
+    const old = change.targets.get(memberId)
+    if (!old || !samePartitions(old, target)) change.setTarget(memberId, target)
+  }
+  change.endAssignment(nowMs)
+}
+
+function subscriptionsOf(change: GroupChange) {
+  const { topics } = change.env
+  const partitionCounts = new Map<string, number>()
+  const ids = new Map<string, string[]>()
+  /** Returns no id for a topic that does not exist. */
+  const idOf = (name: string): string[] => {
+    const known = ids.get(name)
+    if (known) return known
+    const topicId = topics.topicIdOf(name)
+    if (topicId !== undefined) partitionCounts.set(topicId, topics.partitionCountOf(name))
+    ids.set(name, topicId === undefined ? [] : [topicId])
+    return ids.get(name)!
+  }
+  const subscribers = [...change.members.toMap().values()].map(
+    (member): Subscriber => ({
+      memberId: member.memberId,
+      instanceId: member.metadata.instanceId,
+      topicIds: [...change.topicsOf(member)].flatMap(idOf),
+      previous: change.targets.get(member.memberId) ?? NO_PARTITIONS,
+    }),
+  )
+  return { subscribers, partitionCounts }
+}

@@ -1,0 +1,37 @@
+import { uuidToBytes } from '../../../protocol/wire/uuid.ts'
+import { xxh3 } from '../../base/xxh3.ts'
+import type { TopicDirectory } from './ports.ts'
+
+/**
+ * A group stores a hash of its topics, and rebalances when the hash changes (KIP-1101). The bytes are those that Apache
+ * Kafka hashes, so that a group does not rebalance when it moves between the two coordinators.
+ */
+
+const FORMAT_VERSION = Buffer.of(0)
+
+function int32(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(4)
+  bytes.writeInt32LE(value)
+  return bytes
+}
+
+const text = (value: string): Buffer[] => [Buffer.from(value, 'utf16le'), int32(value.length)]
+
+/** @param racks the racks of the replicas of each partition */
+export function topicHash(topicId: string, name: string, racks: readonly (readonly string[])[]): bigint {
+  const partitions = racks.flatMap((ofPartition, index) => [
+    int32(index),
+    ...ofPartition.toSorted().flatMap((rack) => [int32(rack.length), ...text(rack)]),
+  ])
+  const topic = [FORMAT_VERSION, uuidToBytes(topicId).swap64(), ...text(name), int32(racks.length)]
+  return xxh3(Buffer.concat(topic.concat(partitions)))
+}
+
+/** Returns the hash of those of the topics that exist, as an int64; 0 if none exists. */
+export function metadataHash(topics: Pick<TopicDirectory, 'hashOf'>, names: Iterable<string>): bigint {
+  const hashes = [...names].sort().flatMap((name) => topics.hashOf(name) ?? [])
+  if (hashes.length === 0) return 0n
+  const bytes = Buffer.allocUnsafe(hashes.length * 8)
+  for (const [i, hash] of hashes.entries()) bytes.writeBigUInt64LE(hash, i * 8)
+  return BigInt.asIntN(64, xxh3(bytes))
+}

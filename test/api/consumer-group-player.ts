@@ -1,0 +1,252 @@
+import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
+import { errorName } from '../../protocol/errors.ts'
+import { ConsumerProtocolAssignment } from '../../protocol/group/consumer-protocol-assignment.ts'
+import { ConsumerProtocolSubscription } from '../../protocol/group/consumer-protocol-subscription.ts'
+import { decodeGroupRecord } from '../../protocol/group/index.ts'
+import { batches } from '../../protocol/records/batch.ts'
+import { readRecords } from '../../protocol/records/record.ts'
+import type { AnyMessage } from '../../protocol/schema/message.ts'
+import { Writer } from '../../protocol/wire/writer.ts'
+import { metadataHash, topicHash } from '../../src/coordinator/group/metadata-hash.ts'
+import type { RequestOf, ResponseOf, Wire } from './harness.ts'
+
+type Options = Readonly<Record<string, string | undefined>>
+
+/** Rack of the broker. */
+export const RACK = 'north'
+const OFFSETS_TOPIC = '__consumer_offsets'
+/** Fields whose value depends on the time or on the metadata log. */
+const VARYING = /timestamp$|^version$/i
+
+/**
+ * Sends the commands of a transcript to a broker whose offsets topic has one partition, and returns the transcript: after
+ * each `> command member epoch key=value` its response as `<`, and the records that it wrote as `+`. Partitions are written
+ * `orders:0,1;payments:0`. Ids that the broker chose are replaced by names.
+ */
+export class ConsumerGroupPlayer {
+  readonly #wire: Wire
+  readonly #topics = new Map<string, { topicId: string; partitions: number }>()
+  /** Ids of classic members by their names. */
+  readonly #memberIds = new Map<string, string>()
+  readonly #aliases = new Map<string, string>()
+  readonly #afterTopicChange: () => Promise<unknown>
+  #groupId = ''
+  #nextOffset = 0
+
+  /** @param afterTopicChange resolves when the coordinator knows of the change */
+  constructor(wire: Wire, afterTopicChange: () => Promise<unknown>) {
+    this.#wire = wire
+    this.#afterTopicChange = afterTopicChange
+  }
+
+  async play(groupId: string, commands: readonly string[]): Promise<string> {
+    this.#groupId = groupId
+    this.#memberIds.clear()
+    this.#aliases.set(groupId, 'g')
+    const lines: string[] = []
+    for (const command of commands) {
+      const words = command.split(' ')
+      const [verb, name = '', number] = words.filter((word) => !word.includes('='))
+      const options = Object.fromEntries(words.filter((word) => word.includes('=')).map((word) => word.split('=')))
+      const response = await this.#run(verb!, name, Number(number), options)
+      lines.push(
+        `> ${command}`,
+        ...(response ? [`< ${this.#text(response)}`] : []),
+        ...(await this.#records(options.until)),
+      )
+    }
+    return `${lines.join('\n')}\n`
+  }
+
+  #run(verb: string, name: string, epoch: number, options: Options): Promise<unknown> {
+    const groupId = this.#groupId
+    const memberId = this.#memberIds.get(name) ?? name.replace(/^-$/, '')
+    const member = { groupId, memberId, groupInstanceId: options.instance ?? null, generationId: epoch }
+    const named = partitionsOf(options.partitions)
+    switch (verb) {
+      case 'topic':
+        return this.#setTopic(name, epoch)
+      case 'beat':
+        return this.#beat(name, memberId, epoch, options)
+      case 'join':
+        return this.#join(name, options)
+      case 'sync': {
+        const assignment = embedded(ConsumerProtocolAssignment, {
+          assignedPartitions: named,
+          userData: options.userData ? Buffer.from(options.userData) : null,
+        })
+        return this.#send(API_KEY.SYNC_GROUP, 3, { ...member, assignments: [{ memberId, assignment }] })
+      }
+      case 'heartbeat':
+        return this.#send(API_KEY.HEARTBEAT, 3, member)
+      case 'leave':
+        return this.#send(API_KEY.LEAVE_GROUP, 3, { groupId, members: [member] })
+      case 'commit': {
+        const topics = named.map(({ topic, partitions }) => ({
+          name: topic,
+          partitions: partitions.map((partitionIndex) => ({
+            partitionIndex,
+            committedOffset: 7,
+            committedMetadata: '',
+          })),
+        }))
+        const request = { ...member, generationIdOrMemberEpoch: epoch, topics }
+        return this.#send(API_KEY.OFFSET_COMMIT, Number(options.v ?? 9), request)
+      }
+      case 'fetch': {
+        const group = { groupId, memberId: memberId || null, memberEpoch: epoch, topics: null }
+        return this.#send(API_KEY.OFFSET_FETCH, 9, { groups: [group] })
+      }
+      case 'delete-offsets':
+        return this.#send(API_KEY.OFFSET_DELETE, 0, {
+          groupId,
+          topics: [{ name, partitions: [{ partitionIndex: 0 }] }],
+        })
+      case 'describe':
+        return this.#send(API_KEY.CONSUMER_GROUP_DESCRIBE, Number(options.v ?? 1), {
+          groupIds: [groupId],
+          includeAuthorizedOperations: true,
+        })
+      case 'describe-classic':
+        return this.#send(API_KEY.DESCRIBE_GROUPS, 6, { groups: [groupId] })
+      case 'list':
+        return this.#send(API_KEY.LIST_GROUPS, 5, {}).then(({ groups }) =>
+          groups.filter((one) => one.groupId === groupId),
+        )
+      case 'delete':
+        return this.#send(API_KEY.DELETE_GROUPS, 2, { groupsNames: [groupId] })
+      default:
+        throw new Error(`unknown command ${verb}`)
+    }
+  }
+
+  #send<Key extends ApiKey>(key: Key, version: number, body: RequestOf<Key>): Promise<ResponseOf<Key>> {
+    return this.#wire.send(key, version, body)
+  }
+
+  /** Creates a topic, adds partitions to it, or deletes it for a count of 0. */
+  async #setTopic(name: string, count: number): Promise<void> {
+    const known = this.#topics.get(name)
+    const timeoutMs = 10_000
+    if (count === 0) {
+      await this.#send(API_KEY.DELETE_TOPICS, 5, { topicNames: [name], timeoutMs })
+      this.#topics.delete(name)
+    } else if (known) {
+      const topics = [{ name, count, assignments: null }]
+      await this.#send(API_KEY.CREATE_PARTITIONS, 3, { topics, timeoutMs, validateOnly: false })
+      known.partitions = count
+    } else {
+      const topics = [{ name, numPartitions: count, replicationFactor: 1, assignments: [], configs: [] }]
+      const { topicId } = (await this.#send(API_KEY.CREATE_TOPICS, 7, { topics, timeoutMs })).topics[0]!
+      this.#topics.set(name, { topicId, partitions: count })
+      this.#aliases.set(topicId, `id-of-${name}`)
+    }
+    await this.#afterTopicChange()
+  }
+
+  async #beat(name: string, memberId: string, memberEpoch: number, options: Options) {
+    const { topics, regex = null, assignor = null, instance = null, rack = null } = options
+    const { owned = memberEpoch === 0 ? '' : undefined, timeout = memberEpoch === 0 ? 60_000 : -1 } = options
+    const byId = partitionsOf(owned).map(({ topic, partitions }) => ({
+      topicId: this.#topics.get(topic)!.topicId,
+      partitions,
+    }))
+    const response = await this.#send(API_KEY.CONSUMER_GROUP_HEARTBEAT, Number(options.v ?? 1), {
+      groupId: this.#groupId,
+      memberId,
+      memberEpoch,
+      instanceId: instance,
+      rackId: rack,
+      rebalanceTimeoutMs: Number(timeout),
+      subscribedTopicNames: topics?.split(',').filter(Boolean) ?? null,
+      subscribedTopicRegex: regex,
+      serverAssignor: assignor,
+      topicPartitions: owned === undefined ? null : byId,
+    })
+    if (name === '-' && response.memberId) this.#aliases.set(response.memberId, 'chosen')
+    return response
+  }
+
+  async #join(name: string, options: Options) {
+    const subscription = { topics: options.topics?.split(',') ?? [], ownedPartitions: partitionsOf(options.owned) }
+    const metadata = options.topics ? embedded(ConsumerProtocolSubscription, subscription) : Buffer.from('?')
+    const response = await this.#send(API_KEY.JOIN_GROUP, 7, {
+      groupId: this.#groupId,
+      sessionTimeoutMs: 30_000,
+      rebalanceTimeoutMs: 60_000,
+      memberId: this.#memberIds.get(name) ?? '',
+      groupInstanceId: options.instance ?? null,
+      protocolType: options.type ?? 'consumer',
+      protocols: [{ name: options.protocol ?? 'range', metadata }],
+    })
+    if (response.memberId !== '') {
+      this.#memberIds.set(name, response.memberId)
+      this.#aliases.set(response.memberId, name)
+    }
+    return response
+  }
+
+  /** Returns the new records, when there is one whose type contains `until`. */
+  async #records(until = ''): Promise<string[]> {
+    const runs: { type: string; texts: string[] }[] = []
+    let fetches = 0
+    do {
+      const partitions = [{ partition: 0, fetchOffset: this.#nextOffset, partitionMaxBytes: 1 << 20 }]
+      const request = { maxWaitMs: until ? 1000 : 0, minBytes: 1, topics: [{ topic: OFFSETS_TOPIC, partitions }] }
+      const { responses } = await this.#send(API_KEY.FETCH, 11, { ...request, forgottenTopicsData: [] })
+      const found = [...batches(responses[0]!.partitions[0]!.records!)].flatMap((batch) => [...readRecords(batch)])
+      for (const record of found) {
+        this.#nextOffset = record.offset + 1
+        const { type, key, value } = decodeGroupRecord(record.key!, record.value)!
+        if (runs.at(-1)?.type !== type) runs.push({ type, texts: [] })
+        runs.at(-1)!.texts.push(`+ ${type} ${this.#text(Object.values(key))} ${this.#text(value)}`)
+      }
+    } while (until && ++fetches < 10 && !runs.some(({ type }) => type.includes(until)))
+    // Apache Kafka visits members in the order of a hash table.
+    return runs.flatMap(({ texts }) => texts.sort())
+  }
+
+  #text(value: unknown, field = ''): string {
+    if (Buffer.isBuffer(value)) return `0x${value.toString('hex')}`
+    if (Array.isArray(value)) {
+      const items = value.map((item) => this.#text(item))
+      return `[${(typeof value[0] === 'object' ? items.sort() : items).join(' ')}]`
+    }
+    if (typeof value === 'object' && value !== null) {
+      const fields = Object.entries(value).filter(([name, one]) => one !== null && name !== 'throttleTimeMs')
+      return `{${fields.map(([name, one]) => `${name}=${this.#text(one, name)}`).join(' ')}}`
+    }
+    if (field === 'errorCode') return errorName(value as number)
+    if (field === 'metadataHash') return this.#hashedTopics(value as bigint)
+    if (VARYING.test(field) && Number(value) > 0) return 'set'
+    return [...this.#aliases].reduce((text, [id, alias]) => text.replaceAll(id, alias), String(value))
+  }
+
+  /** Returns the topics that have this hash. */
+  #hashedTopics(hash: bigint): string {
+    const hashOf = (name: string) => {
+      const { topicId, partitions } = this.#topics.get(name)!
+      return topicHash(topicId, name, new Array(partitions).fill([RACK]))
+    }
+    const subsets = [...this.#topics.keys()].reduce<string[][]>(
+      (all, name) => all.flatMap((one) => [one, [...one, name]]),
+      [[]],
+    )
+    return `of(${subsets.find((names) => metadataHash({ hashOf }, names) === hash) ?? 'other topics'})`
+  }
+}
+
+function partitionsOf(text = ''): { topic: string; partitions: number[] }[] {
+  return text
+    .split(';')
+    .filter(Boolean)
+    .map((entry) => ({ topic: entry.split(':')[0]!, partitions: entry.split(':')[1]!.split(',').map(Number) }))
+}
+
+/** Returns a subscription or an assignment of a classic consumer, in version 1. */
+export function embedded<M extends AnyMessage>(message: M, value: M['Input']): Buffer {
+  const writer = new Writer()
+  writer.int16(1)
+  message.encode(writer, 1, value)
+  return writer.finishContiguous()
+}

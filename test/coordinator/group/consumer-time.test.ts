@@ -1,0 +1,77 @@
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { Harness, ORDERS_ID } from './harness.ts'
+
+const config = { 'group.consumer.assignment.interval.ms': 0 }
+const orders = (...partitions: number[]) => [{ topicId: ORDERS_ID, partitions }]
+const memberIds = (g: Harness) => g.coordinator.consumers.describe('g').members.map(({ memberId }) => memberId)
+
+t.test('a silent member is removed after the session timeout, also by a new coordinator', async (t) => {
+  const first = await Harness.start({ config })
+  await first.now(first.beat('a', 0))
+  await first.time.run(30_000)
+  const g = await first.restart({ config })
+  await g.time.run(44_999)
+  t.same(memberIds(g), ['a'])
+  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+  await g.time.run(1)
+  t.same(memberIds(g), ['a'], 'the removal could not be written')
+  await g.time.run(500)
+  t.same(memberIds(g), [], 'it is tried again')
+  t.equal(g.events.at(-1)?.reason, 'member a sent no heartbeat for 45000 ms')
+})
+
+t.test('a member that keeps revoked partitions is removed after its rebalance timeout', async (t) => {
+  const g = await Harness.start({ config })
+  await g.now(g.beat('a', 0))
+  await g.now(g.beat('b', 0))
+  t.match(await g.now(g.beat('a', 2)), { memberEpoch: 2, assignment: { topicPartitions: orders(0, 1) } })
+  await g.time.run(19_999)
+  t.match(await g.now(g.beat('a', 2, { topicPartitions: orders(0, 1, 2) })), { errorCode: ErrorCode.NONE })
+  await g.time.run(1)
+  t.match(await g.now(g.beat('b', 3)), { memberEpoch: 4, assignment: { topicPartitions: orders(0, 1, 2) } })
+  t.match(await g.now(g.beat('a', 2)), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
+})
+
+t.test('members that join within the assignment interval share one assignment', async (t) => {
+  const g = await Harness.start()
+  for (const memberId of ['a', 'b', 'c']) await g.now(g.beat(memberId, 0))
+  t.match(g.coordinator.consumers.describe('g'), { groupState: 'Assigning', groupEpoch: 4, assignmentEpoch: 2 })
+  await g.time.run(1000)
+  await g.now(g.beat('b', 2))
+  t.match(g.coordinator.consumers.describe('g'), { groupState: 'Reconciling', assignmentEpoch: 4 })
+})
+
+t.test('a config of the group is kept within the limits of the broker', async (t) => {
+  const g = await Harness.start()
+  g.groupConfigs.set('consumer.heartbeat.interval.ms', '99000')
+  t.equal((await g.now(g.beat('a', 0)))?.heartbeatIntervalMs, 15_000)
+})
+
+t.test('a regular expression matches only topics that the member may describe', async (t) => {
+  const g = await Harness.start({ config })
+  const subscription = { subscribedTopicNames: null, subscribedTopicRegex: '.*' }
+  g.beat('a', 0, subscription, (topic) => topic === 'orders')
+  await g.time.run(0)
+  t.same((await g.now(g.beat('a', 1)))?.assignment, { topicPartitions: orders(0, 1, 2) })
+  const huge = { subscribedTopicRegex: `(${'a?'.repeat(500)}){1000}` }
+  t.match(await g.now(g.beat('a', 2, huge)), { errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION })
+  t.match(await g.now(g.beat('a', 2)), { errorCode: ErrorCode.NONE, memberEpoch: 2 }, 'the group goes on')
+})
+
+t.test('a classic group stays if its conversion cannot be written', async (t) => {
+  const g = await Harness.start({ config })
+  const joined = g.join(3, {})
+  await g.time.run(0)
+  const { memberId } = joined.value!
+  await g.now(g.sync(2, { memberId }))
+  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+  t.match(await g.now(g.beat('a', 0)), { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE })
+  t.match(await g.now(g.heartbeat(3, { memberId })), { errorCode: ErrorCode.NONE })
+  await g.now(g.beat('a', 0))
+  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+  await g.now(g.beat('a', -1))
+  t.same(memberIds(g), [memberId, 'a'], 'and so does the consumer group')
+  await g.time.run(10_000)
+  t.same(memberIds(g), ['a'], 'the classic member has its own session timeout')
+})
