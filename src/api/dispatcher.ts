@@ -71,7 +71,7 @@ export class Dispatcher {
         : this.#run(handler, request, context)
     respond = inParts(respond, this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
-    respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services.timers))
+    respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services))
     return requests === undefined ? respond : recorded(respond, requests, clock)
   }
 

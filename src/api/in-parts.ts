@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { BROKER_LIMITS, REQUEST_LIMITS } from '../../protocol/request-limits.ts'
 import { EncodedArray } from '../../protocol/schema/encoded-array.ts'
 import { Slices } from '../base/slices.ts'
+import { CloseConnection } from './handler.ts'
 import type { DecodedRequest, Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
@@ -86,7 +87,9 @@ class DividedResponse {
     const reused = new Map<string | undefined, Part>()
     let response: Struct = {}
     try {
-      for (let start = 0; start < asked.length && context.connection.isOpen !== false; start += size) {
+      for (let start = 0; start < asked.length; start += size) {
+        // A response with only some of the answers would look complete.
+        if (context.connection.isOpen === false) throw new CloseConnection('the connection is closing')
         const elements = asked.slice(start, start + size)
         const key = size === 1 ? JSON.stringify(elements) : undefined
         let part = reused.get(key)

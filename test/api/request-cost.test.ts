@@ -2,8 +2,13 @@ import t from 'tap'
 import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { decodeRequestHeader } from '../../protocol/frame.ts'
-import { REQUEST_LIMITS } from '../../protocol/request-limits.ts'
-import { DIVISIONS } from '../../src/api/in-parts.ts'
+import { BROKER_LIMITS, REQUEST_LIMITS } from '../../protocol/request-limits.ts'
+import { CloseConnection } from '../../src/api/handler.ts'
+import { DIVISIONS, inParts } from '../../src/api/in-parts.ts'
+import { withElementBudget } from '../../src/api/large-requests.ts'
+import type { DecodedRequest } from '../../src/api/respond.ts'
+import type { Services } from '../../src/api/services.ts'
+import { NODE_SOFTWARE_NAME } from '../../src/base/request.ts'
 import { rawRequest, requestBytes, SERVED, TestBroker } from './harness.ts'
 
 function decode(bytes: Buffer): unknown {
@@ -60,4 +65,38 @@ t.test('a request that is answered in parts gets the answers to its elements, in
 
   const refused = await describe(Array(50_000).fill('a'))
   t.ok(refused.length === 50_000 && refused.every(({ errorCode }) => errorCode === ErrorCode.INVALID_REQUEST))
+})
+
+const services = {
+  clock: { monotonicMs: () => 0 },
+  timers: { after: (_: number, task: () => void) => task() },
+} as unknown as Services
+
+t.test('a connection that closes while its request is answered in parts gets no partial response', async (t) => {
+  const connection = { isOpen: true }
+  const respond = inParts(() => {
+    connection.isOpen = false
+    return { groups: [] }
+  }, services)
+  const request = { groups: [...'abcdefghij'] }
+  const decoded = { handler: apiByKey(API_KEY.DESCRIBE_GROUPS), request, context: { apiVersion: 5, connection } }
+  await t.rejects(async () => respond(decoded as unknown as DecodedRequest), CloseConnection)
+})
+
+t.test('clients whose large requests wait do not use up the elements of other nodes', async (t) => {
+  let answer!: (response: string) => void
+  const answered = new Promise<string>((resolve) => {
+    answer = resolve
+  })
+  const respond = withElementBudget(() => answered, services)
+  const send = (softwareName: string, elements: number) => {
+    const decoded = { handler: {}, incoming: { body: { elements } }, context: { connection: { softwareName } } }
+    return respond(decoded as DecodedRequest)
+  }
+  const waiting = send('kafkajs', BROKER_LIMITS.elements)
+  t.type(await send('kafkajs', 20_000), CloseConnection)
+  const ofNode = send(NODE_SOFTWARE_NAME, 20_000)
+  answer('response')
+  t.same(await Promise.all([waiting, ofNode]), ['response', 'response'])
+  t.equal(await send('kafkajs', 20_000), 'response')
 })
