@@ -3,6 +3,7 @@
 //   npm run soak -- cluster|rolling|fourth --minutes 10 [--seed 7] [--keep]
 //   npm run soak -- controller|failover --count 10 [--layout combined|separate]
 //   npm run soak -- minority|unclean|isolated
+//   npm run soak -- months     half a year on a clock that is set forward
 //   npm run soak -- mixed      with nodes of Apache Kafka, which needs Java and Maven
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
@@ -15,6 +16,7 @@ import { isolatedSoak } from './isolated.ts'
 import { killSoak } from './kill.ts'
 import { minoritySoak } from './minority.ts'
 import { mixedSoak } from './mixed.ts'
+import { monthsSoak } from './months.ts'
 import { LAYOUTS } from './nodes.ts'
 import type { Outcome, SoakRun } from './outcome.ts'
 import { rollingSoak } from './rolling.ts'
@@ -50,6 +52,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   isolated: () => isolatedSoak(run(1)),
   minority: () => minoritySoak(run(1)),
   mixed: () => mixedSoak(run(1)),
+  months: () => monthsSoak(run(1)),
   unclean: () => uncleanSoak(run(1)),
 }
 const name = positionals[0] ?? ''

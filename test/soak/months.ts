@@ -1,0 +1,112 @@
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { AdjustableTime } from '../../src/base/adjustable-time.ts'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { createLogger } from '../../src/base/system/logger.ts'
+import { removeTemporaryDirectory } from '../../src/base/system/temporary-directory.ts'
+import type { Timers } from '../../src/base/time.ts'
+import { Peer } from '../../src/net/peer.ts'
+import { setUp } from '../../src/node/config/options.ts'
+import { Node } from '../../src/node/node.ts'
+import { MonthsLoad } from './months-load.ts'
+import { Checks, type Outcome, type SoakRun, say } from './outcome.ts'
+
+const MONTHS = 6
+const DAYS_OF_MONTH = 30
+const DAY_MS = 86_400_000
+/** Everything that expires by default has done so by the end of this month: the longest period is 7 days. */
+const SETTLED_MONTH = 2
+/** The peak of a later month may be this much higher, since segments, compactions and snapshots come in cycles. */
+const TOLERANCE = 1.15
+
+const RESOURCES = ['disk kB', 'files', 'memory kB', 'descriptors', 'timers'] as const
+type Usage = Record<(typeof RESOURCES)[number], number>
+
+/**
+ * Runs a broker in this process through half a year, by setting its clock forward after each day's work. Retention,
+ * compaction and all expiries have their default periods. What the broker uses must level off.
+ */
+export async function monthsSoak({ random }: SoakRun): Promise<Outcome> {
+  const system = createSystem()
+  const time = new AdjustableTime(system)
+  const timers = countedTimers(time)
+  const flags = { 'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2' }
+  const setup = setUp({ port: 0, flags })
+  const node = new Node({ ...system, clock: time, timers }, setup, createLogger({ level: 'error' }), (error) => {
+    throw error
+  })
+  await node.start()
+  const address = node.listeners[0]!.bound[0]!
+  const connect = (clientId: string) => Peer.connect({ system, address, clientId })
+  const load = new MonthsLoad({ random, connect, nowMs: () => time.wallMs() })
+  const checks = new Checks()
+  const peaks: Usage[] = []
+  await checks.run('the broker serves all requests', async () => {
+    await load.start()
+    say(['month', ...RESOURCES].map((title) => title.padStart(13)).join(''))
+    for (let month = 0; month < MONTHS; month++) {
+      const usages: Usage[] = []
+      for (let day = month * DAYS_OF_MONTH; day < (month + 1) * DAYS_OF_MONTH; day++) {
+        await load.runDay(day)
+        usages.push(usageOf(setup.dataDirs[0]!, timers.pending()))
+        time.advance(DAY_MS)
+      }
+      const peak = Object.fromEntries(RESOURCES.map((name) => [name, Math.max(...usages.map((one) => one[name]))]))
+      peaks.push(peak as Usage)
+      say([month + 1, ...Object.values(peak)].map((value) => String(value).padStart(13)).join(''))
+    }
+  })
+  if (checks.failed === 0) checkLevels(checks, peaks)
+  await node.stop()
+  await Promise.all(setup.dataDirs.map(removeTemporaryDirectory))
+  return checks
+}
+
+function checkLevels(checks: Checks, peaks: readonly Usage[]): void {
+  for (const name of RESOURCES) {
+    const values = peaks.map((peak) => peak[name])
+    const settled = Math.max(...values.slice(0, SETTLED_MONTH + 1))
+    checks.check(`${name}: level`, values.at(-1)! <= settled * TOLERANCE, () => values.join(', '))
+  }
+}
+
+function countedTimers(timers: Timers): Timers & { pending(): number } {
+  const pending = new Set<object>()
+  return {
+    pending: () => pending.size,
+    soon: (task) => timers.soon(task),
+    after(delayMs, task) {
+      const timer = timers.after(delayMs, () => {
+        pending.delete(timer)
+        task()
+      })
+      pending.add(timer)
+      return {
+        cancel() {
+          pending.delete(timer)
+          timer.cancel()
+        },
+      }
+    },
+  }
+}
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
+
+function usageOf(dataDir: string, timers: number): Usage {
+  const files = readdirSync(dataDir, { recursive: true, encoding: 'utf8' }).flatMap(
+    (name) => statSync(join(dataDir, name), { throwIfNoEntry: false }) ?? [],
+  )
+  collectGarbage()
+  const { heapUsed, external } = process.memoryUsage()
+  return {
+    'disk kB': Math.round(files.reduce((sum, { size, blocks }) => sum + Math.min(size, blocks * 512), 0) / 1000),
+    files: files.length,
+    'memory kB': Math.round((heapUsed + external) / 1000),
+    descriptors: readdirSync('/dev/fd').length,
+    timers,
+  }
+}
