@@ -5,6 +5,7 @@ import type { LogEnvironment } from './environment.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './loader.ts'
 import type { ProducerState } from './producer-state.ts'
+import type { Purge } from './purge.ts'
 import type { Segments } from './segments.ts'
 import { Tail } from './tail.ts'
 import type { TopicConfig } from './topic-config.ts'
@@ -44,6 +45,8 @@ export class LogState {
   layoutVersion = 0
   /** Everything below was compacted; undefined before the first compaction. */
   compactedTo: number | undefined
+  /** See Log.purge. */
+  purge: Purge
   /** See Log.gapOffset. */
   gapOffset: number | undefined
   #highWatermark: number
@@ -68,6 +71,7 @@ export class LogState {
     this.logEndOffset = loaded.endOffset
     this.writtenEndOffset = loaded.endOffset
     this.gapOffset = loaded.gapOffset
+    this.purge = { to: loaded.endOffset }
     this.#highWatermark = this.#clamp(highWatermark)
     this.producers.onHighWatermark(this.#highWatermark)
     this.#onFailure = onFailure
@@ -102,6 +106,11 @@ export class LogState {
     this.logStartOffset = offset
     this.#highWatermark = Math.max(this.#highWatermark, offset)
     return true
+  }
+
+  /** Notes that tombstones or markers below `offset` may be gone. */
+  purged(offset: number): void {
+    this.purge = { to: Math.max(this.purge.to, offset) }
   }
 
   /** Writes all appended bytes. @throws DiskError */

@@ -24,6 +24,7 @@ import { LogReader } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { LogTruncator } from './log-truncator.ts'
 import type { ProducerState } from './producer-state.ts'
+import { hasGaps, type Purge } from './purge.ts'
 import { Retention } from './retention.ts'
 import { mustRoll, Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
@@ -220,6 +221,11 @@ export class Log {
     return this.#state.compactedTo
   }
 
+  /** Where tombstones and markers may be missing. It is not stored: a loaded log may lack them anywhere. */
+  get purge(): Purge {
+    return this.#state.purge
+  }
+
   get failure(): DiskError | undefined {
     return this.#state.failure
   }
@@ -321,6 +327,7 @@ export class Log {
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
+      if (hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
     })

@@ -55,6 +55,19 @@ export class LeaderState {
     return remote.update(progress)
   }
 
+  /** Returns whether no follower that keeps fetching is behind `end`, or behind tombstones that are gone (ADR 14). */
+  mayPurge(end: Offset): boolean {
+    const { log, config } = this.#partition
+    const sinceMs = this.#context.monotonicMs() - Math.max(config['delete.retention.ms'], this.#context.maxLagMs)
+    const needed = Math.max(end, log.purge.to)
+    return [...this.#remotes.values()].every((one) => one.logEndOffset >= needed || !one.hasFetchedSince(sinceMs))
+  }
+
+  /** Forgets which followers have copied only this log: they may have fetched from another leader. */
+  forgetCopies(): void {
+    for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
+  }
+
   /** Lowest log start offset of the live replicas and of a copy in another log directory. */
   get lowWatermark(): Offset {
     const { log, future } = this.#partition

@@ -94,6 +94,11 @@ export class Partition {
     this.config = config
     this.#writtenEnd = log.logEndOffset
     this.#context = context
+    this.#guardPurges()
+  }
+
+  #guardPurges(): void {
+    this.#log.compaction.mayPurge = (end) => this.#leaderState?.mayPurge(end) ?? true
   }
 
   /** Replaced when the replica moves to another log directory (KIP-113): do not keep it across an await. */
@@ -109,6 +114,7 @@ export class Partition {
     )
     log.config = this.config
     this.#log = log
+    this.#guardPurges()
   }
 
   get directory(): string | undefined {
@@ -198,6 +204,7 @@ export class Partition {
     const wasLeader = this.isLeader
     // Metadata of the same epochs, applied again, does not affect a pending ISR change.
     if (newEpoch || image.partitionEpoch > this.#partitionEpoch) this.#leaderState?.dropProposal()
+    if (image.leaderEpoch > this.#leaderEpoch + 1) this.#leaderState?.forgetCopies()
     this.#leader = image.leader
     this.#leaderEpoch = image.leaderEpoch
     this.#partitionEpoch = image.partitionEpoch

@@ -13,27 +13,47 @@ const RETENTION_MS = 15_000
 const SMALL_SEGMENTS = { 'internal.segment.bytes': '1500', 'file.delete.delay.ms': '3000' }
 /** Largest difference between the clocks of a broker and a client. */
 const CLOCK_ERROR_MS = 4000
-/** Number of keys of each producer. */
+/** Number of keys that each producer writes again and again. */
 const KEYS = 5
+/** Every other record of a producer has a key that is deleted for good after this many records. */
+const LIFE_OF_KEY = 12
+/** Number of keys that the transactions of a transactional id write in turn. */
+const TRANSACTION_KEYS = 8
+
+export const COMPACTED_TOPIC = 'newest'
 
 /** Topics whose old records are removed during a run. */
 export const CLEANUP_TOPICS = [
   { name: 'recent', partitions: 2, configs: { ...SMALL_SEGMENTS, 'retention.ms': String(RETENTION_MS) } },
   {
-    name: 'newest',
+    name: COMPACTED_TOPIC,
     partitions: 1,
-    configs: { ...SMALL_SEGMENTS, 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '0.1' },
+    configs: {
+      ...SMALL_SEGMENTS,
+      'cleanup.policy': 'compact',
+      'min.cleanable.dirty.ratio': '0.01',
+      'segment.ms': '2000',
+      'delete.retention.ms': '1000',
+    },
   },
 ]
 
 export const isCleaned = (topic: string): boolean => CLEANUP_TOPICS.some(({ name }) => name === topic)
-export const isCompacted = (topic: string): boolean => topic === 'newest'
+export const isCompacted = (topic: string): boolean => topic === COMPACTED_TOPIC
 
-/** Returns the key of a value such as 'p0-newest-0:17'. */
+const numberOf = (value: string): number => Number(value.split(':')[1])
+const hasLastingKey = (value: string): boolean => numberOf(value) % 2 === 1
+
+/** Returns the key of a value such as 'p0-newest-0:17', or 'writer-1.0#3/2 newest' of a transaction. */
 export function keyOf(value: string): string {
-  const [producer, number] = value.split(':')
-  return `${producer}:${Number(number) % KEYS}`
+  const [, transactionalId, transaction] = /^([^.]+)\.\d+#(\d+)/.exec(value) ?? []
+  if (transactionalId !== undefined) return `${transactionalId}#${Number(transaction) % TRANSACTION_KEYS}`
+  const [producer, number] = [value.split(':')[0], numberOf(value)]
+  return hasLastingKey(value) ? `${producer}:${number % KEYS}` : `${producer}/${Math.floor(number / LIFE_OF_KEY)}`
 }
+
+/** Returns whether a producer writes a tombstone in place of this value. */
+export const isDeletion = (value: string): boolean => numberOf(value) % LIFE_OF_KEY === LIFE_OF_KEY - 2
 
 /** Checks that retention was allowed to remove all acknowledged records in [from, to). */
 export function checkExpired(history: PartitionHistory, from: number, to: number, nowMs: number): void {
@@ -46,11 +66,12 @@ export function checkExpired(history: PartitionHistory, from: number, to: number
   }
 }
 
-/** Checks that a reader of a compacted partition has found the last acknowledged record of each key, or a later one. */
+/** Checks that a reader has found the last acknowledged record of each key that is never deleted, or a later one. */
 export function checkNewest(history: PartitionHistory, found: ReadonlyMap<number, string>): void {
   const newest = new Map<string, number>()
   for (const [offset, value] of found) newest.set(keyOf(value), Math.max(offset, newest.get(keyOf(value)) ?? -1))
   for (const [offset, value] of history.acknowledged) {
+    if (!hasLastingKey(value)) continue
     must(
       (newest.get(keyOf(value)) ?? -1) >= offset,
       'the newest record of a key is lost',

@@ -10,7 +10,7 @@ export interface ClusterPlan {
   readonly voters: readonly number[]
   /** Voters are in the metadata log (kraft.version 1, KIP-853), and every node can become one. */
   readonly isDynamic: boolean
-  /** One node loses its disk during the run and gets an empty one. */
+  /** One node loses its disk during the run and gets an empty one; in a static quorum, only its metadata directory. */
   readonly losesDisk: boolean
   /** Racks whose consumers read from the replica in their rack (KIP-392). Empty: all read from the leader. */
   readonly racks: readonly string[]
@@ -29,7 +29,7 @@ export function planCluster(
   const ids = Array.from({ length: brokers }, (_, i) => i + 1)
   const voters = ids.slice(0, brokers >= 5 && random.below(2) === 0 ? 5 : Math.min(MAX_VOTERS, brokers))
   const isDynamic = random.below(3) === 0
-  const losesDisk = isDynamic && random.below(2) === 0
+  const losesDisk = random.below(isDynamic ? 2 : 4) === 0
   const racks = random.below(2) === 0 ? [] : ['r0', 'r1', 'r2']
   const hasTwoDirs = random.below(3) === 0
   const pick = <T>(...values: T[]) => String(values[random.below(values.length)]!)

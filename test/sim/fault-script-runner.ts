@@ -1,6 +1,7 @@
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { figureEight } from './fault-scripts/figure-eight.ts'
 import { lateFetch } from './fault-scripts/late-fetch.ts'
+import { longAbsence } from './fault-scripts/long-absence.ts'
 import { lostDirectory } from './fault-scripts/lost-directory.ts'
 import { lostWrites } from './fault-scripts/lost-writes.ts'
 import { type Condition, type FaultScript, ScriptContext } from './fault-scripts/script-context.ts'
@@ -9,7 +10,7 @@ import { isFullyReplicated } from './fully-replicated.ts'
 import type { Nemesis } from './nemesis.ts'
 import type { Checker, World } from './world.ts'
 
-/** Half of the seeds use one of these, the others none. */
+/** Half of the seeds use one of these. Some of the others use `longAbsence`, if they compact a topic. */
 const SCRIPTS: readonly FaultScript[] = [twoCandidates, figureEight, lateFetch, lostWrites, lostDirectory]
 /** A script is aborted if a condition that it waits for does not occur within this time. */
 const WAIT_LIMIT_MS = 20_000
@@ -28,11 +29,12 @@ export class FaultScriptRunner implements Checker {
   #condition: Condition = () => true
   #limitMs = 0
 
-  constructor(world: World, nemesis: Nemesis) {
+  constructor(world: World, nemesis: Nemesis, { hasCleanup = false } = {}) {
     this.#world = world
     this.#nemesis = nemesis
     this.#random = world.random.fork()
-    this.#script = SCRIPTS[this.#random.below(2 * SCRIPTS.length)]
+    const spare = hasCleanup ? [longAbsence, longAbsence] : []
+    this.#script = [...SCRIPTS, ...spare][this.#random.below(2 * SCRIPTS.length)]
   }
 
   start(): void {

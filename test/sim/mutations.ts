@@ -3,7 +3,7 @@ export interface Mutation {
   readonly name: string
   /** The rule that the bug breaks. */
   readonly breaks: string
-  /** The kind of run that can find it; default: without transactions. */
+  /** The kind of run that can find it; default: any. */
   readonly needs?: 'transactions' | 'cleanup' | 'crash points'
   /** `find` must occur exactly once in the file. */
   readonly patches: readonly { readonly file: string; readonly find: string; readonly replace: string }[]
@@ -416,6 +416,14 @@ export const MUTATIONS: readonly Mutation[] = [
     needs: 'cleanup',
     patches: [
       { file: 'src/log/retention.ts', find: 'largestTimestampMs) > limit', replace: 'largestTimestampMs) > 5000' },
+    ],
+  },
+  {
+    name: 'missed-deletions-ignored',
+    breaks: 'a follower that missed tombstones or markers copies the log anew',
+    needs: 'cleanup',
+    patches: [
+      { file: 'src/replica/serve/missed-deletions.ts', find: 'return hasGaps(', replace: 'return false && hasGaps(' },
     ],
   },
   {

@@ -33,6 +33,7 @@ export class Nemesis {
   readonly #random: SeededRandom
   readonly #faults: readonly Fault[]
   readonly #losesDisk: boolean
+  readonly #isDynamic: boolean
   /** Mean time between two faults, in ms. */
   readonly #pauseMs: number
   /** Functions that end the active faults. */
@@ -41,9 +42,10 @@ export class Nemesis {
   /** Injects a fault at one in this many critical moments; 0 for never. */
   readonly #criticalMomentOdds: number
 
-  constructor(world: World, { losesDisk = false } = {}) {
+  constructor(world: World, { losesDisk = false, isDynamic = false } = {}) {
     this.#world = world
     this.#losesDisk = losesDisk
+    this.#isDynamic = isDynamic
     this.#random = world.random.fork()
     this.#pauseMs = [500, 1500, 4000, 8000, 8000][this.#random.below(5)]!
     this.#criticalMomentOdds = [0, 40, 10, 3][this.#random.below(4)]!
@@ -223,7 +225,7 @@ export class Nemesis {
 
   /**
    * Replaces the disk of one node per run. The other voters must be a majority, since a voter with a new disk cannot
-   * vote until it is added again (KIP-853).
+   * vote until it is added again (KIP-853), or in a static quorum until it has caught up.
    */
   #loseDisk(node: SimNode): (() => void) | undefined {
     const { nodes } = this.#world
@@ -232,7 +234,8 @@ export class Nemesis {
     const { voters } = nodes.find(({ components }) => components!.controller?.role.isActive)!.components!.quorum
     if (voters.length < MIN_VOTERS && voters.some(({ id }) => id === node.id)) return undefined
     node.kill('synced')
-    node.replaceDisk()
+    if (this.#isDynamic) node.replaceDisk()
+    else node.emptyMetadataDir()
     return () => node.boot()
   }
 

@@ -20,8 +20,8 @@ const USAGE = `npm run sim -- [mutations [NAME ...]] [--seed N] [--seeds K] [--m
   --minutes M   simulated minutes with faults per seed (default: 1)
   --jobs J      parallel processes (default: 2)
   --brokers B   number of nodes, 1 to 7 (default: 3 to 5, chosen by the seed)
-  --transactions  add transactional producers, and consumers with read_committed
-  --cleanup     add topics with retention and compaction
+  --transactions  transactional producers and read_committed consumers in every seed (default: in half of them)
+  --cleanup     topics with retention and compaction in every seed (default: in half of them)
   --crash-points  stop one machine before each change of its disk instead, and recover its logs
   --trace       print the whole trace, not only the end of a failed run
   mutations     insert known bugs (the named ones, or all) and report after how many seeds each is found`

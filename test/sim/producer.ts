@@ -1,7 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
-import { keyOf } from './cleanup.ts'
+import { isDeletion, keyOf } from './cleanup.ts'
 import { attempt, type ClusterClient, type Leader } from './cluster-client.ts'
 import type { History } from './history.ts'
 import { must } from './violation.ts'
@@ -20,7 +20,7 @@ export interface ProducerOptions {
   /** Maximum number of batches in flight. At most 5: for as many the broker detects duplicates. */
   readonly window: number
   readonly pauseMs: number
-  /** Gives each record a key. */
+  /** Gives each record a key, and deletes some keys. */
   readonly hasKeys?: boolean
 }
 
@@ -152,7 +152,7 @@ export class Producer {
       records: values.map((value) => ({
         timestamp,
         key: this.options.hasKeys ? Buffer.from(keyOf(value)) : null,
-        value: Buffer.from(value),
+        value: this.#isTombstone(value) ? null : Buffer.from(value),
       })),
       ...producer,
     })
@@ -161,7 +161,12 @@ export class Producer {
   #acknowledged(topicId: string, { values, sentMs }: Batch, baseOffset: number): void {
     if (this.options.acks !== -1) return
     const history = this.#history.of(topicId, this.options.topic, this.options.partition)
-    for (const [index, value] of values.entries()) history.acknowledge(baseOffset + index, value, sentMs)
+    for (const [index, value] of values.entries())
+      history.acknowledge(baseOffset + index, this.#isTombstone(value) ? '' : value, sentMs)
+  }
+
+  #isTombstone(value: string): boolean {
+    return this.options.hasKeys === true && isDeletion(value)
   }
 
   /**

@@ -186,12 +186,23 @@ export class SimNode {
 
   /** Replaces the disk by an empty, formatted one. The node must be down. */
   replaceDisk(): void {
-    if (this.state !== 'down') throw new Error(`${this.host} is ${this.state}`)
-    this.lostDirectoryId = this.directoryId
-    this.lostMetadataEnd = this.#syncedMetadataEnd
+    this.#loseMetadata()
     this.disk = this.#newDisk()
     this.format({ kind: 'none' })
     this.#note('has a new disk')
+  }
+
+  /** Empties the directory with the metadata log for good. The node must be down. */
+  emptyMetadataDir(): void {
+    this.#loseMetadata()
+    this.disk.unmount(this.dirs[0]!)
+    this.#note('has an empty metadata directory')
+  }
+
+  #loseMetadata(): void {
+    if (this.state !== 'down') throw new Error(`${this.host} is ${this.state}`)
+    this.lostDirectoryId = this.directoryId
+    this.lostMetadataEnd = this.#syncedMetadataEnd
   }
 
   /**

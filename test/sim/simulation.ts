@@ -3,7 +3,7 @@ import { PartitionChecker } from './checkers/partition-checker.ts'
 import { PlacementChecker } from './checkers/placement-checker.ts'
 import { QuorumChecker } from './checkers/quorum-checker.ts'
 import { CLEANUP_TOPICS } from './cleanup.ts'
-import { addNodes, planCluster } from './cluster.ts'
+import { addNodes, type ClusterPlan, planCluster } from './cluster.ts'
 import { FaultScriptRunner } from './fault-script-runner.ts'
 import { Nemesis } from './nemesis.ts'
 import { findUnhealthy } from './progress.ts'
@@ -23,9 +23,9 @@ export interface SimulationOptions {
   readonly minutes: number
   /** Default: 3 to 5, chosen by the seed. */
   readonly brokers?: number | undefined
-  /** Adds transactional producers, and consumers with read_committed. */
+  /** Adds transactional producers, and consumers with read_committed. Without it, half of the seeds have them. */
   readonly transactions?: boolean
-  /** Adds topics with retention and compaction. */
+  /** Adds topics with retention and compaction. Without it, half of the seeds have them. */
   readonly cleanup?: boolean
   readonly keepAll?: boolean
 }
@@ -46,9 +46,11 @@ export interface Outcome {
  * cluster recovers and has lost no acknowledged record.
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
-  const { seed, minutes, brokers, transactions = false, cleanup = false, keepAll = false } = options
+  const { seed, minutes, brokers, keepAll = false } = options
   const world = new World(seed, { keepAll })
   const { random } = world
+  const transactions = random.below(2) === 0 || options.transactions === true
+  const cleanup = random.below(2) === 0 || options.cleanup === true
   const plan = planCluster(random, brokers ?? 3 + random.below(3), {
     hasTransactions: transactions,
     hasCleanup: cleanup,
@@ -71,7 +73,7 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const workload = new Workload(world, topics, plan)
   const onUnhandled = (error: unknown) => world.fail(error)
   process.on('unhandledRejection', onUnhandled)
-  await runPhases(world, workload, new Nemesis(world, plan), minutes)
+  await runPhases(world, workload, plan, minutes)
   process.off('unhandledRejection', onUnhandled)
   let acknowledged = 0
   for (const history of workload.history.partitions.values()) acknowledged += history.acknowledged.size
@@ -85,8 +87,9 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   }
 }
 
-async function runPhases(world: World, workload: Workload, nemesis: Nemesis, minutes: number): Promise<void> {
-  const scripts = new FaultScriptRunner(world, nemesis)
+async function runPhases(world: World, workload: Workload, plan: ClusterPlan, minutes: number): Promise<void> {
+  const nemesis = new Nemesis(world, plan)
+  const scripts = new FaultScriptRunner(world, nemesis, plan)
   for (const node of world.nodes) world.time.after(world.random.below(300), () => node.boot())
   await until(world, 'start', () => findUnhealthy(world))
   if (!(await finished(world, 'topic creation', workload.start()))) return

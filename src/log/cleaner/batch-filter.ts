@@ -19,6 +19,10 @@ export interface FilterOptions {
   readonly nowMs: number
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number
+  /** False while tombstones and markers must stay although they are due. */
+  readonly mayPurge: boolean
+  /** Called with the end offset of each batch that loses a tombstone or marker. */
+  onPurged(offset: number): void
 }
 
 /**
@@ -30,7 +34,8 @@ export interface FilterOptions {
 export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)
   const mustStay = isLastOfProducer(batch, options.producers) || batch.nextOffset === options.end
-  const isDue = batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
+  const isDue = options.mayPurge && batch.hasDeleteHorizon && batch.deleteHorizonMs <= options.nowMs
+  if (canDiscard && isDue && batch.isControl && batch.recordCount > 0) options.onPurged(batch.nextOffset)
   if (canDiscard && (isDue || !batch.isControl)) return mustStay ? emptyBatchLike(batch) : undefined
   const stays = (record: RecordView): boolean => {
     if (batch.isControl || record.offset >= options.keysEnd) return true
@@ -39,7 +44,10 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
   let kept = 0
   let keepsTombstone = false
   yield* walkRecords(batch, (record) => {
-    if (!stays(record)) return
+    if (!stays(record)) {
+      if (!record.hasValue && isDue) options.onPurged(batch.nextOffset)
+      return
+    }
     kept++
     keepsTombstone ||= !record.hasValue
   })

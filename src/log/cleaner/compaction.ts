@@ -44,6 +44,8 @@ const MAX_OFFSETS = 2 ** 31 - 1
  * the last time, then copies what remains of the log to new segments, one for several old ones if they fit.
  */
 export class Compaction {
+  /** Returns whether tombstones and markers below `end` may be removed now. A leader keeps them for its followers. */
+  mayPurge: (end: number) => boolean = () => true
   readonly #log: LogState
   readonly #truncator: LogTruncator
   readonly #flusher: Flusher
@@ -127,6 +129,7 @@ export class Compaction {
     if (last === undefined) return
     const end = segments.next(last)!.baseOffset
     let target: Segment
+    let purgedTo: number | undefined
     const filter = {
       ...range,
       transactions: new TransactionTracker(this.#aborted(old[0]!.baseOffset, end), (one) =>
@@ -135,6 +138,10 @@ export class Compaction {
       producers: producers.producers,
       nowMs: environment.clock.wallMs(),
       deleteRetentionMs: config['delete.retention.ms'],
+      mayPurge: this.mayPurge(end),
+      onPurged: (offset: number) => {
+        purgedTo = offset
+      },
     }
     for (const group of this.#groups(old, end)) {
       target = segmentOf(environment, this.#log.dir, group[0]!.baseOffset, config, true, CLEANED_SUFFIX)
@@ -147,6 +154,8 @@ export class Compaction {
         }
         throw error
       }
+      if (purgedTo !== undefined) this.#log.purged(purgedTo)
+      purgedTo = undefined
       // From here on the new files may be the only ones, so they stay whatever happens.
       this.#log.guard(() => this.#truncator.replace(group, target))
     }

@@ -5,6 +5,7 @@ import { DiskError } from '../../base/disk.ts'
 import type { Logger } from '../../base/logger.ts'
 import { NetworkError } from '../../base/network.ts'
 import type { Clock, Timers } from '../../base/time.ts'
+import { isCompacted } from '../../log/topic-config.ts'
 import type { ReplicaConfig } from '../config.ts'
 import type { LogWriter } from '../log-writer.ts'
 import { type Partition, partitionKey } from '../partition.ts'
@@ -330,7 +331,9 @@ export class Fetcher {
     }
     const { topic, index, log } = partition
     const fields = { topic, partition: index, from: logEndOffset, to: log.logEndOffset }
-    if (log.logEndOffset < highWatermark) this.#logger.warn('log truncated below the high watermark', fields)
+    if (truncation.kind === 'cut' && truncation.to === 0 && isCompacted(log.config))
+      this.#logger.info('copying a compacted log anew: it may have missed tombstones or markers', fields)
+    else if (log.logEndOffset < highWatermark) this.#logger.warn('log truncated below the high watermark', fields)
     else this.#logger.debug('log truncated', fields)
     this.#context.changed(partition)
   }

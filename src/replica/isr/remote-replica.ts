@@ -1,4 +1,5 @@
 import type { BrokerEpoch, Offset } from '../../base/brand.ts'
+import type { Purge } from '../../log/purge.ts'
 
 /** Unknown log end offset. Lower than any other, so that it blocks the high watermark. */
 const UNKNOWN_OFFSET = -1
@@ -25,6 +26,8 @@ export class RemoteReplica {
   brokerEpoch: BrokerEpoch = -1
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
+  /** What the leader's log had lost when the follower last fetched with an empty log. */
+  copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY
   #leaderEndAtLastFetch: Offset = 0
 
@@ -53,6 +56,10 @@ export class RemoteReplica {
     this.lastCaughtUpMs = lastCaughtUpMs
     this.#lastFetchMs = lastCaughtUpMs
     this.#leaderEndAtLastFetch = epochStartOffset
+  }
+
+  hasFetchedSince(sinceMs: number): boolean {
+    return this.#lastFetchMs >= sinceMs
   }
 
   isCaughtUp(leaderEndOffset: Offset, nowMs: number, maxLagMs: number): boolean {

@@ -12,6 +12,7 @@ import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 import { downConvertResult } from './fetch-convert.ts'
 import { MIN_OLD_FETCH_BYTES } from './fetch-memory.ts'
+import { divergenceAtStart, missesDeletions, noteEmptyFollower } from './missed-deletions.ts'
 import { NO_PREFERENCE, preferredReadReplica, REPLICA_SELECTOR } from './preferred-replica.ts'
 
 /** First Fetch version with each behaviour. */
@@ -177,6 +178,7 @@ class ReadPass {
     if (asked.fetchOffset < logStartOffset || asked.fetchOffset > logEndOffset) {
       return this.#refuse(asked, ErrorCode.OFFSET_OUT_OF_RANGE)
     }
+    if (isFollower(request)) noteEmptyFollower(partition, request.replicaId, asked)
     const read = this.#readInRange(partition, asked)
     this.#updateFollower(partition, asked, logEndOffset)
     return read
@@ -261,6 +263,10 @@ class ReadPass {
       return this.#refuse(asked, unfit === ErrorCode.NONE ? code : unfit)
     }
     const fill = (slice: FetchSlice): FetchPartitionResult => {
+      if (isFollower(this.#request) && missesDeletions(partition, this.#request.replicaId, asked, slice.records)) {
+        giveBack(slice.records)
+        return { ...result, divergingEpoch: divergenceAtStart(asked) }
+      }
       const blank = slice.firstBatchIncomplete && this.#request.apiVersion >= SINCE.wholeBatch
       if (blank) giveBack(slice.records)
       result.records = blank ? [] : slice.records

@@ -1,6 +1,7 @@
 import { batches } from '../../../protocol/records/batch.ts'
 import type { Log } from '../../../src/log/log.ts'
 import { must } from '../violation.ts'
+import { CompactedLog } from './compacted-log.ts'
 
 interface CommittedBatch {
   readonly lastOffset: number
@@ -21,13 +22,13 @@ export class CommittedLog {
   readonly #endOfEpoch = new Map<number, number>()
   /** Offset up to which a log was already verified. A reopened log is a new object, and is verified from its start. */
   readonly #agreed = new WeakMap<Log, number>()
-
-  readonly #isCompacted: boolean
+  /** Compares the replicas of a compacted partition, whose batches may differ. */
+  readonly compacted: CompactedLog | undefined
 
   /** @param isCompacted replicas may lack records that are not the newest of their key */
   constructor(name: string, isCompacted = false) {
     this.name = name
-    this.#isCompacted = isCompacted
+    this.compacted = isCompacted ? new CompactedLog(name) : undefined
   }
 
   /** Notes that the leader of this epoch has committed all records below `end`. */
@@ -59,7 +60,10 @@ export class CommittedLog {
       'a replica lacks committed records',
       () => `${this.name}: ${replica} ends at ${log.writtenEndOffset}, but records up to ${committed} are committed`,
     )
-    if (this.#isCompacted) return
+    if (this.compacted) {
+      this.compacted.verify(replica, log, committed)
+      return
+    }
     let next = from
     for (const bytes of log.batches(from)) {
       for (const batch of batches(bytes)) {

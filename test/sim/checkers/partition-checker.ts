@@ -25,7 +25,8 @@ const isUnchanged = (seen: Seen | undefined, now: Seen): boolean =>
 
 /**
  * Checks replicas of partitions: there is one leader per epoch; a new leader has all committed records; members of the
- * ISR have the same records as the leader up to its high watermark; no committed record is lost or changed.
+ * ISR have the same records as the leader up to its high watermark; no committed record is lost or changed; all replicas of a compacted
+ * partition serve the same keys.
  */
 export class PartitionChecker implements Checker {
   readonly #world: World
@@ -67,6 +68,7 @@ export class PartitionChecker implements Checker {
     if (isLeader && !same) this.#checkNewLeader(node, partition, log)
     log.verify(node.host, partition.log, highWatermark)
     if (!isLeader) return
+    if (!same || seen.highWatermark < partition.epochStartOffset) log.compacted?.compare(node.host, partition.log)
     log.advance(leaderEpoch, highWatermark)
     this.#compareIsr(node, partition, log)
   }

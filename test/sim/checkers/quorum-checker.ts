@@ -66,6 +66,7 @@ export class QuorumChecker implements Checker {
     const node = this.#world.nodes.find((one) => one.id === id)
     if (node === undefined) return false
     if (directoryId === node.lostDirectoryId) return node.lostMetadataEnd >= end
+    if (directoryId === ZERO_UUID && node.lostMetadataEnd >= end) return true
     const isItsDisk = directoryId === ZERO_UUID || directoryId === node.directoryId
     return isItsDisk && (node.components === undefined || node.components.quorum.log.logEndOffset >= end)
   }

@@ -3,6 +3,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { groupByTopic } from '../../../src/api/topics.ts'
+import { isCompacted, keyOf } from '../cleanup.ts'
 import type { Leader } from '../cluster-client.ts'
 import type { History } from '../history.ts'
 import { RETRIABLE } from '../producer.ts'
@@ -138,14 +139,18 @@ export class BatchSender {
     for (const [index, value] of values.entries()) history.acknowledge(baseOffset + index, value)
   }
 
-  #encode({ producerId, producerEpoch }: ProducerIdentity, { values, sequence }: Batch): Buffer {
+  #encode({ producerId, producerEpoch }: ProducerIdentity, { topic, values, sequence }: Batch): Buffer {
     const timestamp = Math.floor(this.#options.nowMs())
     return buildBatch({
       isTransactional: true,
       producerId: Number(producerId),
       producerEpoch,
       baseSequence: sequence,
-      records: values.map((value) => ({ timestamp, key: null, value: Buffer.from(value) })),
+      records: values.map((value) => ({
+        timestamp,
+        key: isCompacted(topic) ? Buffer.from(keyOf(value)) : null,
+        value: Buffer.from(value),
+      })),
     })
   }
 }

@@ -4,8 +4,10 @@ import type { CommittedRecords } from './committed-records.ts'
 /** What a client wrote in one transaction, and what it knows about the end. */
 export class ClientTransaction {
   readonly name: string
-  /** Values of all records, whether acknowledged or not. */
+  /** Values of the records in topics that keep all records, whether acknowledged or not. */
   readonly values: string[] = []
+  /** Number of records in all topics. */
+  written = 0
   #isCommitRequested = false
   #outcome: 'committed' | 'aborted' | undefined
 
@@ -45,9 +47,9 @@ export class Ledger {
   }
 
   /** Returns a value for the next record of a transaction. No other record of the run has it. */
-  write(transaction: ClientTransaction, content: string): string {
-    const value = `${transaction.name}/${transaction.values.length} ${content}`
-    transaction.values.push(value)
+  write(transaction: ClientTransaction, content: string, { isKept = true } = {}): string {
+    const value = `${transaction.name}/${transaction.written++} ${content}`
+    if (isKept) transaction.values.push(value)
     this.#byValue.set(value, transaction)
     return value
   }

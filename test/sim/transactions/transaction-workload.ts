@@ -2,6 +2,7 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../src/api/topics.ts'
 import { FEATURE } from '../../../src/metadata/features.ts'
+import { isCleaned } from '../cleanup.ts'
 import { attempt, type ClusterClient } from '../cluster-client.ts'
 import { Consumer } from '../consumer.ts'
 import type { History } from '../history.ts'
@@ -47,6 +48,8 @@ export class TransactionWorkload {
   readonly #world: World
   readonly #options: TransactionWorkloadOptions
   readonly #ledger = new Ledger()
+  /** Partitions from which neither retention nor compaction removes records. */
+  readonly #complete: readonly TopicPartition[]
   readonly #coordinators: CoordinatorChanges
   readonly #groupCoordinators: CoordinatorChanges
   readonly #records = new Map<string, CommittedRecords>()
@@ -61,7 +64,8 @@ export class TransactionWorkload {
     this.#coordinators = new CoordinatorChanges(world, TRANSACTION_STATE_TOPIC)
     this.#groupCoordinators = new CoordinatorChanges(world, GROUP_METADATA_TOPIC)
     world.checkers.push(this.#coordinators, this.#groupCoordinators)
-    for (const partition of options.partitions) {
+    this.#complete = options.partitions.filter(({ topic }) => !isCleaned(topic))
+    for (const partition of this.#complete) {
       const name = nameOf(partition)
       this.#records.set(name, new CommittedRecords(name, this.#ledger))
     }
@@ -69,6 +73,7 @@ export class TransactionWorkload {
 
   /** Returns a function that checks the records of a read_committed consumer, which starts at offset 0. */
   newConsumer(partition: TopicPartition): (offset: number, value: string) => void {
+    if (isCleaned(partition.topic)) return (_, value) => this.#ledger.checkRead(nameOf(partition), value)
     return this.#recordsOf(partition).newConsumer()
   }
 
@@ -97,8 +102,8 @@ export class TransactionWorkload {
 
   /** Reads all partitions with read_committed. Checks the outcome of each transaction and the offsets of processors. */
   async verify(): Promise<void> {
-    const { newClient, history, partitions } = this.#options
-    for (const { topic, partition } of partitions) {
+    const { newClient, history } = this.#options
+    for (const { topic, partition } of this.#complete) {
       const onCommitted = this.newConsumer({ topic, partition })
       await new Consumer(newClient(`committed-${topic}-${partition}`), history, topic, partition, {
         onCommitted,
@@ -161,8 +166,8 @@ export class TransactionWorkload {
   }
 
   #newProcessor(source: TopicPartition): Run {
-    const { history, partitions } = this.#options
-    const outputs = partitions.filter(({ topic }) => topic !== SOURCE_TOPIC)
+    const { history } = this.#options
+    const outputs = this.#complete.filter(({ topic }) => topic !== SOURCE_TOPIC)
     const coordinators = this.#groupCoordinators
     const groupId = groupOf(source)
     const pauseMs = this.#newPause()

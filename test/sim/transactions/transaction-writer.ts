@@ -1,3 +1,4 @@
+import { isCleaned } from '../cleanup.ts'
 import type { World } from '../world.ts'
 import type { PartitionWrite, TopicPartition } from './batch-sender.ts'
 import type { ClientTransaction, Ledger } from './ledger.ts'
@@ -28,7 +29,9 @@ export async function writeTransactions(
     const count = Math.min(partitions.length, 1 + random.below(MAX_PARTITIONS))
     return Array.from({ length: count }, (_, index) => {
       const { topic, partition } = partitions[(first + index) % partitions.length]!
-      const values = Array.from({ length: 1 + random.below(MAX_RECORDS) }, () => ledger.write(transaction, topic))
+      const values = Array.from({ length: 1 + random.below(MAX_RECORDS) }, () =>
+        ledger.write(transaction, topic, { isKept: !isCleaned(topic) }),
+      )
       return { topic, partition, values }
     })
   }

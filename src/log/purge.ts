@@ -1,0 +1,19 @@
+import type { BatchView } from '../../protocol/records/batch.ts'
+
+/**
+ * Says that a log may lack tombstones and transaction markers below `to`. A log gets a new object each time it loses
+ * some, so that a leader can tell whether it has lost any since a follower began to copy it (ADR 14).
+ */
+export interface Purge {
+  readonly to: number
+}
+
+/** Returns whether records are missing in batches that continue a log at offset `from`. */
+export function hasGaps(batches: Iterable<BatchView>, from: number): boolean {
+  let next = from
+  for (const batch of batches) {
+    if (batch.baseOffset > next || (batch.magic === 2 && batch.recordCount <= batch.lastOffsetDelta)) return true
+    next = batch.nextOffset
+  }
+  return false
+}

@@ -1,0 +1,32 @@
+// A follower that was away may hold a value or an open transaction whose tombstone or marker compaction has removed
+// from the leader since. It must then copy the log anew (ADR 14).
+import { batches } from '../../../protocol/records/batch.ts'
+import { hasGaps } from '../../log/purge.ts'
+import { isCompacted } from '../../log/topic-config.ts'
+import type { Partition } from '../partition.ts'
+import type { FetchPartition } from '../types.ts'
+
+/** Notes a follower that fetches with an empty log. To be called before the records are read. */
+export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
+  if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return
+  const remote = leaderState?.remote(replicaId)
+  if (remote !== undefined) remote.copyBeganAt = log.purge
+}
+
+/** Returns whether a tombstone or marker that the follower needs may be missing in the records that were read for it. */
+export function missesDeletions(
+  { leaderState, log }: Partition,
+  replicaId: number,
+  { fetchOffset }: FetchPartition,
+  records: readonly Buffer[],
+): boolean {
+  if (fetchOffset >= log.purge.to || leaderState?.remote(replicaId)?.copyBeganAt === log.purge) return false
+  if (!isCompacted(log.config) && log.compactedTo === undefined) return false
+  return hasGaps(batches(records.length === 1 ? records[0]! : Buffer.concat(records)), fetchOffset)
+}
+
+/** Returns the diverging epoch that makes a follower, also one of Apache Kafka, truncate its whole log (KIP-595). */
+export const divergenceAtStart = ({ lastFetchedEpoch }: FetchPartition) => ({
+  epoch: Math.max(0, lastFetchedEpoch),
+  endOffset: 0,
+})

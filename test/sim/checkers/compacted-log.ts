@@ -1,0 +1,115 @@
+import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { parseMarker } from '../../../protocol/records/control.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
+import type { Log } from '../../../src/log/log.ts'
+import { AbortedTransactions } from '../transactions/aborted-transactions.ts'
+import { must } from '../violation.ts'
+
+/** Number of offsets after which a replica is compared again. */
+const COMPARE_EVERY = 25
+
+interface Write {
+  readonly offset: number
+  readonly key: string
+  readonly value: string | null
+  isAborted: boolean
+}
+
+/**
+ * All committed records of a compacted partition, as they were before any compaction. Replicas compact at different
+ * times, so their batches differ, but a read_committed consumer must end with the same keys and values on each.
+ */
+export class CompactedLog {
+  readonly #name: string
+  readonly #writes: Write[] = []
+  /** Writes of open transactions, by producer id. */
+  readonly #open = new Map<number, Write[]>()
+  /** Offset at which a log was last compared. A reopened log is a new object. */
+  readonly #comparedAt = new WeakMap<Log, number>()
+  #end = 0
+
+  constructor(name: string) {
+    this.#name = name
+  }
+
+  /** Takes the newly committed records from a replica, and compares it if it has all committed records. */
+  verify(replica: string, log: Log, committed: number): void {
+    if (committed < this.#end) return
+    const isBehind = (this.#comparedAt.get(log) ?? -COMPARE_EVERY) + COMPARE_EVERY <= committed
+    for (const batch of batchesIn(log, this.#end, committed)) this.#add(batch)
+    if (isBehind) this.compare(replica, log)
+  }
+
+  /** Checks the keys, values and last stable offset of a replica, unless it lacks the newest committed records. */
+  compare(replica: string, log: Log): void {
+    if (log.highWatermark !== this.#end) return
+    this.#comparedAt.set(log, this.#end)
+    const stable = Math.min(this.#end, ...[...this.#open.values()].map(([first]) => first!.offset))
+    must(
+      log.lastStableOffset() === stable,
+      'a replica has other open transactions',
+      () => `${this.#name}: ${replica} is stable up to ${log.lastStableOffset()} instead of ${stable}`,
+    )
+    const expected = valuesOf(this.#writes.filter(({ offset, isAborted }) => offset < stable && !isAborted))
+    const served = valuesOf(committedWrites(log, stable))
+    for (const key of new Set([...expected.keys(), ...served.keys()])) {
+      must(
+        served.get(key) === expected.get(key),
+        'a replica serves other keys',
+        () => `${this.#name}: ${replica} has ${served.get(key)} for ${key} instead of ${expected.get(key)}`,
+      )
+    }
+  }
+
+  #add(batch: BatchView): void {
+    const { producerId } = batch
+    this.#end = batch.nextOffset
+    if (batch.isControl) {
+      const isAborted = parseMarker(readRecords(batch).next().value!)?.isCommit === false
+      for (const write of this.#open.get(producerId) ?? []) write.isAborted = isAborted
+      this.#open.delete(producerId)
+      return
+    }
+    const writes = writesIn(batch)
+    this.#writes.push(...writes)
+    if (batch.isTransactional) this.#open.set(producerId, [...(this.#open.get(producerId) ?? []), ...writes])
+  }
+}
+
+function* batchesIn(log: Log, from: number, to: number): Generator<BatchView> {
+  if (from >= to) return
+  for (const bytes of log.batches(from)) {
+    for (const batch of batches(bytes)) {
+      if (batch.baseOffset >= to) return
+      if (batch.baseOffset >= from) yield batch
+    }
+  }
+}
+
+const writesIn = (batch: BatchView): Write[] =>
+  Array.from(readRecords(batch), ({ offset, key, value }) => ({
+    offset,
+    key: String(key),
+    value: value?.toString() ?? null,
+    isAborted: false,
+  }))
+
+/** Yields the records that a read_committed consumer gets from this replica. */
+function* committedWrites(log: Log, to: number): Generator<Write> {
+  const indexed = log.segments.flatMap(({ txnIndex }) => [...txnIndex.entries()])
+  const aborted = new AbortedTransactions(
+    indexed.map(({ producerId, firstOffset }) => ({ producerId: BigInt(producerId), firstOffset })),
+  )
+  for (const batch of batchesIn(log, log.logStartOffset, to)) {
+    if (!aborted.has(batch) && !batch.isControl) yield* writesIn(batch)
+  }
+}
+
+function valuesOf(writes: Iterable<Write>): Map<string, string> {
+  const values = new Map<string, string>()
+  for (const { key, value } of writes) {
+    if (value === null) values.delete(key)
+    else values.set(key, value)
+  }
+  return values
+}

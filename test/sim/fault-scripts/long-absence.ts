@@ -1,0 +1,38 @@
+import type { Partition } from '../../../src/replica/partition.ts'
+import { COMPACTED_TOPIC } from '../cleanup.ts'
+import type { SimNode } from '../sim-node.ts'
+import type { FaultScript } from './script-context.ts'
+
+/** Long enough for a leader to compact twice, with more than delete.retention.ms in between. */
+const ABSENCE_MS = 18_000
+
+/**
+ * A replica of a compacted partition is away while the others remove tombstones and transaction markers. When it has
+ * caught up and leads, it must serve the keys and committed records that they serve.
+ */
+export const longAbsence: FaultScript = function* (context) {
+  const { world, random } = context
+  const holders = world.nodes.filter((node) => replicaOf(node) !== undefined)
+  if (holders.length < 3) return
+  const absent = holders[random.below(holders.length)]!
+  const leader = () => world.nodes.find((node) => replicaOf(node)?.isLeader)
+  if (random.below(2) === 0) absent.kill('written')
+  else context.cut(absent, ...world.nodes.filter((node) => node !== absent))
+  yield context.after(ABSENCE_MS)
+  // A new leader does not know what the former one has removed.
+  const former = leader()
+  if (former !== undefined && former !== absent && random.below(2) === 0) yield* restart(former)
+  world.network.healAll()
+  absent.boot()
+  yield () => replicaOf(leader())?.isr.includes(absent.id) === true && leader() !== absent
+  yield* restart(leader()!)
+
+  function* restart(node: SimNode): ReturnType<FaultScript> {
+    node.kill('written')
+    yield context.after(10)
+    node.boot()
+  }
+}
+
+const replicaOf = (node: SimNode | undefined): Partition | undefined =>
+  node?.components?.broker?.replicas.partition(COMPACTED_TOPIC, 0)
