@@ -42,6 +42,8 @@ export interface NetServerOptions {
   logger: Logger
   config: NetConfig
   listeners: readonly ListenerSpec[]
+  /** Name of the listener for other brokers. If there are more listeners, clients cannot use up its connections. */
+  interBroker?: string
   /** Default advertised host of listeners on all interfaces. */
   hostName: string
   /** Principal of clients on listeners without authentication. */
@@ -245,7 +247,14 @@ export class NetServer {
       socket.destroy()
     } else if (this.#serving && this.#connections.size < this.#config['max.connections']) {
       this.#adopt(socket, listener)
+    } else if (this.#serving && this.#isProtected(listener)) {
+      this.#closeLeastActiveClient()
+      this.#adopt(socket, listener)
     } else if (this.#waiting.length < this.#config['socket.listen.backlog.size']) {
+      if (this.#serving)
+        this.#warn(
+          `connection from ${formatHostPort(socket.remote)} waits: ${this.#connections.size} are open (max.connections)`,
+        )
       this.#waiting.push({ socket, listener })
     } else {
       this.#warn(
@@ -253,6 +262,21 @@ export class NetServer {
       )
       socket.destroy()
     }
+  }
+
+  #isProtected(listener: string): boolean {
+    return listener === this.#options.interBroker && this.#listeners.length > 1
+  }
+
+  /** Makes room for a broker, as Apache Kafka does (KIP-402). */
+  #closeLeastActiveClient(): void {
+    let oldest: Connection | undefined
+    for (const one of this.#connections) {
+      if (!this.#isProtected(one.listener) && one.lastActiveMs < (oldest?.lastActiveMs ?? Infinity)) oldest = one
+    }
+    if (oldest === undefined) return
+    this.#problem(oldest, 'another broker needs a connection (max.connections)', undefined)
+    oldest.destroy()
   }
 
   #serveWaiting(): void {

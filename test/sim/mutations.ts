@@ -427,6 +427,12 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: 'compaction-checkpoint-before-names',
+    breaks: 'the names of compacted segments are synced before a checkpoint calls them compacted',
+    needs: 'cleanup',
+    patches: [{ file: 'src/log/cleaner/compaction.ts', find: 'await this.#flusher.flushNames()', replace: '' }],
+  },
+  {
     name: 'newest-record-removed',
     breaks: 'compaction keeps the newest record of each key',
     needs: 'cleanup',

@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { AdjustableTime } from '../../src/base/adjustable-time.ts'
+import { AdjustableTime, ClockShift } from '../../src/base/adjustable-time.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { createLogger } from '../../src/base/system/logger.ts'
 import { removeTemporaryDirectory } from '../../src/base/system/temporary-directory.ts'
@@ -30,7 +30,8 @@ type Usage = Record<(typeof RESOURCES)[number], number>
  */
 export async function monthsSoak({ random }: SoakRun): Promise<Outcome> {
   const system = createSystem()
-  const time = new AdjustableTime(system)
+  const shift = new ClockShift()
+  const time = new AdjustableTime(system, shift)
   const timers = countedTimers(time)
   const flags = { 'offsets.topic.num.partitions': '2', 'transaction.state.log.num.partitions': '2' }
   const setup = setUp({ port: 0, flags })
@@ -51,7 +52,8 @@ export async function monthsSoak({ random }: SoakRun): Promise<Outcome> {
       for (let day = month * DAYS_OF_MONTH; day < (month + 1) * DAYS_OF_MONTH; day++) {
         await load.runDay(day)
         usages.push(usageOf(setup.dataDirs[0]!, timers.pending()))
-        time.advance(DAY_MS)
+        shift.add(DAY_MS, system.clock.wallMs())
+        time.runDue()
       }
       const peak = Object.fromEntries(RESOURCES.map((name) => [name, Math.max(...usages.map((one) => one[name]))]))
       peaks.push(peak as Usage)

@@ -89,6 +89,10 @@ export class Compaction {
     reader.ensureUnchanged()
     const keysEnd = await this.#readKeys(reader, keys, from, to)
     await this.#copy(reader, { keys, keysEnd, end: to })
+    // A power failure must not bring old segments back below a checkpoint that calls them compacted: their tombstones
+    // would be removed, and their values stay.
+    await this.#flusher.flushNames()
+    reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
   }
 

@@ -354,6 +354,7 @@ export class BrokerPart {
       logger: logger.child({}, 'odradek.net'),
       config: live.values,
       listeners: listeners.clients,
+      interBroker: listeners.interBroker,
       hostName: hostname(),
       principal: ANONYMOUS,
       dispatch: isMeasured ? measurements.requests.measured(dispatch) : dispatch,

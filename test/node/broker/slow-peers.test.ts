@@ -54,3 +54,21 @@ t.test('a follower on a network that takes many seconds for each answer still ge
   await c.until(() => c.replica(3).log.logEndOffset === 1, 'the follower has the record', 120_000)
   t.equal(c.bytes(3), c.bytes(1))
 })
+
+t.test('a follower is served when clients have used up max.connections', async (t) => {
+  const config = {
+    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT',
+    'max.connections': '10',
+  }
+  const nodeConfig = (id: number) =>
+    id > 3 ? {} : { listeners: `PLAINTEXT://n${id}:9092,INSIDE://n${id}:9094`, 'inter.broker.listener.name': 'INSIDE' }
+  const c = await scenario(t, { controllers: 1, config, nodeConfig })
+  await c.stop(3)
+  const crowd = c.world.network.host('crowd')
+  for (let count = 0; count < 20; count++)
+    await c.outcome(crowd.connect({ host: 'n1', port: 9092 }, { timeoutMs: 1000 }))
+  t.equal(c.components(1).broker!.server.connections.size, 10)
+  await c.boot(3)
+  await c.allInSync()
+  t.same(c.partition().isr.toSorted(), [1, 2, 3])
+})
