@@ -179,7 +179,7 @@ class Printer {
 
   /** Reads once, prints the records, and advances the positions past them. */
   async print(reader: TopicReader): Promise<void> {
-    for (const { position, records, next } of await reader.read()) {
+    for (const { position, records, next } of await reader.read(this.#exit)) {
       const wanted = records.filter(({ offset }) => !this.#exit || offset < position.end)
       const chosen = wanted.slice(0, this.#left)
       if (chosen.length > 0) await writeOut(Buffer.concat(chosen.map((record) => this.#format(record, position))))

@@ -44,7 +44,6 @@ export class TextLines implements LineParser {
   #firstHasCarriageReturn = false
 
   constructor(keySeparator: string | undefined) {
-    if (keySeparator === '') throw new CommandError(`--key-separator is empty: give some text, such as : or '\\t'.`)
     this.#separatorText = keySeparator
     this.#separator = keySeparator === undefined ? undefined : unescapedBytes(keySeparator)
   }

@@ -62,10 +62,14 @@ export class TopicReader {
     return this.positions.every(({ offset, end }) => offset >= end)
   }
 
-  /** Returns the records that arrive within half a second. The caller advances the positions. */
-  async read(): Promise<Fetched[]> {
+  /**
+   * Returns the records that arrive within half a second. The caller advances the positions.
+   * @param stopsAtEnd leaves out the partitions that are at their `end`, whose later records would fill the response
+   */
+  async read(stopsAtEnd: boolean): Promise<Fetched[]> {
     if (this.#lost !== undefined) await this.#findLeaders(this.#lost)
-    const byLeader = groupBy(this.positions, ({ leaderId }) => leaderId)
+    const unfinished = this.positions.filter(({ offset, end }) => !stopsAtEnd || offset < end)
+    const byLeader = groupBy(unfinished, ({ leaderId }) => leaderId)
     const [leaderless] = byLeader.get(NO_LEADER) ?? []
     if (leaderless) this.#lose(new CommandError(errorText(partitionText(leaderless), ErrorCode.LEADER_NOT_AVAILABLE)))
     byLeader.delete(NO_LEADER)
