@@ -67,7 +67,7 @@ const RECORD_FIELDS = [
 ]
 const HEADER_FIELDS = ['key', 'value', 'valueEncoding']
 const MAX_PARTITION = 2 ** 31 - 1
-const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d)$/
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d):?(\d\d))$/
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 /**
@@ -111,8 +111,9 @@ function checkFields(json: Fields, known: readonly string[], prefix: string): vo
 
 function timestampOf(json: unknown): number | undefined {
   if (json === undefined || isWhole(json, -1, Number.MAX_SAFE_INTEGER)) return json
-  const [text = '', date = ''] = (typeof json === 'string' && ISO_TIME.exec(json)) || []
-  const ms = Date.parse(text)
+  const [, date = '', time = '', zoneHours = '+00', zoneMinutes = '00'] =
+    (typeof json === 'string' && ISO_TIME.exec(json)) || []
+  const ms = Date.parse(`${date}T${time}${zoneHours}:${zoneMinutes}`)
   // Date.parse reads 31 February as a day in March.
   if (ms >= 0 && new Date(`${date}T00:00Z`).toISOString().startsWith(date)) return ms
   throw new RecordJsonError(
@@ -138,7 +139,12 @@ function unicode(text: string, field: string): string {
 }
 
 function jsonText(json: unknown, field: string): string {
+  const refuse = (what: string) =>
+    new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)
+  if (typeof json === 'function' || typeof json === 'symbol') throw refuse(`a ${typeof json}`)
   const exact = (_: string, value: unknown) => {
+    if (typeof value === 'bigint') throw refuse('a bigint')
+    if (Number.isNaN(value)) throw refuse('NaN')
     if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
     throw new RecordJsonError(
       `"${field}" has a number above 2^53, which would lose digits; write "${field}" as a string`,

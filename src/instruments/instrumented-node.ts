@@ -8,7 +8,7 @@ import { withSeeds } from './seeds.ts'
 
 export interface InstrumentedNodeOptions {
   readonly logger: Logger
-  /** Gets the warnings about faults that no request has met, and about pending waits. Default: `logger`. */
+  /** Gets the warnings about faults that no request has met, pending waits and old seeds. Default: `logger`. */
   readonly warnings?: Logger
   onFatal(error: Error): void
 }
@@ -32,7 +32,7 @@ export function instrumentedNode(
     nodes: () => (node.components ? [node.components] : []),
   })
   const hooks = instruments.hooksOf(system)
-  const node: Node = new Node(system, { ...withSeeds(setup, system), hooks }, logger, onFatal)
+  const node: Node = new Node(system, { ...withSeeds(setup, system, warnings), hooks }, logger, onFatal)
   const stop = () => {
     instruments.close()
     return node.stop()

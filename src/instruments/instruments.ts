@@ -1,6 +1,6 @@
 import { InjectedFaults } from '../api/faults/faults.ts'
 import { AdjustableTime, ClockShift, REAL_TIME } from '../base/adjustable-time.ts'
-import type { Logger } from '../base/logger.ts'
+import { type Logger, silentLogger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import type { TopicToCreate } from '../node/config/config-sources.ts'
 import type { NodeHooks } from '../node/hooks.ts'
@@ -136,7 +136,7 @@ export class Instruments {
     this.#endTest()
     this.#shift.steps = REAL_TIME
     await replaceTopics(this.#view, topics)
-    await writeSeeds(this.#view, topics, this.#wallMs)
+    await writeSeeds(this.#view, topics, this.#wallMs, silentLogger)
     this.#activity.clear()
   }
 

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs'
+import type { Logger } from '../base/logger.ts'
 import type { System } from '../base/ports.ts'
 import { type PlacedRecord, parseRecordFile } from '../base/record-file.ts'
 import { RecordJsonError } from '../base/record-json.ts'
+import { isDeleted, type TopicConfig } from '../log/topic-config.ts'
 import { ConfigError, type TopicToCreate } from '../node/config/config-sources.ts'
 import type { NodeSetup } from '../node/config/options.ts'
 import { ClusterView } from './cluster-view.ts'
@@ -45,14 +47,27 @@ function readSeedFile(file: string): PlacedRecord[] {
 
 /**
  * Writes the seeds into the topics that never had a record, so that a restart on the same data adds none.
+ * @param logger gets a warning for each seed that retention will delete
  * @throws ConfigError, before anything is written, for a record that its topic does not accept
  */
-export async function writeSeeds(view: ClusterView, topics: readonly SeededTopic[], nowMs: number): Promise<void> {
+export async function writeSeeds(
+  view: ClusterView,
+  topics: readonly SeededTopic[],
+  nowMs: number,
+  logger: Logger,
+): Promise<void> {
   const writes: Write[] = []
   for (const { name, seed = [] } of topics) {
     if (seed.length === 0) continue
     const topic = view.topic(name)
-    if ((await view.leadersOf(topic)).some(({ partition }) => partition.log.logEndOffset > 0)) continue
+    const logs = (await view.leadersOf(topic)).map(({ partition }) => partition.log)
+    if (logs.some(({ logEndOffset }) => logEndOffset > 0)) continue
+    const expired = firstExpired(seed, logs[0]!.config, nowMs)
+    if (expired !== undefined)
+      logger.warn(
+        `${expired.place} is older than retention.ms of topic ${name}, and may soon be deleted: ` +
+          'set retention.ms (for all topics, log.retention.ms) to -1, or remove the timestamps from the seed',
+      )
     try {
       writes.push(await prepareWrite(view, topic, seed, nowMs))
     } catch (cause) {
@@ -62,17 +77,25 @@ export async function writeSeeds(view: ClusterView, topics: readonly SeededTopic
   await Promise.all(writes.map((write) => write()))
 }
 
+/** An export keeps its timestamps, so a seed that has worked for a week begins to vanish. */
+function firstExpired(seed: readonly PlacedRecord[], config: TopicConfig, nowMs: number): PlacedRecord | undefined {
+  const limit = config['retention.ms']
+  if (limit < 0 || !isDeleted(config) || config['message.timestamp.type'] !== 'CreateTime') return undefined
+  return seed.find(({ timestamp = -1 }) => timestamp >= 0 && nowMs - timestamp > limit)
+}
+
 /** Returns a view for seeds alone. */
 export const seedingView = ({ timers }: System, nodes: ClusterView['nodes']): ClusterView =>
   new ClusterView(nodes, new Waits(timers, () => {}))
 
 /** Makes a node write the seeds of its topics before it serves clients. The node must lead all their partitions. */
-export const withSeeds = (setup: NodeSetup, system: System): NodeSetup => ({
+export const withSeeds = (setup: NodeSetup, system: System, logger: Logger): NodeSetup => ({
   ...setup,
   beforeServing: (node) =>
     writeSeeds(
       seedingView(system, () => [node]),
       setup.topics,
       system.clock.wallMs(),
+      logger,
     ),
 })

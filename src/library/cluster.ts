@@ -45,6 +45,7 @@ export class Cluster {
   readonly nodes: readonly ClusterMember[]
   readonly dataDirs: readonly string[]
   readonly #system: System
+  readonly #warnings: Logger
   readonly #instruments: Instruments | undefined
   /** Topics of the start. */
   #topics: readonly TopicToCreate[] = []
@@ -52,6 +53,7 @@ export class Cluster {
   constructor(system: System, setup: ClusterSetup, logger: Logger, onFatal: (error: Error, nodeId: number) => void) {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
     this.#system = system
+    this.#warnings = setup.controlsLogger ?? logger
     this.#freshClusterId = randomUuid(system.random)
     refuseSingleNode(setup.dataDir)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
@@ -59,7 +61,7 @@ export class Cluster {
     const links = new NodeLinks(system.network, system.timers)
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
       this.#instruments = new Instruments(system, {
-        logger: setup.controlsLogger ?? logger,
+        logger: this.#warnings,
         topics: () => this.#topics,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),
@@ -113,7 +115,7 @@ export class Cluster {
       await this.nodes[0]!.broker!.createTopics(topics)
       await Promise.all(this.nodes.map((node) => node.hasTopics(topics)))
       const view = seedingView(this.#system, () => this.#components)
-      await writeSeeds(view, topics, this.#system.clock.wallMs())
+      await writeSeeds(view, topics, this.#system.clock.wallMs(), this.#warnings)
     } catch (error) {
       await this.stop()
       throw error

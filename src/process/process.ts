@@ -66,7 +66,7 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
   const system = inContainer(createSystem(), setup.config.values, logger)
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, onFatal: fail })
-    : { node: new Node(system, withSeeds(setup, system), logger, fail), controls: undefined }
+    : { node: new Node(system, withSeeds(setup, system, logger), logger, fail), controls: undefined }
   const starting = broker.start()
   const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
   end.stopWith(

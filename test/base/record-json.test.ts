@@ -45,6 +45,16 @@ t.test('people may write JSON values, headers as an object, and a time', async (
   })
 })
 
+t.test('a time may have a blank before its hour, and a zone without a colon', async (t) => {
+  for (const timestamp of ['1970-01-01 00:00:02Z', '1970-01-01T01:00:02+0100', '1970-01-01 01:00:02.000+01:00'])
+    t.equal(fromRecordJson({ value: '', timestamp }).timestamp, 2000, timestamp)
+})
+
+t.test('a value that JSON cannot hold is refused with its field', async (t) => {
+  for (const value of [{ id: 1n }, () => {}, Symbol(), [Number.NaN]])
+    t.throws(() => fromRecordJson({ value }), { name: 'RecordJsonError', message: /^"value" .*JSON cannot hold/ })
+})
+
 t.test('a file as people save it gives the records of a clean file', async (t) => {
   const [first, second] = ['{"key":"ä","value":"1"}', '{"value":null}']
   const clean = `${first}\n${second}\n`

@@ -73,3 +73,22 @@ t.test('a seed file is written once, and again after a reset', async (t) => {
   t.ok(error instanceof ConfigError)
   t.match(error.message, /seed\.jsonl, line 2 is not JSON/)
 })
+
+t.test('a seed that retention will delete is reported at the start', async (t) => {
+  const written = t.capture(process.stderr, 'write', () => true)
+  const seed = [
+    { key: 'k', value: 'new' },
+    { key: 'k', value: 'old', timestamp: 1000 },
+  ]
+  const topics = {
+    expiring: { seed },
+    kept: { seed, config: { 'retention.ms': -1 } },
+    compacted: { seed, config: { 'cleanup.policy': 'compact' } },
+    recent: { seed: ['new', { value: 'without a time', timestamp: -1 }] },
+  }
+  await using broker = await startBroker({ topics })
+  await broker.reset()
+  const lines = written().map(({ args }) => String(args[0]))
+  t.equal(lines.length, 1)
+  t.match(lines[0], /seed of topic expiring, record 2 is older than retention\.ms/)
+})
