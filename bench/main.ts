@@ -3,6 +3,7 @@ import { background } from './background.ts'
 import { compare } from './compare/compare.ts'
 import { cores } from './cores/cores.ts'
 import { cost } from './cost.ts'
+import { growth } from './growth.ts'
 import { guard } from './guard.ts'
 import { latency } from './latency.ts'
 import { table } from './numbers.ts'
@@ -11,7 +12,7 @@ import { start } from './start.ts'
 import { fetch, produce } from './throughput.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|cost|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|growth|transactions|cores|cost|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
@@ -51,7 +52,7 @@ export interface Settings {
 }
 
 /** What needs nothing but this repository. */
-const OWN = { start, produce, fetch, latency, background, reset }
+const OWN = { start, produce, fetch, latency, background, reset, growth }
 const VERBS = { ...OWN, transactions, cores, cost, guard, compare }
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
 

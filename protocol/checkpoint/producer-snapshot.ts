@@ -44,6 +44,34 @@ export function encodeProducerSnapshot(producerEntries: readonly ProducerEntry[]
   return bytes
 }
 
+const ROWS_AT = ENTRIES_AT + 4
+const ROW_BYTES = 46
+
+/** Encodes a snapshot in parts. */
+export class ProducerSnapshotWriter {
+  readonly #bytes: Buffer
+  #end = ROWS_AT
+
+  constructor(maxEntries: number) {
+    this.#bytes = Buffer.allocUnsafeSlow(ROWS_AT + maxEntries * ROW_BYTES)
+  }
+
+  /** Returns the number of bytes added. */
+  add(entries: readonly ProducerEntry[]): number {
+    const added = encodeProducerSnapshot(entries).copy(this.#bytes, this.#end, ROWS_AT)
+    this.#end += added
+    return added
+  }
+
+  finish(): Buffer {
+    const bytes = this.#bytes.subarray(0, this.#end)
+    bytes.writeInt16BE(VERSION)
+    bytes.writeInt32BE((this.#end - ROWS_AT) / ROW_BYTES, ENTRIES_AT)
+    bytes.writeUInt32BE(crc32c(bytes, ENTRIES_AT), CRC_AT)
+    return bytes
+  }
+}
+
 /** @throws DecodeError: unknown version, wrong checksum, or malformed entries */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerEntry[] {
   const reader = new Reader(bytes)

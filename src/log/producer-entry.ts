@@ -66,3 +66,18 @@ export class ProducerEntry {
     return this.batches.find((batch) => batch.lastSequence === last && firstSequence(batch) === first)
   }
 }
+
+/** Returns the row of a producer in a snapshot. */
+export function toSnapshot(entry: ProducerEntry) {
+  const last = entry.batches.at(-1)
+  return {
+    producerId: entry.producerId,
+    epoch: entry.epoch,
+    lastSequence: entry.lastSequence,
+    lastOffset: entry.lastOffset,
+    offsetDelta: last?.offsetDelta ?? 0,
+    timestamp: entry.lastTimestamp,
+    coordinatorEpoch: entry.coordinatorEpoch,
+    currentTxnFirstOffset: entry.txnFirstOffset ?? -1,
+  }
+}

@@ -1,7 +1,10 @@
+import type { Steps } from '../../protocol/steps.ts'
 import type { Disk } from '../base/disk.ts'
 import { writeInPlace } from '../base/replace-file.ts'
 import { DELETED_SUFFIX, offsetOfFile, SNAPSHOT_SUFFIX, segmentFile } from './file-names.ts'
 import { countWhile } from './index-file.ts'
+
+const STEP_BYTES = 1024 * 1024
 
 /** The `.snapshot` files of a log by offset: the producer state when the log ended there. */
 export class SnapshotFiles {
@@ -48,6 +51,31 @@ export class SnapshotFiles {
   /** Writes without a sync: the flush of the records below syncs the file, and a checksum reveals a partial one. */
   write(offset: number, bytes: Buffer): void {
     writeInPlace(this.#disk, this.path(offset), bytes)
+    this.#add(offset)
+  }
+
+  /** Like `write`. The snapshot counts from the last step on. */
+  *writeInSteps(offset: number, bytes: Buffer): Steps<void> {
+    for (let at = 0; at < bytes.length; at += STEP_BYTES) {
+      yield STEP_BYTES
+      // The directory may have been renamed since the last step.
+      const file = this.#disk.open(this.path(offset), { create: true })
+      try {
+        if (at === 0) file.truncate(0)
+        file.write(at, [bytes.subarray(at, at + STEP_BYTES)])
+      } finally {
+        file.close()
+      }
+    }
+    this.#add(offset)
+  }
+
+  /** Removes what a `writeInSteps` that will not be continued has written. */
+  removeIncomplete(offset: number): void {
+    if (!this.#has(offset)) this.#disk.remove(this.path(offset))
+  }
+
+  #add(offset: number): void {
     if (!this.#has(offset)) this.#offsets.splice(this.#below(offset), 0, offset)
   }
 

@@ -4,11 +4,13 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { MAX_SEQUENCE, NO_PRODUCER_EPOCH } from '../../protocol/records/batch.ts'
 import { parseMarker } from '../../protocol/records/control.ts'
 import { readRecords } from '../../protocol/records/record.ts'
+import type { Steps } from '../../protocol/steps.ts'
 import { assert } from '../base/assert.ts'
 import type { Logger } from '../base/logger.ts'
 import { JavaHashOrder } from './java-hash-order.ts'
-import { type ProducerBatch, ProducerEntry } from './producer-entry.ts'
+import { type ProducerBatch, ProducerEntry, toSnapshot } from './producer-entry.ts'
 import type { SnapshotFiles } from './producer-snapshots.ts'
+import { SlicedSnapshot } from './sliced-snapshot.ts'
 import type { AbortedTxn } from './txn-index.ts'
 import { type Verification, Verifications } from './verifications.ts'
 
@@ -54,6 +56,7 @@ export class ProducerState {
    */
   readonly #unreplicated = new Map<number, number>()
   #endOffset = 0
+  #sliced: SlicedSnapshot | undefined
 
   constructor(options: ProducerStateOptions) {
     this.snapshots = options.snapshots
@@ -174,6 +177,7 @@ export class ProducerState {
    * @returns the transaction that a marker completed
    */
   update(batch: BatchView): CompletedTxn | undefined {
+    this.#sliced?.beforeChange(batch.producerId)
     const entry = this.#entryFor(batch.producerId)
     if (batch.isControl) return this.#applyMarker(entry, batch)
     entry.add(batch.producerEpoch, {
@@ -251,7 +255,9 @@ export class ProducerState {
   removeExpired(nowMs: number): void {
     this.verifications.removeOlderThan(nowMs - this.expirationMs)
     for (const entry of this.#producers.values()) {
-      if (this.#isExpired(entry.lastTimestamp, entry.txnFirstOffset, nowMs)) this.#producers.delete(entry.producerId)
+      if (!this.#isExpired(entry.lastTimestamp, entry.txnFirstOffset, nowMs)) continue
+      this.#sliced?.expired(entry.producerId)
+      this.#producers.delete(entry.producerId)
     }
   }
 
@@ -260,6 +266,7 @@ export class ProducerState {
   }
 
   clear(endOffset: number): void {
+    this.#cancelSliced()
     this.#producers = new Map()
     this.#ongoing.clear()
     this.#unreplicated.clear()
@@ -269,8 +276,29 @@ export class ProducerState {
   /** Writes a snapshot if the log has grown since the last one. */
   takeSnapshot(): void {
     if (this.#endOffset <= (this.snapshots.latest() ?? 0)) return
+    this.#cancelSliced()
     const entries = this.#hashOrder.order([...this.#producers.keys()]).map((id) => toSnapshot(this.#producers.get(id)!))
     this.snapshots.write(this.#endOffset, encodeProducerSnapshot(entries))
+  }
+
+  /**
+   * Like `takeSnapshot`; the state may change after the first step. Writes nothing while an earlier snapshot is being
+   * written, or if the log is truncated meanwhile: recovery then reads the log from an older snapshot on.
+   */
+  *takeSnapshotInSteps(): Steps<void> {
+    if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return
+    const sliced = new SlicedSnapshot(this.#endOffset, this.#producers)
+    this.#sliced = sliced
+    for (const bytes of sliced.write(this.snapshots)) {
+      yield bytes
+      if (this.#sliced !== sliced) return
+    }
+    this.#sliced = undefined
+  }
+
+  #cancelSliced(): void {
+    if (this.#sliced !== undefined) this.snapshots.removeIncomplete(this.#sliced.offset)
+    this.#sliced = undefined
   }
 
   /**
@@ -313,20 +341,6 @@ export class ProducerState {
       if (txnFirstOffset !== undefined) this.#ongoing.set(txnFirstOffset, row.producerId)
     }
     assert(this.#endOffset === offset, 'the restored producer state does not end at its snapshot')
-  }
-}
-
-function toSnapshot(entry: ProducerEntry) {
-  const last = entry.batches.at(-1)
-  return {
-    producerId: entry.producerId,
-    epoch: entry.epoch,
-    lastSequence: entry.lastSequence,
-    lastOffset: entry.lastOffset,
-    offsetDelta: last?.offsetDelta ?? 0,
-    timestamp: entry.lastTimestamp,
-    coordinatorEpoch: entry.coordinatorEpoch,
-    currentTxnFirstOffset: entry.txnFirstOffset ?? -1,
   }
 }
 

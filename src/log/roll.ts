@@ -1,10 +1,15 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
+import { DiskError } from '../base/disk.ts'
+import { Slices } from '../base/slices.ts'
 import type { LogEnvironment } from './environment.ts'
 import type { Flusher } from './flusher.ts'
 import type { LogState } from './log-state.ts'
 import { Segment } from './segment.ts'
 import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
+
+/** A snapshot of so many producers takes about 10 ms. */
+const MAX_PRODUCERS_AT_ONCE = 5000
 
 /** Returns whether a new segment must begin before these batches are appended. */
 export function mustRoll(active: Segment, batches: readonly BatchView[], config: TopicConfig, nowMs: number): boolean {
@@ -84,11 +89,28 @@ export class Roller {
     active.close()
     this.#flusher.ended(active)
     producers.advanceTo(baseOffset)
-    producers.takeSnapshot()
+    if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
+    else void this.#snapshotInSlices()
     this.addSegment(baseOffset)
     this.#flusher.flush(baseOffset).catch(() => {
       // The failure has taken the log offline. Later calls report it.
     })
+  }
+
+  async #snapshotInSlices(): Promise<void> {
+    const log = this.#log
+    const slices = new Slices(log.environment)
+    try {
+      for (const _ of log.producers.takeSnapshotInSteps()) {
+        if (slices.isOver) await slices.pause(0)
+        if (log.isClosed) return
+      }
+      this.#flusher.namesChanged()
+      await this.#flusher.flushNames()
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      log.fail(error)
+    }
   }
 
   /** Replaces an empty segment that cannot take the append, for example because its index file has no room. */

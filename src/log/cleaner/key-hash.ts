@@ -1,7 +1,6 @@
 const BLOCK_BYTES = 16
 const ROUNDS = 12
-
-const rotate = (value: number, bits: number): number => (value << bits) | (value >>> (32 - bits))
+const NO_SUBKEY = new Int32Array(4)
 
 /**
  * Chaskey-12 (ISO/IEC 29192-6), a MAC of 128 bits that needs only 32-bit arithmetic. Without the secret nobody can
@@ -23,48 +22,49 @@ export class KeyHash {
   }
 
   compute(bytes: Buffer, start: number, end: number): void {
-    const { words } = this
-    for (let i = 0; i < 4; i++) words[i] = this.#secret[i]!
-    let at = start
-    for (; end - at > BLOCK_BYTES; at += BLOCK_BYTES) {
-      for (let i = 0; i < 4; i++) words[i]! ^= wordAt(bytes, at + 4 * i)
-      permute(words)
+    const secret = this.#secret
+    let a = secret[0]!
+    let b = secret[1]!
+    let c = secret[2]!
+    let d = secret[3]!
+    for (let at = start; ; at += BLOCK_BYTES) {
+      const rest = end - at
+      const subkey = rest > BLOCK_BYTES ? NO_SUBKEY : rest === BLOCK_BYTES ? this.#whole : this.#padded
+      a ^= wordAt(bytes, at, end) ^ subkey[0]!
+      b ^= wordAt(bytes, at + 4, end) ^ subkey[1]!
+      c ^= wordAt(bytes, at + 8, end) ^ subkey[2]!
+      d ^= wordAt(bytes, at + 12, end) ^ subkey[3]!
+      for (let round = 0; round < ROUNDS; round++) {
+        a = (a + b) | 0
+        b = ((b << 5) | (b >>> 27)) ^ a
+        c = (c + d) | 0
+        d = ((d << 8) | (d >>> 24)) ^ c
+        a = (((a << 16) | (a >>> 16)) + d) | 0
+        d = ((d << 13) | (d >>> 19)) ^ a
+        c = (c + b) | 0
+        b = ((b << 7) | (b >>> 25)) ^ c
+        c = (c << 16) | (c >>> 16)
+      }
+      if (rest > BLOCK_BYTES) continue
+      const { words } = this
+      words[0] = a ^ subkey[0]!
+      words[1] = b ^ subkey[1]!
+      words[2] = c ^ subkey[2]!
+      words[3] = d ^ subkey[3]!
+      return
     }
-    const rest = end - at
-    const subkey = rest === BLOCK_BYTES ? this.#whole : this.#padded
-    for (let i = 0; i < rest; i++) words[i >> 2]! ^= bytes[at + i]! << (8 * (i & 3))
-    if (rest < BLOCK_BYTES) words[rest >> 2]! ^= 1 << (8 * (rest & 3))
-    for (let i = 0; i < 4; i++) words[i]! ^= subkey[i]!
-    permute(words)
-    for (let i = 0; i < 4; i++) words[i]! ^= subkey[i]!
   }
 }
 
-const wordAt = (bytes: Buffer, at: number): number =>
-  bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
+/** Returns the little-endian word at `at` of a message that is padded from `end` on: with the byte 1, then zeros. */
+function wordAt(bytes: Buffer, at: number, end: number): number {
+  if (at + 4 <= end) return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
+  if (at > end) return 0
+  let word = 1
+  for (let i = end - 1; i >= at; i--) word = (word << 8) | bytes[i]!
+  return word
+}
 
 /** Multiplies by two in GF(2^128). */
 const doubled = (words: Int32Array): Int32Array =>
   words.map((word, i) => (word << 1) ^ (i === 0 ? (words[3]! >> 31) & 0x87 : words[i - 1]! >>> 31))
-
-function permute(words: Int32Array): void {
-  let a = words[0]!
-  let b = words[1]!
-  let c = words[2]!
-  let d = words[3]!
-  for (let round = 0; round < ROUNDS; round++) {
-    a = (a + b) | 0
-    b = rotate(b, 5) ^ a
-    c = (c + d) | 0
-    d = rotate(d, 8) ^ c
-    a = (rotate(a, 16) + d) | 0
-    d = rotate(d, 13) ^ a
-    c = (c + b) | 0
-    b = rotate(b, 7) ^ c
-    c = rotate(c, 16)
-  }
-  words[0] = a
-  words[1] = b
-  words[2] = c
-  words[3] = d
-}

@@ -3,6 +3,8 @@ import { KeyHash } from './key-hash.ts'
 
 /** Bytes for each key: a hash of 128 bits, and an offset. */
 const BYTES_PER_KEY = 24
+const GROUP_OFFSETS = 16
+const MAX_GROUPS = 4 * 1024 * 1024
 /** Usual size of a page of memory. */
 const PAGE_BYTES = 4096
 
@@ -17,6 +19,9 @@ export class KeyOffsets {
   /** Offset plus 1; 0 in a free slot. */
   readonly #offsets: Float64Array
   readonly #hash: KeyHash
+  /** Number of keys whose newest offset is in each group of offsets, from `#firstOffset` on. */
+  readonly #newest: Uint8Array
+  #firstOffset = -1
   #count = 0
 
   /**
@@ -33,6 +38,7 @@ export class KeyOffsets {
     this.#maxKeys = Math.max(1, Math.min(Math.floor(this.#slots * loadFactor), this.#slots - 1))
     this.#hashes = new Int32Array(4 * this.#slots)
     this.#offsets = new Float64Array(this.#slots)
+    this.#newest = new Uint8Array(Math.min(Math.ceil(records / GROUP_OFFSETS), MAX_GROUPS))
   }
 
   /**
@@ -58,9 +64,34 @@ export class KeyOffsets {
     if (this.#offsets[slot] === 0) {
       this.#hashes.set(this.#hash.words, 4 * slot)
       this.#count++
+    } else {
+      this.#countNewest(this.#offsets[slot]! - 1, -1)
     }
+    if (this.#firstOffset < 0) this.#firstOffset = offset
+    this.#countNewest(offset, 1)
     this.#offsets[slot] = offset + 1
     return true
+  }
+
+  /**
+   * Returns false if it is certain that each record in [first, last] has a later one with its key, or has no key. Such a
+   * batch need not be read again. All records of the range must have been passed to `set`, if any below it was.
+   */
+  mayHaveNewest(first: number, last: number): boolean {
+    if (this.#firstOffset < 0 || first < this.#firstOffset) return true
+    for (let group = this.#groupOf(first); group <= this.#groupOf(last); group++) {
+      if (group >= this.#newest.length || this.#newest[group]! > 0) return true
+    }
+    return false
+  }
+
+  #groupOf(offset: number): number {
+    return Math.floor((offset - this.#firstOffset) / GROUP_OFFSETS)
+  }
+
+  #countNewest(offset: number, change: number): void {
+    const group = this.#groupOf(offset)
+    if (group < this.#newest.length) this.#newest[group]! += change
   }
 
   /** Returns -1 for an unknown key. */
@@ -72,12 +103,13 @@ export class KeyOffsets {
   #find(bytes: Buffer, start: number, end: number): number {
     this.#hash.compute(bytes, start, end)
     const hash = this.#hash.words
-    const [a, b, c, d] = [hash[0]!, hash[1]!, hash[2]!, hash[3]!]
-    let slot = (a >>> 0) % this.#slots
+    const a = hash[0]!
+    let slot = (a & 0x7fffffff) % this.#slots
     while (this.#offsets[slot] !== 0) {
       const at = 4 * slot
       const hashes = this.#hashes
-      if (hashes[at] === a && hashes[at + 1] === b && hashes[at + 2] === c && hashes[at + 3] === d) break
+      if (hashes[at] === a && hashes[at + 1] === hash[1] && hashes[at + 2] === hash[2] && hashes[at + 3] === hash[3])
+        break
       slot = slot + 1 === this.#slots ? 0 : slot + 1
     }
     return slot

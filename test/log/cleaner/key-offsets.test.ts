@@ -36,3 +36,19 @@ t.test('a repeated key replaces its offset', async (t) => {
   t.equal(keys.get(Buffer.from('a')), 2)
   t.equal(keys.count, 2)
 })
+
+t.test('the table knows ranges of offsets in which all records have later ones', async (t) => {
+  const keys = new KeyOffsets({ records: 100, maxBytes: 1_000_000, loadFactor: 0.9 }, SECRET)
+  for (let offset = 1000; offset < 1100; offset++) keys.set(offset, Buffer.from(offset === 1040 ? 'once' : 'often'))
+  const ranges = [
+    [990, 999],
+    [1000, 1031],
+    [1032, 1047],
+    [1048, 1095],
+    [1090, 1099],
+  ] as const
+  t.same(
+    ranges.map(([first, last]) => keys.mayHaveNewest(first, last)),
+    [true, false, true, false, true],
+  )
+})

@@ -1,0 +1,43 @@
+import { ProducerSnapshotWriter, type ProducerEntry as Row } from '../../protocol/checkpoint/producer-snapshot.ts'
+import type { Steps } from '../../protocol/steps.ts'
+import { type ProducerEntry, toSnapshot } from './producer-entry.ts'
+import type { SnapshotFiles } from './producer-snapshots.ts'
+
+const ROWS_A_STEP = 1000
+
+/** A snapshot of so many producers that it is written in steps, between which they change. */
+export class SlicedSnapshot {
+  readonly offset: number
+  readonly #producers: ReadonlyMap<number, ProducerEntry>
+  /** Producers that have changed since the beginning, as they were then; undefined for a new producer. */
+  readonly #before = new Map<number, Row | undefined>()
+  readonly #writer: ProducerSnapshotWriter
+
+  constructor(offset: number, producers: ReadonlyMap<number, ProducerEntry>) {
+    this.offset = offset
+    this.#producers = producers
+    this.#writer = new ProducerSnapshotWriter(producers.size)
+  }
+
+  /** Must be called before a producer is added or changed. */
+  beforeChange(producerId: number): void {
+    if (this.#before.has(producerId)) return
+    const entry = this.#producers.get(producerId)
+    this.#before.set(producerId, entry && toSnapshot(entry))
+  }
+
+  /** Leaves out producers that expire meanwhile. */
+  expired(producerId: number): void {
+    this.#before.set(producerId, undefined)
+  }
+
+  *write(files: SnapshotFiles): Steps<void> {
+    const rows: Row[] = []
+    for (const [id, entry] of this.#producers) {
+      const row = this.#before.has(id) ? this.#before.get(id) : toSnapshot(entry)
+      if (row !== undefined && rows.push(row) === ROWS_A_STEP) yield this.#writer.add(rows.splice(0))
+    }
+    yield this.#writer.add(rows)
+    yield* files.writeInSteps(this.offset, this.#writer.finish())
+  }
+}

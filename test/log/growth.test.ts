@@ -1,0 +1,79 @@
+import t from 'tap'
+import { decodeProducerSnapshot } from '../../protocol/checkpoint/producer-snapshot.ts'
+import { BatchView } from '../../protocol/records/batch.ts'
+import { batch, LogWorld } from './world.ts'
+
+const PRODUCERS = 6000
+
+const readCommitted = ({ log }: LogWorld, offset: number) =>
+  log.read({ offset, maxBytes: 1000, upTo: log.logEndOffset, minOneBatch: true, isolated: true })
+
+t.test('a read_committed read visits no segments without aborted transactions', async (t) => {
+  const w = new LogWorld()
+  for (let i = 0; i < 50; i++) {
+    w.append(batch())
+    w.log.roll()
+  }
+  await readCommitted(w, 0)
+  const visits = w.log.segments.slice(0, -1).map(({ txnIndex }) => t.capture(txnIndex, 'entries', () => []))
+  await readCommitted(w, 0)
+  t.equal(visits.filter(({ calls }) => calls.length > 0).length, 0)
+})
+
+t.test('a read_committed read visits few of the transactions that were aborted before it', async (t) => {
+  const w = new LogWorld()
+  w.append(batch({ count: 1000 }))
+  w.append(batch())
+  let visits = 0
+  for (let offset = 0; offset < 1000; offset++) {
+    w.log.segments[0]!.txnIndex.append({
+      producerId: 1,
+      firstOffset: offset,
+      lastStableOffset: offset + 1,
+      get lastOffset() {
+        visits++
+        return offset
+      },
+    })
+  }
+  t.same((await readCommitted(w, 1000)).abortedTransactions, [])
+  t.ok(visits < 20, `${visits} visits`)
+})
+
+/** Returns a log with many producers, in which each look at the clock ends a slice. */
+function withManyProducers(): LogWorld {
+  const w = new LogWorld()
+  for (let producerId = 0; producerId < PRODUCERS; producerId++)
+    w.log.producers.update(BatchView.at(batch({ producerId, producerEpoch: 0, baseSequence: 0 })))
+  w.append(batch())
+  let workedMs = 0
+  const monotonicMs = w.time.monotonicMs.bind(w.time)
+  w.time.monotonicMs = () => {
+    workedMs += 5
+    return monotonicMs() + workedMs
+  }
+  return w
+}
+
+t.test('a roll writes the snapshot of many producers in slices, as they were at the roll', async (t) => {
+  const w = withManyProducers()
+  w.log.roll()
+  t.same(w.log.producers.snapshots.offsets, [])
+  w.append(batch({ producerId: PRODUCERS - 1, producerEpoch: 0, baseSequence: 1 }))
+  w.append(batch({ producerId: PRODUCERS, producerEpoch: 0, baseSequence: 0 }))
+  await w.time.run(100)
+  const rows = decodeProducerSnapshot(w.log.producers.snapshots.read(1))
+  t.equal(rows.length, PRODUCERS)
+  t.match(rows.at(-1), { producerId: PRODUCERS - 1, lastSequence: 0 })
+})
+
+t.test('a truncation cancels a snapshot that is being written', async (t) => {
+  const w = withManyProducers()
+  w.log.roll()
+  w.log.truncateTo(0)
+  await w.time.run(100)
+  t.same(
+    Object.keys(w.files()).filter((name) => name.endsWith('.snapshot')),
+    [],
+  )
+})
