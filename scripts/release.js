@@ -1,9 +1,11 @@
 // `npm run release`: makes what users install, from the files of this clone. Nothing is published or pushed.
-// dist/release gets the tarball, which needs no build and has no scripts. The branch `release` gets the same files.
+// dist/release gets the tarball, which needs no build and has no scripts, and the wheel for Python. The branch
+// `release` gets the files of the tarball.
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import './prepare.js'
+import { buildWheel } from './wheel.js'
 
 const OUT = resolve('dist/release')
 const STAGE = join(OUT, 'package')
@@ -15,6 +17,7 @@ const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
 rmSync(OUT, { recursive: true, force: true })
 stage()
 console.log(pack())
+console.log(buildWheel(OUT))
 if (existsSync('.git')) console.log(`branch release: ${commit()}`)
 rmSync(STAGE, { recursive: true })
 

@@ -1,0 +1,184 @@
+"""Tests the installed wheel. The tests of a fixture depend on their order: each leaves a mess for the next."""
+
+import json
+import multiprocessing
+import os
+import re
+import socket
+import subprocess
+import sys
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+from urllib.request import ProxyHandler, build_opener
+
+import odradek
+import pytest
+from confluent_kafka import Consumer, Producer
+from odradek._http import Http
+
+COMMAND = Path(sys.executable).with_name("odradek")
+called = set()
+
+
+@pytest.fixture(autouse=True)
+def _note_routes(monkeypatch):
+    call = Http._call
+
+    def noted(self, method, target, body=None):
+        called.add(f"{method} {target.partition('?')[0]}")
+        return call(self, method, target, body)
+
+    monkeypatch.setattr(Http, "_call", noted)
+
+
+@pytest.fixture
+def odradek_broker_options():
+    return {"topics": {"orders": 1}, "config": {"auto.create.topics.enable": False}}
+
+
+@pytest.fixture
+def odradek_cluster_options():
+    return {"topics": ["orders:1"]}
+
+
+def send(running, value, **config):
+    producer = Producer({"bootstrap.servers": running.bootstrap_servers, "client.id": "shop", **config})
+    producer.produce("orders", value)
+    assert producer.flush(60) == 0
+    return producer
+
+
+def values(running):
+    return [message.value for message in running.messages("orders")]
+
+
+def fetch(url):
+    with build_opener(ProxyHandler({})).open(url) as response:
+        return response.read().decode()
+
+
+@pytest.mark.parametrize("codec", ["gzip", "snappy", "lz4", "zstd"])
+def test_the_broker_reads_and_writes_a_codec(odradek_broker, codec):
+    value = b"two books " * 10_000
+    send(odradek_broker, value, **{"compression.type": codec})
+    assert odradek_broker.activity.requests(client_id="shop", api="Produce")[0]["bytes"] < len(value) / 10
+    server = ["--bootstrap-server", odradek_broker.bootstrap_servers]
+    subprocess.run([COMMAND, "produce", "orders", "--codec", codec, *server], input=value, check=True)
+    assert values(odradek_broker) == [value, value]
+
+
+def test_records_keep_their_bytes(odradek_broker):
+    headers = [("traceId", b"\xfe"), ("traceId", None)]
+    time = datetime.now(timezone.utc).replace(microsecond=0)
+    records = ["ü", b"\x00\xff", {"key": b"\xff", "value": None, "headers": headers, "timestamp": time}]
+    assert odradek_broker.produce("orders", [*records, {"value": {"order_id": 2**60}}])[3]["offset"] == 3
+    assert values(odradek_broker) == ["ü".encode(), b"\x00\xff", None, b'{"order_id":1152921504606846976}']
+    tombstone = odradek.Message("orders", 0, 2, int(time.timestamp()) * 1000, b"\xff", None, headers)
+    assert odradek_broker.wait_for_messages("orders", 4)[2] == tombstone
+
+
+def test_faults_meet_a_client(odradek_broker):
+    faults = odradek_broker.faults
+    error = faults.error("Produce", "NOT_ENOUGH_REPLICAS", client_id="shop", times=2)
+    delay = faults.delay("Metadata", 0.01)
+    send(odradek_broker, b"a")
+    delay.hit()
+    delay.remove()
+    assert (error.hits, values(odradek_broker)) == (2, [b"a"])
+    left = faults.disconnect("Produce")
+    assert [fault.id for fault in faults.list()] == [left.id]
+
+
+def test_the_fixture_has_reset_records_and_faults(odradek_broker):
+    assert (values(odradek_broker), odradek_broker.faults.list()) == ([], [])
+
+
+def test_groups_and_activity_are_shown(odradek_broker):
+    producer = send(odradek_broker, b"a", **{"enable.idempotence": True})
+    servers = odradek_broker.bootstrap_servers
+    consumer = Consumer({"bootstrap.servers": servers, "group.id": "a/b c", "auto.offset.reset": "earliest"})
+    consumer.subscribe(["orders"])
+    consumer.commit(consumer.poll(60), asynchronous=False)
+    assert odradek_broker.wait_for_group("a/b c")["group_id"] == "a/b c"
+    assert odradek_broker.wait_for_no_lag("a/b c", topics=["orders"])[0]["offset"] == 1
+    activity = odradek_broker.activity
+    assert activity.group_events("a/b c")[0]["event"] == "join"
+    assert "shop" in [client["client_id"] for client in activity.clients()]
+    assert ([one["topic"] for one in activity.producers()], activity.transactions()) == (["orders"], [])
+    consumer.close()
+    producer.flush()
+
+
+def test_snapshots_and_the_clock(odradek_broker):
+    odradek_broker.produce("orders", ["a"])
+    odradek_broker.snapshot("first")
+    odradek_broker.produce("orders", ["b"])
+    odradek_broker.restore("first")
+    assert values(odradek_broker) == [b"a"]
+    odradek_broker.clock.advance(timedelta(days=8))
+    assert odradek_broker.clock.now > datetime.now(timezone.utc) + timedelta(days=7)
+    assert values(odradek_broker) == []
+
+
+def test_errors_have_the_message_of_the_broker(odradek_broker):
+    with pytest.raises(odradek.ControlError, match="NOT_ENUF"):
+        odradek_broker.faults.error("Produce", "NOT_ENUF")
+    with pytest.raises(odradek.ControlError, match='did you mean "value"'):
+        odradek_broker.produce("orders", [{"valeu": "a"}])
+    with pytest.raises(odradek.WaitTimeout, match="orders"):
+        odradek_broker.wait_for_messages("orders", timeout=0.01)
+
+
+def test_the_wheel_has_the_packages_that_load_at_first_use(odradek_broker):
+    assert "# TYPE" in fetch(f"{odradek_broker.controls_url}/metrics")
+    names = ["pino", "re2js", "jks-js", "node-forge", "pako", "zstddec", "fs-native-extensions/package"]
+    node, program = odradek._program.program()
+    subprocess.run([node, "-e", f"{json.dumps(names)}.forEach(require)"], cwd=Path(program).parent, check=True)
+
+
+def test_a_cluster_keeps_records_through_failures(odradek_cluster):
+    odradek_cluster.move_leader("orders", 0, 1)
+    send(odradek_cluster, b"before")
+    odradek_cluster.node(1).kill()
+    send(odradek_cluster, b"after")
+    assert [message.value for message in odradek_cluster.wait_for_messages("orders", 2)] == [b"before", b"after"]
+    odradek_cluster.node(1).start()
+    odradek_cluster.node(1).stop()
+    odradek_cluster.node(2).isolate()
+    odradek_cluster.node(3).kill()
+
+
+def test_the_fixture_has_brought_all_nodes_back(odradek_cluster):
+    assert [node.is_running for node in odradek_cluster.nodes] == [True] * 3
+    send(odradek_cluster, b"a")
+    assert values(odradek_cluster) == [b"a"]
+
+
+def test_the_tests_above_have_called_every_route(odradek_broker):
+    paths = json.loads(fetch(f"{odradek_broker.controls_url}/openapi.json"))["paths"]
+    routes = [f"{method.upper()} {path}" for path in paths for method in paths[path]]
+    patterns = {route: re.sub(r"\{\w+\}", "[^/]+", route) for route in routes}
+    assert len(routes) > 20
+    assert [route for route in routes if not any(re.fullmatch(patterns[route], call) for call in called)] == []
+
+
+def test_a_start_on_a_taken_port_fails_with_the_message_of_the_broker():
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        port = taken.getsockname()[1]
+        with pytest.raises(odradek.StartError, match=f"{port}.* in use"):
+            odradek.start_broker(port=port)
+
+
+def test_a_broker_with_seed_and_token_stops_beside_a_forked_process(tmp_path, monkeypatch):
+    monkeypatch.setenv("KAFKA_LOG_DIRS", str(tmp_path / "other"))
+    seed = tmp_path / "my orders.jsonl"
+    seed.write_text('{"value":"a"}\n')
+    with odradek.start_broker(seeds={"orders": seed}, config={"odradek.controls.token": "secret"}) as broker:
+        assert values(broker) == [b"a"]
+        with pytest.raises(odradek.ControlError, match="Bearer"):
+            odradek.Controls(broker.controls_url).reset()
+        with multiprocessing.get_context("fork").Pool(1):
+            broker.stop()
+    with pytest.raises(ProcessLookupError):
+        os.kill(broker.pid, 0)
+    assert list(tmp_path.iterdir()) == [seed]

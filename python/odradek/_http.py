@@ -1,0 +1,54 @@
+import json
+import re
+from contextlib import closing
+from http import HTTPStatus
+from http.client import HTTPConnection, HTTPException
+from typing import Any
+from urllib.parse import quote, urlencode, urlsplit
+
+from ._errors import ControlError, WaitTimeout
+
+
+class Http:
+    """Calls the routes of /openapi.json, with names in snake case. Unlike urllib it ignores HTTP_PROXY."""
+
+    def __init__(self, url: str, token: str | None) -> None:
+        self._url = url
+        self._headers = {} if token is None else {"Authorization": f"Bearer {token}"}
+
+    def get(self, *path: object, **query: object) -> Any:
+        return self._call("GET", f"{_path(path)}?{urlencode(_given(query))}")
+
+    def post(self, *path: object, **body: object) -> Any:
+        return self._call("POST", _path(path), json.dumps(_given(body), allow_nan=False).encode())
+
+    def delete(self, *path: object) -> Any:
+        return self._call("DELETE", _path(path))
+
+    def _call(self, method: str, target: str, body: bytes | None = None) -> Any:
+        try:
+            with closing(HTTPConnection(urlsplit(self._url).netloc)) as connection:
+                connection.request(method, target, body, self._headers)
+                response = connection.getresponse()
+                text = response.read()
+        except (OSError, HTTPException) as error:
+            raise ControlError(f"the broker at {self._url} does not answer: {error}") from error
+        if response.status == HTTPStatus.OK:
+            return json.loads(text, object_hook=_snake_case)
+        try:
+            message = json.loads(text)["error"]
+        except ValueError:
+            message = f"{method} {target}: {response.status} {response.reason}"
+        raise (WaitTimeout if response.status == HTTPStatus.GATEWAY_TIMEOUT else ControlError)(message)
+
+
+def _path(parts: tuple[object, ...]) -> str:
+    return "".join(f"/{quote(str(part), safe='')}" for part in parts)
+
+
+def _given(fields: dict[str, object]) -> dict[str, object]:
+    return {re.sub("_(.)", lambda m: m[1].upper(), name): value for name, value in fields.items() if value is not None}
+
+
+def _snake_case(fields: dict[str, Any]) -> dict[str, Any]:
+    return {re.sub("([A-Z])", r"_\1", name).lower(): value for name, value in fields.items()}

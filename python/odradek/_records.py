@@ -1,0 +1,59 @@
+"""Converts records to and from the JSON of `odradek consume --json`, which keeps every byte."""
+
+import json
+from base64 import b64decode, b64encode
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Message:
+    """A record of a topic. `timestamp` is in milliseconds since 1970."""
+
+    topic: str
+    partition: int
+    offset: int
+    timestamp: int
+    key: bytes | None
+    value: bytes | None
+    headers: list[tuple[str, bytes | None]]
+
+
+def message_of(record: dict[str, Any]) -> Message:
+    return Message(
+        **{name: record[name] for name in ("topic", "partition", "offset", "timestamp")},
+        key=_decoded(record, "key"),
+        value=_decoded(record, "value"),
+        headers=[(header["key"], _decoded(header, "value")) for header in record["headers"]],
+    )
+
+
+def record_json(record: str | bytes | Mapping[str, Any]) -> dict[str, Any]:
+    """Leaves unknown and missing fields to the broker, whose message names them."""
+    fields = dict(record) if isinstance(record, Mapping) else {"value": record}
+    for name in ("key", "value"):
+        if name in fields:
+            fields.update(_encoded(name, fields[name]))
+    if (headers := fields.get("headers")) is not None:
+        pairs = headers.items() if isinstance(headers, Mapping) else headers
+        fields["headers"] = [{"key": key, **_encoded("value", value)} for key, value in pairs]
+    if isinstance(timestamp := fields.get("timestamp"), datetime):
+        fields["timestamp"] = round(timestamp.timestamp() * 1000)
+    return fields
+
+
+def _decoded(fields: dict[str, Any], name: str) -> bytes | None:
+    if fields[name] is None:
+        return None
+    return b64decode(fields[name]) if f"{name}_encoding" in fields else fields[name].encode()
+
+
+def _encoded(name: str, value: object) -> dict[str, str | None]:
+    if isinstance(value, bytes | bytearray | memoryview):
+        return {name: b64encode(value).decode(), f"{name}Encoding": "base64"}
+    if value is None or isinstance(value, str):
+        return {name: value}
+    # Written here, since JavaScript would round large integers.
+    return {name: json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)}

@@ -1,0 +1,140 @@
+"""Starts a broker or a cluster that this process owns."""
+
+from collections.abc import Iterable, Mapping
+from os import PathLike, fspath
+from typing import Any, TypeVar
+
+from ._controls import Controls
+from ._http import Http
+from ._process import OwnedProcess
+
+Self = TypeVar("Self")
+
+
+class Broker(Controls):
+    """A running broker. A `with` block stops it."""
+
+    def __init__(self, process: OwnedProcess, token: str | None) -> None:
+        super().__init__(process.ready["controls"], token)
+        self._process = process
+        self.bootstrap_servers: str = process.ready["bootstrap"]
+        self.cluster_id: str = process.ready["clusterId"]
+        self.pid: int = process.ready["pid"]
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} at {self.bootstrap_servers}>"
+
+    def __enter__(self: Self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    @property
+    def is_running(self) -> bool:
+        return self._process.is_running
+
+    def stop(self) -> None:
+        """Returns when the process has ended and its temporary data is deleted."""
+        self._process.stop()
+
+
+class Node:
+    """A node of a cluster."""
+
+    def __init__(self, http: Http, node_id: int, bootstrap_servers: str) -> None:
+        self._http = http
+        self.id = node_id
+        self.bootstrap_servers = bootstrap_servers
+
+    @property
+    def is_running(self) -> bool:
+        return any(node["id"] == self.id and node["is_running"] for node in self._http.get("nodes"))
+
+    def kill(self) -> None:
+        """Ends the node as kill -9 does."""
+        self._http.post("nodes", self.id, "kill")
+
+    def stop(self) -> None:
+        """Stops the node after it has handed over its leadership."""
+        self._http.post("nodes", self.id, "stop")
+
+    def start(self) -> None:
+        """Starts the node again on its data and its port."""
+        self._http.post("nodes", self.id, "start")
+
+    def isolate(self) -> None:
+        """Cuts the connections to the other nodes. Clients still reach the node."""
+        self._http.post("nodes", self.id, "isolate")
+
+    def heal(self) -> None:
+        """Ends the isolation."""
+        self._http.post("nodes", self.id, "heal")
+
+
+class Cluster(Broker):
+    """Several running nodes in one process."""
+
+    def __init__(self, process: OwnedProcess, token: str | None) -> None:
+        super().__init__(process, token)
+        self.nodes = [Node(self._http, node["id"], node["bootstrap"]) for node in process.ready["nodes"]]
+
+    def node(self, node_id: int) -> Node:
+        if not 1 <= node_id <= len(self.nodes):
+            raise ValueError(f"there is no node {node_id}; ids are 1 to {len(self.nodes)}")
+        return self.nodes[node_id - 1]
+
+
+def start_broker(**options: Any) -> Broker:
+    """Returns a broker when it serves clients. Raises StartError with the message of the broker.
+
+    The options are topics, seeds, config, port, data_dir, as_version, log_level and flags.
+    """
+    return Broker(*_start(1, **options))
+
+
+def start_cluster(*, brokers: int = 3, **options: Any) -> Cluster:
+    """Returns a cluster when all its nodes serve clients. The options are those of `start_broker`."""
+    if brokers < 2:
+        raise ValueError(f"brokers must be at least 2, got {brokers}; use start_broker for a single node")
+    return Cluster(*_start(brokers, **options))
+
+
+def _start(
+    brokers: int,
+    /,
+    *,
+    topics: str | Iterable[str] | Mapping[str, int] = (),
+    seeds: Mapping[str, str | PathLike[str]] | None = None,
+    config: Mapping[str, object] | None = None,
+    port: int = 0,
+    data_dir: str | PathLike[str] | None = None,
+    as_version: str | None = None,
+    log_level: str = "error",
+    flags: Iterable[str] = (),
+) -> tuple[OwnedProcess, str | None]:
+    """Returns the process and the token of its controls."""
+    if isinstance(topics, str):
+        topics = [topics]
+    elif isinstance(topics, Mapping):
+        topics = [f"{name}:{partitions}" for name, partitions in topics.items()]
+    settings = {key: _config_text(value) for key, value in (config or {}).items()}
+    pairs = [
+        ("brokers", brokers),
+        ("port", port),
+        ("controls", 0),
+        ("data-dir", data_dir and fspath(data_dir)),
+        ("as-version", as_version),
+        ("log-level", log_level),
+        *(("topic", topic) for topic in topics),
+        *(("seed", f"{topic}={fspath(file)}") for topic, file in (seeds or {}).items()),
+        *(("set", f"{key}={value}") for key, value in settings.items()),
+    ]
+    process = OwnedProcess([*(f"--{name}={value}" for name, value in pairs if value is not None), *flags])
+    return process, settings.get("odradek.controls.token")
+
+
+def _config_text(value: object) -> str:
+    if isinstance(value, list | tuple):
+        return ",".join(map(_config_text, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)

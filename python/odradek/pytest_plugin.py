@@ -1,0 +1,83 @@
+"""Fixtures that pytest finds by itself. Tests with equal options share a process, which is reset between them."""
+
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from copy import deepcopy
+from typing import Any
+
+import pytest
+
+from ._running import Broker, Cluster, Node, start_broker, start_cluster
+
+Options = dict[str, Any]
+
+
+class _Shared:
+    """Keeps the broker or cluster of the last test."""
+
+    def __init__(self, start: Callable[..., Broker]) -> None:
+        self._start = start
+        self._options: Options | None = None
+        self._running: Broker | None = None
+
+    def for_test(self, options: Options) -> Broker:
+        if self._running is not None and self._running.is_running and options == self._options:
+            try:
+                _make_fresh(self._running)
+            except BaseException:
+                # Only this test fails: the next test gets a new process.
+                self.stop()
+                raise
+        else:
+            self.stop()
+            self._running = self._start(**options)
+            self._options = deepcopy(options)
+        return self._running
+
+    def stop(self) -> None:
+        if self._running is not None:
+            self._running.stop()
+
+
+def _make_fresh(running: Broker) -> None:
+    nodes = running.nodes if isinstance(running, Cluster) else []
+    # A fault could keep a node from rejoining.
+    running.faults.clear()
+    for node in nodes:
+        node.heal()
+    # A start returns only when a majority of the nodes is back.
+    with ThreadPoolExecutor(max(len(nodes), 1)) as pool:
+        list(pool.map(Node.start, [node for node in nodes if not node.is_running]))
+    running.reset()
+
+
+@pytest.fixture(scope="session")
+def _odradek_shared() -> Iterator[tuple[_Shared, _Shared]]:
+    broker, cluster = _Shared(start_broker), _Shared(start_cluster)
+    yield broker, cluster
+    broker.stop()
+    cluster.stop()
+
+
+@pytest.fixture
+def odradek_broker_options() -> Options:
+    """Override this fixture to return the options of `start_broker`."""
+    return {}
+
+
+@pytest.fixture
+def odradek_cluster_options() -> Options:
+    """Override this fixture to return the options of `start_cluster`."""
+    return {}
+
+
+@pytest.fixture
+def odradek_broker(_odradek_shared: tuple[_Shared, _Shared], odradek_broker_options: Options) -> Broker:
+    """A broker that has only the topics of its options."""
+    return _odradek_shared[0].for_test(odradek_broker_options)
+
+
+@pytest.fixture
+def odradek_cluster(_odradek_shared: tuple[_Shared, _Shared], odradek_cluster_options: Options) -> Cluster:
+    """A cluster that has only the topics of its options, and whose nodes all run."""
+    return _odradek_shared[1].for_test(odradek_cluster_options)
