@@ -93,3 +93,22 @@ t.test('a transactional id does not expire while its transaction is open or endi
   t.equal(h.state('open'), 'PrepareAbort 1000:1 orders-0', 'timed out, not expired')
   t.equal(h.state('ending'), 'PrepareCommit 1001:1 orders-1')
 })
+
+t.test('a transactional id does not expire while its change is uncommitted', async (t) => {
+  const config = {
+    'transactional.id.expiration.ms': 1000,
+    'transaction.remove.expired.transaction.cleanup.interval.ms': 1000,
+  }
+  const h = await Harness.start({ config })
+  const producer = await h.init()
+  h.log.isHeld = true
+  const added = h.add(producer, ['orders-0'])
+  await h.time.settle()
+  await h.time.run(3000)
+  t.equal(h.state(), 'Empty 1000:0', 'the committed state is old enough to expire')
+  h.log.isHeld = false
+  while (h.log.waiting > 0) h.log.commitNext()
+  await h.time.settle()
+  t.equal(await added, NONE)
+  t.equal(h.state(), 'Ongoing 1000:0 orders-0')
+})
