@@ -2,7 +2,7 @@ import type { LeaderEpoch, Offset } from '../../base/brand.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Log } from '../../log/log.ts'
 import type { FetchSlice } from '../../log/log-read.ts'
-import { segmentBytes } from '../../log/topic-config.ts'
+import { isCompacted, segmentBytes } from '../../log/topic-config.ts'
 import { FetchState, type FetchTarget } from '../follow/fetch-state.ts'
 import { truncationForDivergence, truncationOutOfRange } from '../follow/follower.ts'
 import type { FutureCopy, Partition } from '../partition.ts'
@@ -39,6 +39,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.directory = directory
     // What a power failure has left after a gap is copied again, with what is missing.
     this.#truncatedTo = log.gapOffset ?? Number.POSITIVE_INFINITY
+    // While the directory of the copy was offline, compaction may have removed tombstones or markers that it needs.
+    if (isCompacted(log.config)) this.#truncatedTo = 0
   }
 
   get topic(): string {

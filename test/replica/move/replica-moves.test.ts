@@ -2,6 +2,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { batches } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import type { Offset } from '../../../src/base/brand.ts'
 import { DiskError } from '../../../src/base/disk.ts'
@@ -370,13 +371,18 @@ t.test('replicas move one at a time, in order of topic names, within the configu
 })
 
 /** Starts the broker again on the same disk. The metadata has the replica in `dir`. */
-async function restarted(w: World, dir: string, crash: 'written' | 'synced' | undefined): Promise<World> {
+async function restarted(
+  w: World,
+  dir: string,
+  crash: 'written' | 'synced' | undefined,
+  config = SMALL,
+): Promise<World> {
   if (crash) w.disk.crash(crash)
   const next = await World.start({ dirs: DIRS, keepsDirectories: true, disk: w.disk })
   const home = idOf(next, dir)
   next.logs.retainOnly(({ topicId }) => topicId === w.idOf('t'))
   await next.logs.promoteFutures((_log, id) => id === home)
-  next.createTopic('t', { replicas: [1, 2], isr: [1], directories: [home, home], config: SMALL })
+  next.createTopic('t', { replicas: [1, 2], isr: [1], directories: [home, home], config })
   return next
 }
 
@@ -413,6 +419,32 @@ t.test('a power failure that leaves a gap in the copy costs a move no record', a
   t.equal(next.logs.future('t', 0)?.gapOffset, second.baseOffset)
   await next.time.settle()
   await completeMove(t, next, numbered(100))
+})
+
+t.test('a copy whose directory was offline does not bring back a key that was deleted meanwhile', async (t) => {
+  const config = { ...SMALL, 'cleanup.policy': 'compact', 'delete.retention.ms': '0' }
+  const w = await world(config)
+  const put = (key: string, value: Buffer | null) =>
+    w.produce(buildBatch({ records: [{ timestamp: w.time.wallMs(), key: Buffer.from(key), value }] }))
+  const keysOf = async (of: World) => {
+    const { log } = of.partition('t')
+    const { records } = await log.read({ offset: 0, maxBytes: 1 << 20, upTo: log.logEndOffset, minOneBatch: true })
+    return [...batches(Buffer.concat(records))].flatMap((stored) => [...readRecords(stored)].map(({ key }) => `${key}`))
+  }
+  await put('deleted', Buffer.from('value'))
+  move(w, 'b')
+  await w.time.settle()
+  w.logs.failDir('/b', new DiskError('EIO', 'the disk has failed'))
+  await put('deleted', null)
+  for (let round = 0; round < 2; round++) {
+    for (let i = 0; i < 3; i++) await put('other', Buffer.alloc(1000))
+    await Promise.all([w.logs.cleaner.compactNow(), w.time.run(1000)])
+  }
+  t.notOk((await keysOf(w)).includes('deleted'), 'the tombstone is gone')
+  const next = await restarted(w, 'b', 'written', config)
+  await next.time.settle()
+  t.equal(dirOf(next), '/b')
+  t.notOk((await keysOf(next)).includes('deleted'))
 })
 
 t.test('a follower with a gap moves when the gap is gone', async (t) => {
