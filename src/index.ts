@@ -4,7 +4,14 @@ export type { ApiName, ErrorName } from './api/faults/names.ts'
 export type { LogLevel } from './base/logger.ts'
 export type * from './instruments/controls.ts'
 export { ConfigError, DiskError, NetworkError, WaitTimeout } from './library/errors.ts'
-export type { Config, SaslOptions, TopicOptions, Topics } from './library/option-types.ts'
+export type {
+  ClientCertificates,
+  Config,
+  SaslOptions,
+  TlsOptions,
+  TopicOptions,
+  Topics,
+} from './library/option-types.ts'
 export { type BrokerOptions, type RunningBroker, startBroker } from './library/start-broker.ts'
 export { type ClusterOptions, type RunningCluster, startCluster } from './library/start-cluster.ts'
 export { VERSION } from './node/version.ts'

@@ -3,6 +3,7 @@ import type { LogLevel } from '../base/logger.ts'
 import { LOG_LEVELS } from '../base/logger.ts'
 import { brokerConfig, readPropertiesFile } from '../node/config/config.ts'
 import { parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
+import type { ProcessOptions } from '../process/process.ts'
 import { CommandError } from './command-error.ts'
 import { keyValue } from './options.ts'
 
@@ -26,6 +27,9 @@ interface StartArguments {
   processes: number | undefined
   owned: boolean
   child: boolean | undefined
+  tls: boolean | undefined
+  sasl: string[] | undefined
+  clientDir: string | undefined
   logLevel: LogLevel | undefined
   logFormat: 'text' | 'json' | undefined
 }
@@ -79,6 +83,17 @@ const START_OPTIONS = {
     default: false,
     describe: 'for a program that runs the broker: print one line of JSON when ready, stop when standard input closes',
   },
+  tls: { type: 'boolean', describe: 'serve clients with TLS, with a new CA; prints where the files for clients are' },
+  sasl: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'ask clients to log in, such as scram-sha-256=user:password; may be repeated',
+  },
+  'client-dir': {
+    type: 'string',
+    describe: 'directory for the files of --tls and --sasl, which keeps the CA [default: a temporary directory]',
+  },
   child: { type: 'boolean', hidden: true },
   metrics: { type: 'string', describe: 'port on 127.0.0.1, or host:port, that serves GET /metrics and /health' },
   controls: {
@@ -104,7 +119,7 @@ async function start(args: StartArguments): Promise<void> {
   if (args.child) return (await machineProcesses()).startChildProcess()
   const file = args.config === undefined ? {} : readPropertiesFile(args.config)
   const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
-  const options = {
+  const plain = {
     file,
     owned: args.owned,
     environment: process.env,
@@ -121,10 +136,24 @@ async function start(args: StartArguments): Promise<void> {
     ...given(args.logLevel, 'logLevel'),
     ...given(args.logFormat, 'logFormat'),
   }
+  const options = await secured(plain, args)
   if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
   // Imported here, so that the other commands start without loading the broker.
   const { startClusterProcess, startProcess } = await import('../process/process.ts')
   await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
+}
+
+/** Applies --tls and --sasl. */
+async function secured(options: ProcessOptions, args: StartArguments): Promise<ProcessOptions> {
+  const { tls = false, sasl = [], clientDir, brokers, processes } = args
+  if (!tls && sasl.length === 0) {
+    if (clientDir !== undefined) throw new CommandError('--client-dir needs --tls or --sasl.')
+    return options
+  }
+  if (processes !== undefined)
+    throw new CommandError('--tls and --sasl cannot be combined with --processes: set ssl.* and sasl.* in --config.')
+  const { withLocalSecurity } = await import('../process/client-files.ts')
+  return withLocalSecurity(options, { tls, sasl, clientDir, isCluster: brokers > 1 })
 }
 
 const machineProcesses = () => import('../process/machine-processes.ts')

@@ -92,7 +92,7 @@ export class ClusterMember {
     const { broker } = this.#run!
     await this.#whileRunning(broker.start(voters))
     this.#ports = { ...this.#ports, client: broker.listeners[0]!.advertised.port }
-    this.#options.links.register(this.#ports.client, this.id)
+    for (const { advertised } of broker.listeners) this.#options.links.register(advertised.port, this.id)
   }
 
   /** Awaits a step of the start. If the step fails, the node counts as stopped. */

@@ -16,8 +16,10 @@ import { nodeDirectory, refuseSingleNode } from '../node/storage/data-dirs.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { NodeLinks } from './node-links.ts'
 
-const CLIENT_LISTENER = 'PLAINTEXT'
-const CONTROLLER_LISTENER = 'CONTROLLER'
+export const CLIENT_LISTENER = 'PLAINTEXT'
+export const CONTROLLER_LISTENER = 'CONTROLLER'
+/** Further listener of each node, if inter.broker.listener.name asks for it. */
+export const NODE_LISTENER = 'NODES'
 /** Default replication factor of a cluster with at least as many brokers. */
 const DEFAULT_REPLICATION_FACTOR = 3
 
@@ -33,7 +35,7 @@ export interface ClusterSetup {
   /** `broker.rack` of nodes 1 to N. */
   readonly racks?: readonly string[]
   /** Settings for all nodes. */
-  readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'judgeToken'>
+  readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'judgeToken' | 'scramUsers'>
   readonly logLevel: LogLevel
   /** If set, the cluster has `controls` even without `odradek.controls.enable`, and logs their warnings here. */
   readonly controlsLogger?: Logger
@@ -143,6 +145,10 @@ function nodeSetup(
   const rack = racks?.[id - 1]
   const clients = formatHostPort({ host, port: ports.client })
   const controllers = formatHostPort({ host: loopbackHost(), port: ports.controller })
+  const ofNodes =
+    common['inter.broker.listener.name'] === NODE_LISTENER
+      ? `,${NODE_LISTENER}://${formatHostPort({ host: loopbackHost(), port: 0 })}`
+      : ''
   const flags = {
     ...options.flags,
     'node.id': String(id),
@@ -151,7 +157,7 @@ function nodeSetup(
     'controller.quorum.voters': '',
     'controller.quorum.bootstrap.servers': '',
     'controller.listener.names': CONTROLLER_LISTENER,
-    listeners: `${CLIENT_LISTENER}://${clients},${CONTROLLER_LISTENER}://${controllers}`,
+    listeners: `${CLIENT_LISTENER}://${clients},${CONTROLLER_LISTENER}://${controllers}${ofNodes}`,
     ...advertisedListener(common, id),
     ...movedAdminListeners(common, (first) => addressOf(first, id)),
     ...(rack === undefined ? {} : { 'broker.rack': rack }),

@@ -4,6 +4,7 @@ import { nearestName } from '../base/nearest-name.ts'
 import { seededTopic } from '../instruments/seeds.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
 import { adminUrl } from '../node/metrics/admin-server.ts'
+import type { LocalSecurity, localSecurity } from './local-security.ts'
 import type { Config, Topics } from './option-types.ts'
 
 const MAX_PORT = 65_535
@@ -30,6 +31,14 @@ export function controlsSettings(port: number | undefined): Record<string, strin
   if (!(Number.isInteger(port) && port >= 0 && port <= MAX_PORT))
     throw new ConfigError(`controls must be a port, 0 for a free one; got ${port}`)
   return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
+}
+
+/** Returns the settings for the options `tls` and `sasl`; undefined without them. @throws ConfigError */
+export async function securityOf(
+  ...[options, sources]: Parameters<typeof localSecurity>
+): Promise<LocalSecurity | undefined> {
+  if (!options.tls && options.sasl === undefined) return undefined
+  return (await import('./local-security.ts')).localSecurity(options, sources)
 }
 
 export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>

@@ -6,10 +6,31 @@ import type { TokenJudge } from '../security/oauth/token-judge.ts'
 /** Configs by Kafka's keys. Numbers and booleans are converted to text. */
 export type Config = Readonly<Record<string, string | number | boolean>>
 
+/** TLS with certificates that are made at the start. */
+export interface TlsOptions {
+  /** The certificate that clients are shown. Default valid. */
+  certificate?: 'valid' | 'expired' | 'wrong-host'
+  /** Whether clients must show a certificate, as ssl.client.auth. Default requested, and none with `sasl`. */
+  clientAuth?: 'required' | 'requested' | 'none'
+}
+
+/** What a client needs for TLS, as PEM text. Fits `tls.connect`, and the option `ssl` of kafkajs. */
+export interface ClientCertificates {
+  /** Certificate of the CA that has signed those of the brokers. */
+  readonly ca: string
+  /** Certificate of a client, whose principal is `User:CN=client`. */
+  readonly cert: string
+  readonly key: string
+}
+
 /** How clients log in. */
 export interface SaslOptions {
+  /** Passwords by user. */
+  users?: Readonly<Record<string, string>>
+  /** Mechanisms for `users`. Default: SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN. */
+  mechanisms?: readonly string[]
   /** Judges the tokens of OAUTHBEARER, which may be any text, such as the signed URL of a managed Kafka. */
-  oauthbearer: TokenJudge
+  oauthbearer?: TokenJudge
 }
 
 /** Options of a topic that the broker creates at its start. */

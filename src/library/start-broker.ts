@@ -16,11 +16,11 @@ import {
   configTexts,
   controlsSettings,
   controlsUrlOf,
+  securityOf,
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
-import type { Config, SaslOptions, Topics } from './option-types.ts'
-import { saslConfig } from './sasl-option.ts'
+import type { ClientCertificates, Config, SaslOptions, TlsOptions, Topics } from './option-types.ts'
 
 export interface BrokerOptions {
   /** Default 0: the operating system chooses. */
@@ -40,11 +40,25 @@ export interface BrokerOptions {
   controls?: number
   /** Makes clients log in. Default: they do not. */
   sasl?: SaslOptions
+  /** Makes a CA and certificates, and serves clients with TLS. The result has `tls` for them. Default: no TLS. */
+  tls?: boolean | TlsOptions
   /** Default error. The log goes to standard error. */
   logLevel?: LogLevel
 }
 
-const OPTIONS = ['port', 'host', 'dataDir', 'config', 'topics', 'nodeId', 'asVersion', 'controls', 'sasl', 'logLevel']
+const OPTIONS = [
+  'port',
+  'host',
+  'dataDir',
+  'config',
+  'topics',
+  'nodeId',
+  'asVersion',
+  'controls',
+  'sasl',
+  'tls',
+  'logLevel',
+]
 
 /** A broker in this process. */
 export interface RunningBroker extends TestControls, AsyncDisposable {
@@ -55,6 +69,8 @@ export interface RunningBroker extends TestControls, AsyncDisposable {
   readonly clusterId: string
   /** Address for `controls`, such as `http://127.0.0.1:9404`; undefined without them. */
   readonly controlsUrl: string | undefined
+  /** Undefined without the option `tls`. */
+  readonly tls: ClientCertificates | undefined
   /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
   stop(): Promise<void>
 }
@@ -69,14 +85,18 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const { host, dataDir, config = {}, topics = {}, nodeId, logLevel = 'error' } = options
   checkLogLevel(logLevel)
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
+  const flags = {
+    ...configTexts('config', config),
+    ...asVersionSetting(options.asVersion),
+    ...controlsSettings(options.controls),
+  }
+  const security = await securityOf(
+    { ...options, isCluster: false },
+    { flags, ...(host === undefined ? {} : { host }) },
+  )
   const setup = setUp({
-    flags: {
-      ...saslConfig(options.sasl),
-      ...configTexts('config', config),
-      ...asVersionSetting(options.asVersion),
-      ...controlsSettings(options.controls),
-    },
-    judgeToken: options.sasl?.oauthbearer,
+    flags,
+    ...security?.start,
     logLevel,
     topics: topicsToCreate(topics),
     ...(port === undefined ? {} : { port }),
@@ -116,6 +136,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     port: advertised.port,
     nodeId: broker.nodeId,
     clusterId: broker.clusterId,
+    tls: security?.tls,
     controlsUrl: controlsUrlOf(broker.adminAddress),
     ...controls,
     stop,

@@ -15,11 +15,11 @@ import {
   configTexts,
   controlsSettings,
   controlsUrlOf,
+  securityOf,
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
-import type { Config, SaslOptions, Topics } from './option-types.ts'
-import { saslConfig } from './sasl-option.ts'
+import type { ClientCertificates, Config, SaslOptions, TlsOptions, Topics } from './option-types.ts'
 
 export interface ClusterOptions {
   /** Number of nodes, each a broker and a controller. Default 3. */
@@ -45,11 +45,25 @@ export interface ClusterOptions {
   controls?: number
   /** Makes clients log in. Default: they do not. */
   sasl?: SaslOptions
+  /** Makes a CA and certificates, and serves clients with TLS. The result has `tls` for them. Default: no TLS. */
+  tls?: boolean | TlsOptions
   /** Default error. The log goes to standard error. */
   logLevel?: LogLevel
 }
 
-const OPTIONS = ['brokers', 'port', 'dataDir', 'config', 'racks', 'topics', 'asVersion', 'controls', 'sasl', 'logLevel']
+const OPTIONS = [
+  'brokers',
+  'port',
+  'dataDir',
+  'config',
+  'racks',
+  'topics',
+  'asVersion',
+  'controls',
+  'sasl',
+  'tls',
+  'logLevel',
+]
 
 export interface RunningCluster extends TestControls, AsyncDisposable {
   /** `host:port` of all nodes, separated by commas, for the bootstrap setting of clients. */
@@ -57,6 +71,8 @@ export interface RunningCluster extends TestControls, AsyncDisposable {
   readonly clusterId: string
   /** Address for `controls`, such as `http://127.0.0.1:9404`; undefined without them. */
   readonly controlsUrl: string | undefined
+  /** Undefined without the option `tls`. */
+  readonly tls: ClientCertificates | undefined
   /** Returns the node with this id, 1 to N. @throws RangeError */
   node(id: number): RunningNode
   /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
@@ -81,11 +97,11 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   checkLogLevel(logLevel)
   const flags = {
     ...TEST_TIMES,
-    ...saslConfig(options.sasl),
     ...configTexts('config', config),
     ...asVersionSetting(options.asVersion),
     ...controlsSettings(options.controls),
   }
+  const security = await securityOf({ ...options, isCluster: true }, { flags })
   const { warnings } = resolveConfig({ flags })
   const warningLogger = createLogger({ level: options.logLevel ?? 'warn' })
   warnOnce(warnings, warningLogger)
@@ -97,7 +113,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     port,
     dataDir: resolve(dataDir),
     logLevel,
-    options: { flags, judgeToken: options.sasl?.oauthbearer },
+    options: { flags, ...security?.start },
     controlsLogger: warningLogger,
     ...(racks === undefined ? {} : { racks }),
   }
@@ -124,6 +140,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   }
   return {
     bootstrapServers: nodes.map(({ bootstrapServers }) => bootstrapServers).join(','),
+    tls: security?.tls,
     controlsUrl: controlsUrlOf(cluster.nodes[0]!.broker!.adminAddress),
     clusterId: cluster.clusterId,
     node(id) {

@@ -7,7 +7,7 @@ import type { Clock } from '../base/time.ts'
 import { tokensOf } from '../metadata/delegation-tokens.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { RecordValue } from '../metadata/record.ts'
-import { SCRAM_NUMBER } from '../metadata/scram.ts'
+import { credentialOf, SCRAM_ITERATIONS, SCRAM_NUMBER, type ScramMechanism } from '../metadata/scram.ts'
 import { scramKey } from '../metadata/security-delta.ts'
 import { securityProtocolOf, usesSasl } from '../net/listener.ts'
 import type { SaslClientAuthenticator } from '../net/sasl-client-authenticator.ts'
@@ -26,6 +26,7 @@ import {
   saslSettings,
   settingKey,
 } from '../security/sasl-settings.ts'
+import { randomText, saltedPassword } from '../security/scram.ts'
 import { tokenLogins } from '../security/token-logins.ts'
 import { ConfigError } from './config/config.ts'
 import type { NodeListeners } from './config/listeners.ts'
@@ -38,6 +39,8 @@ export interface NodeSasl {
   /** Credentials for the inter-broker listener; undefined if it does not use SASL. */
   readonly toBrokers: OwnCredentials | undefined
   readonly toControllers: OwnCredentials | undefined
+  /** As in StartOptions. */
+  readonly scramUsers?: Readonly<Record<string, string>> | undefined
   /** delegation.token.secret.key */
   readonly tokenSecret?: string | null
 }
@@ -47,7 +50,7 @@ export interface NodeSasl {
  * @param alone there is no other node in the configuration, so credentials for connections to others may be missing
  */
 export function nodeSasl(
-  { values, given, ofListeners, judgeToken }: NodeSetup['config'],
+  { values, given, ofListeners, judgeToken, scramUsers }: NodeSetup['config'],
   listeners: NodeListeners,
   alone: boolean,
 ): NodeSasl {
@@ -74,6 +77,7 @@ export function nodeSasl(
       if (usesSasl(securityProtocol)) settings.set(name, saslSettings(source, name))
     return {
       listeners: settings,
+      scramUsers,
       tokenSecret: values['delegation.token.secret.key'],
       toBrokers: credentialsFor(interBroker, 'sasl.mechanism.inter.broker.protocol', isChosen || !alone),
       toControllers: credentialsFor(controller, 'sasl.mechanism.controller.protocol', !alone),
@@ -106,7 +110,7 @@ function requireEnabled(
  */
 export function saslServer(
   system: System,
-  { listeners, tokenSecret }: NodeSasl,
+  { listeners, tokenSecret, scramUsers = {} }: NodeSasl,
   image: () => MetadataImage | undefined,
   logger: Logger,
 ): SaslServer | undefined {
@@ -116,16 +120,38 @@ export function saslServer(
     const current = image()
     return current && tokensOf(current).get(id)
   }
+  const given = credentialsOf(scramUsers, system.random)
   return new SaslServer({
     system,
     listeners,
     judges: new Map([...listeners].flatMap(([name, { tokens }]) => (tokens ? [[name, judgeOf(tokens, ports)]] : []))),
     tokenLogin: tokenSecret ? tokenLogins(tokenSecret, tokenWith) : undefined,
     credential: (mechanism, name) =>
-      image()?.security.scram.get(scramKey({ name, mechanism: SCRAM_NUMBER[mechanism] })) as
-        | RecordValue<'UserScramCredentialRecord'>
-        | undefined,
+      (image()?.security.scram.get(scramKey({ name, mechanism: SCRAM_NUMBER[mechanism] })) as
+        | ScramRecord
+        | undefined) ?? given(mechanism, name),
   })
+}
+
+type ScramRecord = RecordValue<'UserScramCredentialRecord'>
+
+/** Derives the credentials of users from their passwords, each at its first login. */
+function credentialsOf(passwords: Readonly<Record<string, string>>, random: Random) {
+  const derived = new Map<string, ScramRecord>()
+  return (mechanism: ScramMechanism, name: string): ScramRecord | undefined => {
+    if (!Object.hasOwn(passwords, name)) return undefined
+    const key = `${mechanism} ${name}`
+    if (!derived.has(key)) {
+      const [salt, iterations] = [Buffer.from(randomText(random)), SCRAM_ITERATIONS.min]
+      const salted = saltedPassword(mechanism, passwords[name]!, salt, iterations)
+      derived.set(key, {
+        name,
+        mechanism: SCRAM_NUMBER[mechanism],
+        ...credentialOf(mechanism, salted, salt, iterations),
+      })
+    }
+    return derived.get(key)
+  }
 }
 
 /** Returns how this node authenticates to other nodes. */

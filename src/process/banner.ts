@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { formatHostPort } from '../net/listener.ts'
 import type { NodeSetup } from '../node/config/options.ts'
 import type { Node } from '../node/node.ts'
@@ -5,7 +6,7 @@ import { VERSION } from '../node/version.ts'
 import type { ChildReport } from './child-nodes.ts'
 import type { NodeAddresses } from './ready-line.ts'
 
-type DataDirs = Pick<NodeSetup, 'dataDirs' | 'temporary'>
+type DataDirs = Pick<NodeSetup, 'dataDirs' | 'temporary'> & { readonly clientDir?: string | undefined }
 
 /** Returns the text for people when a node is ready: bootstrap address, listeners, data directory. */
 export function banner(node: Node, own: NodeAddresses, data: DataDirs, children: readonly ChildReport[] = []): string {
@@ -19,6 +20,7 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
         `listening ${name} ${bound.map(formatHostPort).join(', ')} -> advertised as ${formatHostPort(advertised)}`,
     ),
     dataLine(data),
+    ...clientLines(data),
     ...addressLine('metrics', [own]),
     ...addressLine('controls', [own]),
     ...children.map(({ addresses, pid }) =>
@@ -33,6 +35,7 @@ export function clusterBanner(clusterId: string, nodes: readonly NodeAddresses[]
     `odradek ${VERSION}  nodes ${nodes.map(({ id }) => id).join(', ')}  cluster ${clusterId}`,
     ...addressLine('bootstrap', nodes),
     dataLine(data),
+    ...clientLines(data),
     ...addressLine('metrics', nodes),
     ...addressLine('controls', nodes),
   ])
@@ -42,6 +45,15 @@ const text = (lines: readonly string[]): string => `${lines.join('\n')}\nready i
 
 const dataLine = ({ temporary, dataDirs }: DataDirs): string =>
   `data: ${temporary ? 'a temporary directory, removed at exit (keep it with --data-dir)' : dataDirs.join(', ')}`
+
+const clientLines = ({ clientDir }: DataDirs): string[] =>
+  clientDir === undefined
+    ? []
+    : [
+        `files for clients: ${clientDir}`,
+        `  odradek and Java: --command-config ${join(clientDir, 'client.properties')}`,
+        `  kcat: -F ${join(clientDir, 'kcat.conf')}`,
+      ]
 
 function addressLine(kind: Exclude<keyof NodeAddresses, 'id'>, nodes: readonly NodeAddresses[]): string[] {
   const addresses = nodes.flatMap((node) => node[kind] ?? [])

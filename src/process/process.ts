@@ -24,6 +24,8 @@ import { refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 export interface ProcessOptions extends StartOptions {
   /** Another program runs this process: it reads one line of JSON, and closes standard input to stop the process. */
   readonly owned?: boolean
+  /** Directory with the files for clients that --tls and --sasl have written. */
+  readonly clientDir?: string
 }
 
 /** Time limit for the clean stop of a node without other nodes. The process exits after it. */
@@ -43,7 +45,8 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   noteListener(node, logger)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values)
-  announce(options.owned ? readyLine(node.clusterId, [addresses]) : banner(node, addresses, setup))
+  const { owned, clientDir } = options
+  announce(owned ? readyLine(node.clusterId, [addresses], clientDir) : banner(node, addresses, { ...setup, clientDir }))
 }
 
 export function announce(text: string): void {
@@ -92,14 +95,14 @@ export async function startClusterProcess(given: ProcessOptions & { brokers: num
   const { dataDir, temporary, warnings, clusterId, topics, logLevel, logFormat } = setUpCluster(options)
   const logger = createLogger({ level: logLevel, format: logFormat })
   for (const warning of warnings) logger.warn(warning)
-  const { brokers, port = DEFAULT_PORT, host, environment = {}, file = {}, flags = {} } = options
+  const { brokers, port = DEFAULT_PORT, host, environment = {}, file = {}, flags = {}, scramUsers, clientDir } = options
   const setup = {
     brokers,
     port,
     dataDir,
     logLevel,
     clusterId,
-    options: { flags, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
+    options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),
   }
   const fail = (error: Error, node: string) => {
@@ -124,8 +127,10 @@ export async function startClusterProcess(given: ProcessOptions & { brokers: num
   const nodes = cluster.nodes.map(({ broker }, place) =>
     nodeAddresses(broker!, { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) }),
   )
-  const data = { dataDirs: [dataDir], temporary }
-  announce(options.owned ? readyLine(cluster.clusterId, nodes) : clusterBanner(cluster.clusterId, nodes, data))
+  const data = { dataDirs: [dataDir], temporary, clientDir }
+  announce(
+    options.owned ? readyLine(cluster.clusterId, nodes, clientDir) : clusterBanner(cluster.clusterId, nodes, data),
+  )
 }
 
 /** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */

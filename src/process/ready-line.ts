@@ -1,7 +1,6 @@
-import type { HostPort } from '../base/network.ts'
 import { formatHostPort } from '../net/listener.ts'
 import type { BrokerConfig } from '../node/config/config.ts'
-import { parseAdminListener } from '../node/metrics/admin-server.ts'
+import { adminUrl, parseAdminListener } from '../node/metrics/admin-server.ts'
 import type { Node } from '../node/node.ts'
 import { VERSION } from '../node/version.ts'
 
@@ -19,21 +18,20 @@ export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
   return {
     id: nodeId,
     bootstrap: listeners[0] ? formatHostPort(listeners[0].advertised) : null,
-    controls: config['odradek.controls.enable'] && adminAddress ? urlOf(adminAddress) : null,
-    metrics: metricsAddress ? `${urlOf(metricsAddress)}/metrics` : null,
+    controls: config['odradek.controls.enable'] && adminAddress ? adminUrl(adminAddress) : null,
+    metrics: metricsAddress ? `${adminUrl(metricsAddress)}/metrics` : null,
   }
 }
 
-const urlOf = (address: HostPort): string => `http://${formatHostPort(address)}`
-
 /** Returns the one line that `start --owned` prints. Programs read it: fields may be added, but not changed. */
-export function readyLine(clusterId: string, nodes: readonly NodeAddresses[]): string {
+export function readyLine(clusterId: string, nodes: readonly NodeAddresses[], clientDir?: string): string {
   const ready = {
     bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,
     controls: nodes[0]!.controls,
     metrics: nodes[0]!.metrics,
     clusterId,
     nodes,
+    clientDir,
     pid: process.pid,
     version: VERSION,
   }

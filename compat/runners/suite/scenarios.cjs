@@ -23,6 +23,7 @@ const EVERY_OPTION = [
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')) },
   { sasl: { oauthbearer: () => 'alice' } },
+  { tls: true, sasl: { users: { alice: 'secret' } } },
 ]
 
 /** Runs a client in another process, which has the real time. */

@@ -25,12 +25,14 @@ export interface StartOptions {
   file?: Readonly<Record<string, string>>
   /** Set by a test in place of the configuration keys of OAUTHBEARER. */
   judgeToken?: TokenJudge | undefined
+  /** Passwords of SCRAM users that the metadata does not have, by user. */
+  scramUsers?: Readonly<Record<string, string>> | undefined
   logLevel?: LogLevel
   logFormat?: 'text' | 'json'
 }
 
 export interface NodeSetup {
-  readonly config: ResolvedConfig & Pick<StartOptions, 'judgeToken'>
+  readonly config: ResolvedConfig & Pick<StartOptions, 'judgeToken' | 'scramUsers'>
   readonly topics: readonly TopicToCreate[]
   readonly clusterId: string | undefined
   /** Cluster id of a new node if `clusterId` is not set; undefined for a random one. */
@@ -70,7 +72,7 @@ export function setUp(options: StartOptions): NodeSetup {
   const config = temporary ? resolveConfig({ ...sources, flags }) : asked
   const dirs = config.values['log.dirs'] ?? [config.values['log.dir']]
   return {
-    config: { ...config, judgeToken: options.judgeToken },
+    config: { ...config, judgeToken: options.judgeToken, scramUsers: options.scramUsers },
     ...processSetup(options),
     freshClusterId: clusterIdByConfig(config.values),
     dataDirs: dirs.map((dir) => resolve(String(dir))),

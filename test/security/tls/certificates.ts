@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CertificateRequest, makeCertificate } from '../../../src/security/tls/local-ca.ts'
 
-export const LOOPBACK = ['localhost', '127.0.0.1', '::1']
+const LOOPBACK = ['localhost', '127.0.0.1', '::1']
 
 /** Returns a CA whose certificates can be written to PEM stores in `dir`. */
 export function testCa(dir: string, name = 'ca') {

@@ -1,0 +1,103 @@
+// Loaded only for --tls and --sasl.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { makeTemporaryDirectory } from '../base/system/temporary-directory.ts'
+import { isLocalCa, type LocalSecurity, localSecurity, loginModule, newCa, quoted } from '../library/local-security.ts'
+import { ConfigError } from '../node/config/config.ts'
+import type { ProcessOptions } from './process.ts'
+
+export interface SecurityFlags {
+  readonly tls: boolean
+  /** Each as mechanism=user:password. */
+  readonly sasl: readonly string[]
+  /** Directory for the files of clients, which keeps the CA from one start to the next. Default: a temporary one. */
+  readonly clientDir: string | undefined
+  readonly isCluster: boolean
+}
+
+interface Login {
+  readonly mechanism: string
+  readonly user: string
+  readonly password: string
+}
+
+/** Applies --tls and --sasl to the options of a start, and writes the files that clients need. @throws ConfigError */
+export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags): ProcessOptions {
+  const { tls, clientDir, isCluster } = flags
+  const logins = flags.sasl.map(parseLogin)
+  const users = Object.fromEntries(logins.map(({ user, password }) => [user, password]))
+  const twice = logins.find(({ user, password }) => users[user] !== password)
+  if (twice !== undefined) throw new ConfigError(`--sasl gives ${twice.user} two passwords: keep one of them.`)
+  const mechanisms = [...new Set(logins.map(({ mechanism }) => mechanism))]
+  const dir = clientDir === undefined ? makeTemporaryDirectory() : resolve(clientDir)
+  const ca = tls ? inDirectory(dir, () => keptCa(dir)) : undefined
+  const sasl = logins.length === 0 ? undefined : { users, mechanisms }
+  const security = localSecurity({ tls, sasl, isCluster, ca }, options)
+  inDirectory(dir, () => writeClientFiles(dir, security, logins[0]))
+  return { ...options, ...security.start, clientDir: dir }
+}
+
+function parseLogin(text: string): Login {
+  const [, mechanism, user, password] = /^([\w-]+)=([^:]+):(.+)$/.exec(text) ?? []
+  if (mechanism === undefined || user === undefined || password === undefined)
+    throw new ConfigError('--sasl: write it as mechanism=user:password, such as scram-sha-256=alice:secret.')
+  return { mechanism: mechanism.toUpperCase(), user, password }
+}
+
+function inDirectory<T>(dir: string, use: () => T): T {
+  try {
+    mkdirSync(dir, { recursive: true })
+    return use()
+  } catch (cause) {
+    throw new ConfigError(`--client-dir ${dir} cannot be used: ${(cause as Error).message}`, { cause })
+  }
+}
+
+const writeSecret = (path: string, text: string) => writeFileSync(path, text, { mode: 0o600 })
+
+function keptCa(dir: string): ReturnType<typeof newCa> {
+  const [certPath, keyPath] = [join(dir, 'ca.pem'), join(dir, 'ca.key')]
+  if (existsSync(certPath) || existsSync(keyPath)) {
+    const kept = { cert: readFileSync(certPath, 'utf8'), key: readFileSync(keyPath, 'utf8') }
+    if (!isLocalCa(kept)) throw new Error('its ca.pem and ca.key are not those that --tls has made')
+    return kept
+  }
+  const ca = newCa()
+  writeSecret(keyPath, ca.key)
+  writeFileSync(certPath, ca.cert)
+  return ca
+}
+
+function writeClientFiles(dir: string, { protocol, tls }: LocalSecurity, login: Login | undefined): void {
+  const [ca, client] = [join(dir, 'ca.pem'), join(dir, 'client.pem')]
+  if (tls !== undefined) writeSecret(client, tls.key + tls.cert)
+  const java = {
+    'security.protocol': protocol,
+    ...(tls && {
+      'ssl.truststore.type': 'PEM',
+      'ssl.truststore.location': ca,
+      'ssl.keystore.type': 'PEM',
+      'ssl.keystore.location': client,
+    }),
+    ...(login && {
+      'sasl.mechanism': login.mechanism,
+      'sasl.jaas.config': loginModule(
+        login.mechanism,
+        `username=${quoted(login.user)} password=${quoted(login.password)}`,
+      ),
+    }),
+  }
+  const kcat = {
+    'security.protocol': protocol,
+    ...(tls && { 'ssl.ca.location': ca, 'ssl.certificate.location': client, 'ssl.key.location': client }),
+    ...(login && { 'sasl.mechanism': login.mechanism, 'sasl.username': login.user, 'sasl.password': login.password }),
+  }
+  const lines = (settings: object, escaped = (value: string) => value) =>
+    Object.entries(settings).reduce((text, [key, value]) => `${text}${key}=${escaped(value)}\n`, '')
+  writeSecret(join(dir, 'client.properties'), lines(java, inProperties))
+  writeSecret(join(dir, 'kcat.conf'), lines(kcat))
+}
+
+/** Java reads properties as Latin-1, with backslashes as escapes. */
+const inProperties = (value: string): string =>
+  value.replaceAll('\\', '\\\\').replace(/[^ -~]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -1,0 +1,86 @@
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import net from 'node:net'
+import { promisify } from 'node:util'
+import t, { type Test } from 'tap'
+import { testCa } from '../security/tls/certificates.ts'
+
+const PROGRAM = 'bin/odradek.js'
+const SLOW = { timeout: 120_000 }
+t.setTimeout(4 * SLOW.timeout)
+
+const blocksIn = (page: string, heading: string): string[] => {
+  const section = readFileSync(page, 'utf8').split(`## ${heading}\n`)[1]!.split('\n## ')[0]!
+  return [...section.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, block]) => block!)
+}
+
+async function run(args: string[], input = ''): Promise<string> {
+  const running = promisify(execFile)(process.execPath, [PROGRAM, ...args])
+  running.child.stdin!.end(input)
+  return (await running).stdout
+}
+
+/** Resolves with the ready line of a broker that ends with the test. */
+async function start(t: Test, args: string[]) {
+  const child = spawn(process.execPath, [PROGRAM, 'start', '--owned', '--log-level', 'error', ...args])
+  const ended = once(child, 'exit')
+  child.stderr.on('data', (text) => t.comment(String(text)))
+  t.teardown(() => void child.kill('SIGKILL'))
+  const [line] = await Promise.race([once(child.stdout, 'data'), ended])
+  return { ...(JSON.parse(String(line)) as { bootstrap: string; clientDir: string }), child, ended }
+}
+
+async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => net.createServer().listen(0, '127.0.0.1'))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const ports = servers.map((server) => (server.address() as net.AddressInfo).port)
+  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  return ports
+}
+
+async function roundTrip(t: Test, client: string[]): Promise<void> {
+  t.equal(await run(['healthcheck', ...client]), 'healthy\n')
+  await run(['topics', 'create', 'orders', ...client])
+  await run(['produce', 'orders', ...client], 'hello\n')
+  t.equal(await run(['consume', 'orders', '--from-beginning', '--max-messages', '1', ...client]), 'hello\n')
+}
+
+const [base] = blocksIn('docs/cluster.md', 'Several processes')
+const blocks = blocksIn('docs/security.md', 'Set-ups for three nodes')
+t.equal(blocks.length, 6, 'each set-up has a block for nodes and a block for clients')
+
+for (let at = 0; at < blocks.length; at += 2) {
+  t.test(`three nodes work with ${blocks[at]!.split('\n')[0]}`, SLOW, async (t) => {
+    const dir = t.testdir().replaceAll('\\', '/')
+    const ca = testCa(dir)
+    ca.keyStore('node.pem')
+    ca.keyStore('admin.pem', { name: 'admin' })
+    const ports = await freePorts(6)
+    const here = (text: string) =>
+      text
+        .replace(/\/(etc|var\/lib)\/odradek/g, dir)
+        .replace(/:(1?)909(\d)/g, (_, controller, id) => `:${ports[Number(id) + (controller ? 2 : -1)]}`)
+    const starting = [1, 2, 3].map(async (id) => {
+      const own = base!.replace(/^(node\.id|listeners|log\.dirs)=.*/gm, (line) => line.replace(/1(?=,|$)/g, `${id}`))
+      const file = ca.write(`${id}.properties`, here(own + blocks[at]))
+      const admin = 'SCRAM-SHA-256=[name=admin,password=...]'
+      await run(['storage', 'format', '-t', 'AAAAAAAAAAAAAAAAAAAAAg', '-c', file, '--add-scram', admin])
+      return start(t, ['--config', file])
+    })
+    const [first] = await Promise.all(starting)
+    await roundTrip(t, ['-b', first!.bootstrap, '--command-config', ca.write('client', here(blocks[at + 1]!))])
+  })
+}
+
+t.test('--tls and --sasl write the properties of clients, and --client-dir keeps the CA', SLOW, async (t) => {
+  const dir = t.testdir()
+  const flags = ['--port', '0', '--tls', '--sasl', 'scram-sha-512=alice:a "b\\ é', '--client-dir', dir]
+  const { bootstrap, clientDir } = await start(t, flags)
+  await roundTrip(t, ['-b', bootstrap, '--command-config', `${clientDir}/client.properties`])
+  await t.rejects(run(['healthcheck', '-b', bootstrap]), /uses TLS|closed/)
+  const ca = readFileSync(`${dir}/ca.pem`, 'utf8')
+  const cluster = await start(t, [...flags, '--brokers', '2'])
+  t.equal(readFileSync(`${dir}/ca.pem`, 'utf8'), ca)
+  await roundTrip(t, ['-b', cluster.bootstrap, '--command-config', `${dir}/client.properties`])
+})
