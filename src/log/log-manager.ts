@@ -13,6 +13,7 @@ import { Log, type LogOptions } from './log.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogDir } from './log-dir.ts'
 import { type DirInfo, type DirUsage, type Identity, LogDirError, LogDirs } from './log-dirs.ts'
+import { RemovalCheckpoints } from './removal-checkpoints.ts'
 import { RetiredLogs, whenNotBusy } from './retired-logs.ts'
 import { loadStoredLogs } from './stored-logs.ts'
 import { TAIL_IDLE_MS } from './tail.ts'
@@ -68,7 +69,7 @@ export class LogManager {
   #defaults: TopicConfig | undefined
   #flushed: number | undefined
   /** Whether the checkpoints still have logs that were deleted in this turn of the event loop. */
-  #hasRemovals = false
+  readonly #removals: RemovalCheckpoints
 
   /**
    * Locks the directories and loads all logs.
@@ -107,6 +108,7 @@ export class LogManager {
       logs: () => this.#everyLog(),
       onFailure: (dir, error) => this.failDir(dir.path, error),
     })
+    this.#removals = new RemovalCheckpoints(this.checkpoints, this.environment.timers, this.#tasks)
     this.cleaner = new LogCleaner({
       environment: this.environment,
       config: options.config,
@@ -275,6 +277,7 @@ export class LogManager {
   #make(dir: string, what: Pick<LogOptions, 'topic' | 'partition' | 'topicId' | 'config'>): Log {
     this.#ensureNameFree(dir)
     try {
+      this.#removals.logCreated()
       return Log.open({ ...this.#logOptions(dir), ...what })
     } catch (error) {
       if (error instanceof DiskError && !NAME_PROBLEMS.has(error.code)) this.failDir(dir, error)
@@ -398,21 +401,7 @@ export class LogManager {
   #retire(log: Log, kind: 'delete' | 'stray'): void {
     this.#counts = undefined
     this.#retired.retire(log, kind)
-    this.#checkpointRemovals()
-  }
-
-  /**
-   * Removes deleted logs from the checkpoints, once for all of this turn of the event loop. Otherwise a new log of the
-   * same name would have their log start and recovery point after a crash.
-   */
-  #checkpointRemovals(): void {
-    if (this.#hasRemovals) return
-    this.#hasRemovals = true
-    this.environment.timers.soon(() => {
-      this.#hasRemovals = false
-      if (this.#tasks.isStopped) return
-      for (const name of ['recoveryPoint', 'logStart', 'compaction'] as const) void this.checkpoints.writeIfRoom(name)
-    })
+    this.#removals.logRemoved()
   }
 
   /**

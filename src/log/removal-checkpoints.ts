@@ -1,0 +1,56 @@
+import type { PeriodicTasks } from '../base/periodic-tasks.ts'
+import type { Timers } from '../base/time.ts'
+import type { Checkpoints } from './checkpoints.ts'
+
+/** Each checkpoint lists all logs, so the deletion of thousands must not write them after every few. */
+const PAUSE_MS = 1000
+
+/**
+ * Removes deleted logs from the checkpoints. Otherwise a new log of the same name would have their log start and
+ * recovery point after a crash.
+ */
+export class RemovalCheckpoints {
+  readonly #checkpoints: Checkpoints
+  readonly #timers: Timers
+  readonly #tasks: PeriodicTasks
+  #hasRemovals = false
+  #isPlanned = false
+  #isPausing = false
+
+  constructor(checkpoints: Checkpoints, timers: Timers, tasks: PeriodicTasks) {
+    this.#checkpoints = checkpoints
+    this.#timers = timers
+    this.#tasks = tasks
+  }
+
+  logRemoved(): void {
+    this.#hasRemovals = true
+    if (!this.#isPausing) this.#writeSoon()
+  }
+
+  /** The new log may have the name of a removed one, so the write cannot wait. */
+  logCreated(): void {
+    this.#writeSoon()
+  }
+
+  #writeSoon(): void {
+    if (!this.#hasRemovals || this.#isPlanned) return
+    this.#isPlanned = true
+    this.#timers.soon(() => {
+      this.#isPlanned = false
+      this.#hasRemovals = false
+      if (this.#tasks.isStopped) return
+      for (const name of ['recoveryPoint', 'logStart', 'compaction'] as const) void this.#checkpoints.writeIfRoom(name)
+      this.#pause()
+    })
+  }
+
+  #pause(): void {
+    if (this.#isPausing) return
+    this.#isPausing = true
+    this.#tasks.after(PAUSE_MS, () => {
+      this.#isPausing = false
+      this.#writeSoon()
+    })
+  }
+}

@@ -1,0 +1,26 @@
+import t from 'tap'
+import { PeriodicTasks } from '../../src/base/periodic-tasks.ts'
+import type { Checkpoints } from '../../src/log/checkpoints.ts'
+import { RemovalCheckpoints } from '../../src/log/removal-checkpoints.ts'
+import { ManualTime } from '../../src/testing/manual-time.ts'
+
+t.test('many removals write the checkpoints once a second, and at once before a new log', async (t) => {
+  const time = new ManualTime()
+  let writes = 0
+  const writeIfRoom = async (name: string) => {
+    if (name === 'logStart') writes++
+  }
+  const removals = new RemovalCheckpoints({ writeIfRoom } as unknown as Checkpoints, time, new PeriodicTasks(time))
+  for (let turn = 0; turn < 500; turn++) {
+    removals.logRemoved()
+    time.advance(1)
+  }
+  t.equal(writes, 1)
+  time.advance(5000)
+  t.equal(writes, 2, 'the last removals are written too')
+  for (const step of ['logRemoved', 'logRemoved', 'logCreated', 'logCreated'] as const) {
+    removals[step]()
+    time.advance(1)
+  }
+  t.equal(writes, 4)
+})
