@@ -3,13 +3,12 @@
 FROM node:22-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json ./
-RUN npm ci --ignore-scripts --no-audit --no-fund
-COPY tsconfig.json ./
 COPY scripts scripts
+RUN node scripts/first-use.js
 COPY bin bin
 COPY protocol protocol
 COPY src src
-RUN npm run build
+RUN node scripts/build.js --no-types
 
 FROM node:22-bookworm-slim
 WORKDIR /opt/odradek

@@ -60,6 +60,9 @@ git clone -q "$repository" "$clone" && cd "$clone" && git checkout -qB main || e
 check 'npm pack in a clone is refused, and names npm run release' refuses_to_pack
 check 'npm run release in a fresh clone' timed release npm run release || exit 1
 tarball=$(ls "$clone"/dist/release/odradek-*.tgz)
+# Bun takes no git+file URL, so git maps this URL to the clone.
+url=https://localhost/odradek.git
+export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=url.file://$clone.insteadOf GIT_CONFIG_VALUE_0=$url
 branch="git+file://$clone#release"
 check 'the branch has the content of the tarball' has_branch_content
 
@@ -95,6 +98,7 @@ fi
 
 for manager in "${!commands[@]}"; do
   install "$manager-tarball" "${commands[$manager]}" add "$tarball"
-  [ "${1:-}" != all ] || install "$manager-branch" "${commands[$manager]}" add "$branch"
+  [ "$manager" = bun ] && spec="git+$url#release" || spec=$branch
+  [ "${1:-}" != all ] || install "$manager-branch" "${commands[$manager]}" add "$spec"
 done
 totals

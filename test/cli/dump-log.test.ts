@@ -2,6 +2,7 @@ import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { buildBatch } from '../../protocol/records/build.ts'
+import { withoutFileModes } from '../platform.ts'
 import { runCommand } from './command.ts'
 
 const SEGMENT = '00000000000000000000.log'
@@ -47,7 +48,7 @@ t.test('dump-log --records goes on after a batch with unreadable records', async
   t.match(stdout, /payload: value 1\n$/)
 })
 
-t.test('dump-log needs no right to write', { skip: process.platform === 'win32' }, async (t) => {
+t.test('dump-log needs no right to write', { skip: withoutFileModes }, async (t) => {
   const home = t.testdir()
   createLog(home)
   chmodSync(join(home, SEGMENT), 0o444)
@@ -60,20 +61,24 @@ t.test('dump-log needs no right to write', { skip: process.platform === 'win32' 
   t.match(verified, { code: 0, stdout: 'Found no problems in 1 log.\n' })
 })
 
-t.test('a directory without rights is one problem, and the others are checked', async (t) => {
-  const home = t.testdir()
-  createLog(join(home, 'a-0'))
-  createLog(join(home, 'b-0'))
-  chmodSync(join(home, 'a-0'), 0o000)
-  const restore = asOtherUser()
-  t.teardown(restore)
-  const dumped = await runCommand(['dump-log', home])
-  const verified = await runCommand(['dump-log', '--verify', home])
-  restore()
-  chmodSync(join(home, 'a-0'), 0o755)
-  t.match(dumped, { code: 1, stdout: /b-0/, stderr: /^odradek: \S+a-0 cannot be read: EACCES.*\n$/ })
-  t.match(verified, { code: 1, stdout: /^\S+a-0 cannot be read: EACCES.*\n$/, stderr: 'odradek: Found 1 problem.\n' })
-})
+t.test(
+  'a directory without rights is one problem, and the others are checked',
+  { skip: withoutFileModes },
+  async (t) => {
+    const home = t.testdir()
+    createLog(join(home, 'a-0'))
+    createLog(join(home, 'b-0'))
+    chmodSync(join(home, 'a-0'), 0o000)
+    const restore = asOtherUser()
+    t.teardown(restore)
+    const dumped = await runCommand(['dump-log', home])
+    const verified = await runCommand(['dump-log', '--verify', home])
+    restore()
+    chmodSync(join(home, 'a-0'), 0o755)
+    t.match(dumped, { code: 1, stdout: /b-0/, stderr: /^odradek: \S+a-0 cannot be read: EACCES.*\n$/ })
+    t.match(verified, { code: 1, stdout: /^\S+a-0 cannot be read: EACCES.*\n$/, stderr: 'odradek: Found 1 problem.\n' })
+  },
+)
 
 /** Gives up the rights of root, to which no file is closed. Returns a function that takes them back. */
 function asOtherUser(): () => void {

@@ -28,7 +28,7 @@ function configFile(t: Test, change: Record<string, string> = {}): { file: strin
   writeFileSync(
     file,
     Object.entries(config)
-      .map(([key, value]) => `${key}=${value}\n`)
+      .map(([key, value]) => `${key}=${value.replaceAll('\\', '\\\\')}\n`)
       .join(''),
   )
   return { file, dir: join(dir, 'data') }

@@ -7,6 +7,9 @@ import { fileURLToPath } from 'node:url'
 export const ROOT = findRoot(dirname(fileURLToPath(import.meta.url)))
 export const PROGRAM = join(ROOT, 'bin/odradek.js')
 
+const RELAYS_SIGNALS = process.platform === 'win32'
+const RELAY = ['--import', new URL('signal-relay.js', import.meta.url).href]
+
 export interface ProcessOptions {
   /** Default: the program of this repository. */
   command?: readonly string[]
@@ -32,9 +35,17 @@ export class Program {
   exit: Exit | undefined
   readonly #watchers = new Set<() => void>()
 
-  constructor({ command = [process.execPath, PROGRAM], args = [], env = {}, cwd = ROOT, prefix = [] }: ProcessOptions) {
-    const [file = '', ...rest] = [...prefix, ...command, ...args]
-    this.child = spawn(file, rest, { cwd, env: { ...cleanEnvironment(), ...env } })
+  constructor({ command, args = [], env = {}, cwd = ROOT, prefix = [] }: ProcessOptions) {
+    const isRelayed = RELAYS_SIGNALS && command === undefined
+    const program = command ?? [process.execPath, ...(isRelayed ? RELAY : []), PROGRAM]
+    const [file = '', ...rest] = [...prefix, ...program, ...args]
+    this.child = spawn(file, rest, {
+      cwd,
+      // Windows names the temporary directory in TEMP.
+      env: { ...cleanEnvironment(), ...(env.TMPDIR && { TEMP: env.TMPDIR }), ...env },
+      stdio: isRelayed ? ['pipe', 'pipe', 'pipe', 'ipc'] : 'pipe',
+    })
+    if (isRelayed) this.child.on('message', (unhandled: NodeJS.Signals) => this.child.kill(unhandled))
     this.child.stdout!.setEncoding('utf8').on('data', (text: string) => this.#wrote('stdout', text))
     this.child.stderr!.setEncoding('utf8').on('data', (text: string) => this.#wrote('stderr', text))
     // Writing fails if the command ends before it has read its input.
@@ -72,7 +83,8 @@ export class Program {
   }
 
   signal(name: NodeJS.Signals): void {
-    this.child.kill(name)
+    if (this.child.connected && name !== 'SIGKILL') this.child.send(name, () => {})
+    else this.child.kill(name)
   }
 
   async kill(): Promise<Exit> {

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { batchOf, Wire } from '../api/harness.ts'
+import { withoutSignals } from '../platform.ts'
 import { ROOT, startBrokerProcess } from './broker-process.ts'
 
 t.test('a broker with a record in each of 300 partitions stops cleanly', async (t) => {
@@ -42,8 +43,7 @@ async function exitCode(stopMs: number, flushedLogs: string): Promise<number> {
   return code as number
 }
 
-t.test('a stop that flushes logs may exceed the limit, one that hangs may not', async (t) => {
-  if (process.platform === 'win32') return t.pass('Windows has no signals')
+t.test('a stop that flushes logs may exceed the limit, one that hangs may not', { skip: withoutSignals }, async (t) => {
   t.equal(await exitCode(1000, 'stopping ? 1 : undefined'), 0)
   t.equal(await exitCode(100_000, 'undefined'), 1)
 })

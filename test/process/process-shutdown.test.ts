@@ -17,8 +17,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { PROGRAM, Program, ready, startBrokerProcess } from '../node/broker-process.ts'
+import { withoutSignals } from '../platform.ts'
 
-const windows = process.platform === 'win32'
 const linux = process.platform === 'linux'
 const home = mkdtempSync(join(tmpdir(), 'odradek-end-'))
 t.teardown(() => rmSync(home, { recursive: true, force: true, maxRetries: 10 }))
@@ -52,7 +52,7 @@ async function until<T>(look: () => T | undefined | false): Promise<T> {
 const portIn = (file: string) =>
   Number(existsSync(file) && /^bootstrap: .*:(\d+)$/m.exec(readFileSync(file, 'utf8'))?.[1])
 
-t.test('SIGHUP stops the broker cleanly, also if it comes twice', { skip: windows }, async (t) => {
+t.test('SIGHUP stops the broker cleanly, also if it comes twice', { skip: withoutSignals }, async (t) => {
   const tmp = newDir()
   const { program } = await startBrokerProcess({ env: { TMPDIR: tmp } })
   program.signal('SIGHUP')
@@ -61,7 +61,7 @@ t.test('SIGHUP stops the broker cleanly, also if it comes twice', { skip: window
   t.strictSame(readdirSync(tmp), [])
 })
 
-t.test('a broker under nohup survives SIGHUP', { skip: windows }, async (t) => {
+t.test('a broker under nohup survives SIGHUP', { skip: withoutSignals }, async (t) => {
   const { program, port } = await startBrokerProcess({ env: { TMPDIR: newDir(), _: '/usr/bin/nohup' } })
   program.signal('SIGHUP')
   await provokeWarning(port)

@@ -520,7 +520,7 @@ t.test('a truncated or damaged snapshot is refused', async (t) => {
     const file = path.join(LOG_DIR, name)
     for (const bytes of bad) {
       system.disk.replaceFile(file, bytes)
-      const message = new RegExp(`^the metadata snapshot ${file} is damaged: `)
+      const message = `the metadata snapshot ${file} is damaged: `
       t.throws(() => open(system), { name: 'QuorumError', message })
     }
     system.disk.remove(file)
