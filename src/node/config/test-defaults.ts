@@ -2,14 +2,15 @@ import type { BrokerConfig, ResolvedConfig } from './config.ts'
 
 /**
  * Defaults of a node that a test controls. A member of a consumer group (KIP-848) learns of a rebalance with its next
- * heartbeat, for which Apache Kafka makes it wait 5 seconds.
+ * heartbeat, for which Apache Kafka makes it wait 5 seconds. Each interval must stay within its bounds, so an entry
+ * applies only if the user has set none of its keys.
  */
-const TEST_DEFAULTS: Partial<BrokerConfig> = {
-  'group.consumer.heartbeat.interval.ms': 200,
-  'group.consumer.assignment.interval.ms': 0,
-}
+const TEST_DEFAULTS: readonly Partial<BrokerConfig>[] = [
+  { 'group.consumer.heartbeat.interval.ms': 200, 'group.consumer.min.heartbeat.interval.ms': 200 },
+  { 'group.consumer.assignment.interval.ms': 0, 'group.consumer.min.assignment.interval.ms': 0 },
+]
 
 export function withTestDefaults(config: ResolvedConfig): ResolvedConfig {
-  const unset = Object.entries(TEST_DEFAULTS).filter(([name]) => !config.given.has(name))
-  return { ...config, values: { ...config.values, ...Object.fromEntries(unset) } }
+  const unset = TEST_DEFAULTS.filter((entry) => Object.keys(entry).every((name) => !config.given.has(name)))
+  return { ...config, values: Object.assign({}, config.values, ...unset) }
 }
