@@ -43,19 +43,26 @@ export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Bu
   }
   let kept = 0
   let keepsTombstone = false
-  yield* walkRecords(batch, (record) => {
+  const count = (record: RecordView): void => {
     if (!stays(record)) {
       if (!record.hasValue && isDue) options.onPurged(batch.nextOffset)
       return
     }
     kept++
     keepsTombstone ||= !record.hasValue
-  })
+  }
+  if (isDue || !isSuperseded(batch, options)) yield* walkRecords(batch, count)
   if (kept === 0) return mustStay && batch.magic === 2 ? emptyBatchLike(batch) : undefined
   const needsHorizon = !batch.hasDeleteHorizon && (canDiscard || keepsTombstone)
   const deleteHorizonMs = needsHorizon ? horizonOf(options) : undefined
   if (batch.magic === 2 && kept === batch.recordCount && deleteHorizonMs === undefined) return batch.bytes
   return yield* filterRecords(batch, stays, { deleteHorizonMs })
+}
+
+/** Returns true if the keys show, without a look into the batch, that all its records have later ones. */
+function isSuperseded(batch: BatchView, { keys, keysEnd }: FilterOptions): boolean {
+  if (batch.magic !== 2 || batch.isControl || batch.lastOffset >= keysEnd) return false
+  return !keys.mayHaveNewest(batch.baseOffset, batch.lastOffset)
 }
 
 /** Returns whether no later record of the range has the same key. Records without a key are removed. */
