@@ -115,7 +115,7 @@ export async function endOffsets(address: string, topic: string, partitions: num
       topics: [
         {
           name: topic,
-          partitions: Array.from({ length: partitions }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 })),
+          partitions: Array.from({ length: partitions }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1n })),
         },
       ],
     })

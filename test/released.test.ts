@@ -73,7 +73,9 @@ class Reader {
   async records(topic: string, partition: number): Promise<DecodedRecord[]> {
     const port = await this.#leaderPort(topic, partition)
     return this.#ask(port, async (wire) => {
-      const earliest = { topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: EARLIEST }] }] }
+      const earliest = {
+        topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: BigInt(EARLIEST) }] }],
+      }
       const { topics } = await wire.send(API_KEY.LIST_OFFSETS, 5, { replicaId: -1, ...earliest })
       const found: DecodedRecord[] = []
       for (let fetchOffset = Number(topics[0]!.partitions[0]!.offset); ; ) {

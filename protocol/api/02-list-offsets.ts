@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, int8, int16, int32, int53, string } from '../schema/types.ts'
+import { array, int8, int16, int32, int53, int64, string } from '../schema/types.ts'
 
 /**
  * ListOffsets: the offset at a timestamp, or at a special one: -1 end, -2 start, -3 greatest timestamp, -4 local
@@ -20,7 +20,7 @@ export const ListOffsetsRequest = message(
       partitions: array({
         partitionIndex: int32,
         currentLeaderEpoch: int32.since(4).default(-1).ignorable(),
-        timestamp: int53,
+        timestamp: int64,
         maxNumOffsets: int32.until(0).default(1),
       }),
     }),
@@ -40,7 +40,7 @@ export const ListOffsetsResponse = message(
         partitionIndex: int32,
         errorCode: int16,
         oldStyleOffsets: array(int53).until(0),
-        timestamp: int53.since(1).default(-1),
+        timestamp: int64.since(1).default(-1n),
         offset: int53.since(1).default(-1),
         leaderEpoch: int32.since(4).default(-1),
       }),

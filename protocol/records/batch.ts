@@ -168,6 +168,15 @@ export class BatchView {
     return this.magic === 1 ? readInt64(this.buffer, this.start + MessageField.TIMESTAMP) : NO_TIMESTAMP
   }
 
+  /** `maxTimestamp` is rounded beyond 2^53, which timestamps in nanoseconds are. */
+  get exactMaxTimestamp(): Int64 {
+    const { maxTimestamp } = this
+    if (Number.isSafeInteger(maxTimestamp)) return maxTimestamp
+    return this.buffer.readBigInt64BE(
+      this.start + (this.magic === 2 ? BatchField.MAX_TIMESTAMP : MessageField.TIMESTAMP),
+    )
+  }
+
   get producerId(): number {
     return this.magic === 2 ? readInt64(this.buffer, this.start + BatchField.PRODUCER_ID) : NO_PRODUCER_ID
   }

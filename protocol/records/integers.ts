@@ -34,6 +34,8 @@ export function readInt64(buffer: Buffer, at: number): number {
   return readInt32(buffer, at) * HIGH + (readInt32(buffer, at + 4) >>> 0)
 }
 
+export const toInt64 = (value: bigint): Int64 => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
+
 export function writeInt64(buffer: Buffer, value: Int64, at: number): void {
   if (typeof value === 'number' && Number.isSafeInteger(value)) {
     writeInt32(buffer, Math.floor(value / HIGH), at)

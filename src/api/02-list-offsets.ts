@@ -14,6 +14,7 @@
  */
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../protocol/api/02-list-offsets.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { toInt64 } from '../../protocol/records/integers.ts'
 import type { ListOffsetsResult } from '../replica/types.ts'
 import { rightTo, split } from './authorize.ts'
 import { handlerFor } from './handler.ts'
@@ -31,7 +32,12 @@ export const listOffsets = (services: Services) =>
       const { replicaId, isolationLevel } = request
       const { apiVersion } = context
       const asked = request.topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex, ...asked }) => ({ topic: name, partition: partitionIndex, ...asked })),
+        partitions.map(({ partitionIndex, timestamp, ...asked }) => ({
+          topic: name,
+          partition: partitionIndex,
+          timestamp: toInt64(timestamp),
+          ...asked,
+        })),
       )
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
       const [partitions, refused] = split(asked, mayDescribe, ({ topic }) => topic)
@@ -46,7 +52,7 @@ export const listOffsets = (services: Services) =>
               : {
                   partitionIndex: partition,
                   errorCode,
-                  timestamp,
+                  timestamp: BigInt(timestamp),
                   offset,
                   ...(apiVersion >= LEADER_EPOCHS_SINCE ? { leaderEpoch } : {}),
                 },

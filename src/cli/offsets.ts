@@ -56,11 +56,12 @@ export async function tryOffsetsAt(
     const { topics } = await leader.send(API_KEY.LIST_OFFSETS, {
       replicaId: -1,
       isolationLevel,
-      topics: nestedInTopics(led, ({ partition }) => ({ partitionIndex: partition, timestamp })),
+      topics: nestedInTopics(led, ({ partition }) => ({ partitionIndex: partition, timestamp: BigInt(timestamp) })),
     })
     for (const { name: topic, partitions } of topics) {
       for (const { partitionIndex: partition, errorCode, offset, timestamp } of partitions) {
-        if (errorCode === ErrorCode.NONE) found.set(partitionKey({ topic, partition }), { offset, timestamp })
+        if (errorCode === ErrorCode.NONE)
+          found.set(partitionKey({ topic, partition }), { offset, timestamp: Number(timestamp) })
         else failed.push(errorText(partitionText({ topic, partition }), errorCode))
       }
     }

@@ -1,4 +1,5 @@
 import { BATCH_OVERHEAD, BatchView } from '../../protocol/records/batch.ts'
+import { type Int64, toInt64 } from '../../protocol/records/integers.ts'
 import type { RecordView } from '../../protocol/records/record-view.ts'
 import { walkRecords } from '../../protocol/records/walk.ts'
 import { lend } from '../base/slabs.ts'
@@ -114,20 +115,22 @@ function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number):
 export interface FoundRecord {
   offset: number
   /** Milliseconds. */
-  timestamp: number
+  timestamp: Int64
   /** -1 for message formats before v2. */
   leaderEpoch: number
 }
 
 /** Finds the first record with an offset of at least `from` and a timestamp of at least `timestamp` in one segment. */
-export function* findByTimestamp(segment: Segment, timestamp: number, from: number): Reading<FoundRecord | undefined> {
-  const start = Math.max(segment.timeIndex.lookup(timestamp).offset, from)
+export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number): Reading<FoundRecord | undefined> {
+  // The index has timestamps beyond 2^53 rounded, by at most 512.
+  const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
+  const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
   let { position } = segment.offsetIndex.lookup(start)
-  const mayHold = (batch: BatchView) => batch.maxTimestamp >= timestamp && batch.lastOffset >= from
+  const mayHold = (batch: BatchView) => batch.exactMaxTimestamp >= timestamp && batch.lastOffset >= from
   for (;;) {
     const located = yield* findBatch(position, segment.writtenBytes, mayHold)
     if (located === undefined) return undefined
-    const found = yield* firstRecord(located, (record) => record.timestamp >= timestamp && record.offset >= from)
+    const found = yield* firstRecord(located, (record) => timestampOf(record) >= timestamp && record.offset >= from)
     if (found !== undefined) return found
     position = located.position + located.batch.sizeInBytes
   }
@@ -135,9 +138,22 @@ export function* findByTimestamp(segment: Segment, timestamp: number, from: numb
 
 /** Finds the first record with the segment's largest timestamp. */
 export function* findMaxTimestamp(segment: Segment): Reading<FoundRecord | undefined> {
-  const located = yield* segment.locate(segment.maxTimestamp.offset)
-  return located && (yield* firstRecord(located, (record) => record.timestamp === located.batch.maxTimestamp))
+  const first = yield* segment.locate(segment.maxTimestamp.offset)
+  if (first === undefined) return undefined
+  let latest = first
+  if (typeof first.batch.exactMaxTimestamp === 'bigint') {
+    // A later batch may have a larger timestamp that is rounded to the same number.
+    yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
+      if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
+      return false
+    })
+  }
+  const { exactMaxTimestamp } = latest.batch
+  return yield* firstRecord(latest, (record) => timestampOf(record) === exactMaxTimestamp)
 }
+
+const timestampOf = ({ timestamp, largeTimestamp }: RecordView): Int64 =>
+  largeTimestamp === undefined ? timestamp : toInt64(largeTimestamp)
 
 function* firstRecord(
   located: LocatedBatch,
@@ -148,7 +164,7 @@ function* firstRecord(
   let found: FoundRecord | undefined
   const steps = walkRecords(batch, (record) => {
     if (!matches(record)) return true
-    found = { offset: record.offset, timestamp: record.timestamp, leaderEpoch: batch.partitionLeaderEpoch }
+    found = { offset: record.offset, timestamp: timestampOf(record), leaderEpoch: batch.partitionLeaderEpoch }
     return false
   })
   // An empty read lets the event loop serve other clients while a large batch is decompressed.

@@ -1,4 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import type { Int64 } from '../../protocol/records/integers.ts'
 import { DiskError } from '../base/disk.ts'
 import { giveBack } from '../base/slabs.ts'
 import { eachBatch, type Reading } from './disk-reader.ts'
@@ -146,19 +147,27 @@ export class LogReader {
     }
   }
 
-  offsetForTimestamp(timestamp: number): Promise<FoundRecord | undefined> {
+  async offsetForTimestamp(timestamp: Int64): Promise<FoundRecord | undefined> {
     const from = this.#log.logStartOffset
-    const segment = this.#log.segments.from(from).find((candidate) => candidate.largestTimestampMs >= timestamp)
-    if (segment === undefined) return Promise.resolve(undefined)
-    return this.#readSegment(segment, findByTimestamp(segment, timestamp, from))
+    for (const segment of this.#log.segments.from(from)) {
+      if (segment.largestTimestampMs < Number(timestamp)) continue
+      const found = await this.#readSegment(segment, findByTimestamp(segment, timestamp, from))
+      // Beyond 2^53 the largest timestamp of a segment is rounded, and may only seem large enough.
+      if (found !== undefined || typeof timestamp === 'number') return found
+    }
+    return undefined
   }
 
-  maxTimestamp(): Promise<FoundRecord | undefined> {
-    let newest: Segment | undefined
-    for (const segment of this.#log.segments.all) {
-      if (segment.maxTimestamp.timestamp > (newest?.maxTimestamp.timestamp ?? -1)) newest = segment
+  async maxTimestamp(): Promise<FoundRecord | undefined> {
+    const { all } = this.#log.segments
+    const largest = all.reduce((max, segment) => Math.max(max, segment.maxTimestamp.timestamp), -1)
+    if (largest < 0) return undefined
+    const candidates = all.filter((segment) => segment.maxTimestamp.timestamp === largest)
+    let latest: FoundRecord | undefined
+    for (const segment of Number.isSafeInteger(largest) ? candidates.slice(0, 1) : candidates) {
+      const found = await this.#readSegment(segment, findMaxTimestamp(segment))
+      if (found !== undefined && found.timestamp > (latest?.timestamp ?? -1)) latest = found
     }
-    if (newest === undefined) return Promise.resolve(undefined)
-    return this.#readSegment(newest, findMaxTimestamp(newest))
+    return latest
   }
 }

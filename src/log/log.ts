@@ -1,6 +1,7 @@
 import path from 'node:path'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
+import type { Int64 } from '../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { assert } from '../base/assert.ts'
 import { type DiskError, isBusy } from '../base/disk.ts'
@@ -445,7 +446,7 @@ export class Log {
   }
 
   /** Finds the first record with a timestamp of at least `timestamp` (ms); undefined if there is none. */
-  async offsetForTimestamp(timestamp: number): Promise<FoundRecord | undefined> {
+  async offsetForTimestamp(timestamp: Int64): Promise<FoundRecord | undefined> {
     this.#state.ensureOnline()
     return this.#reader.offsetForTimestamp(timestamp)
   }

@@ -166,8 +166,7 @@ class RecordCheck {
 
 /** Returns the accepted range of timestamps, inclusive. */
 function timestampBounds(config: TopicConfig, nowMs: number): [earliest: number, latest: number] {
-  const latest = nowMs + config['message.timestamp.after.max.ms']
-  return [nowMs - config['message.timestamp.before.max.ms'], Math.min(latest, Number.MAX_SAFE_INTEGER)]
+  return [nowMs - config['message.timestamp.before.max.ms'], nowMs + config['message.timestamp.after.max.ms']]
 }
 
 /** Returns the codec to store: the topic's compression.type, or the producer's codec. */

@@ -1,4 +1,5 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
+import type { Int64 } from '../../protocol/records/integers.ts'
 import type { Verification } from '../log/verifications.ts'
 
 export type { ProducerEntry } from '../log/producer-entry.ts'
@@ -122,7 +123,7 @@ export interface ListOffsetsEntry {
   partition: number
   currentLeaderEpoch: number
   /** Milliseconds, or a value of SPECIAL_TIMESTAMP. */
-  timestamp: number
+  timestamp: Int64
   /** v0 only. */
   maxNumOffsets?: number
 }
@@ -131,7 +132,7 @@ export interface ListOffsetsResult {
   topic: string
   partition: number
   errorCode: ErrorCode
-  timestamp: number
+  timestamp: Int64
   offset: number
   leaderEpoch: number
   /** v0 only; newest first. */

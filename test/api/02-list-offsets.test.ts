@@ -21,13 +21,14 @@ t.test('ListOffsets', async (t) => {
     timestamp: number,
     { topic = 't', partition = 0, isolationLevel = 0, currentLeaderEpoch = -1 } = {},
   ) => {
-    const partitions = [{ partitionIndex: partition, timestamp, currentLeaderEpoch }]
+    const partitions = [{ partitionIndex: partition, timestamp: BigInt(timestamp), currentLeaderEpoch }]
     const { topics } = await broker.send(API_KEY.LIST_OFFSETS, version, {
       replicaId: -1,
       topics: [{ name: topic, partitions }],
       ...(version >= 2 ? { isolationLevel } : {}),
     })
-    return topics[0]!.partitions[0]!
+    const found = topics[0]!.partitions[0]!
+    return { ...found, timestamp: Number(found.timestamp) }
   }
 
   t.test('every version finds the first and the last offset', async (t) => {

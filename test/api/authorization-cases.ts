@@ -44,7 +44,7 @@ const byController = cluster('CLUSTER_ACTION', 'controller')
 
 const ELSEWHERE = { clusterId: 'another-cluster-entirely' }
 const TOPICS = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 0 }] }]
-const wanted = { partition: 0, partitionIndex: 0, fetchOffset: 0, partitionMaxBytes: 1, timestamp: -1, leaderEpoch: 0 }
+const wanted = { partition: 0, partitionIndex: 0, fetchOffset: 0, partitionMaxBytes: 1, timestamp: -1n, leaderEpoch: 0 }
 const fetched = (replicaId: number) => ({
   maxWaitMs: 0,
   minBytes: 0,

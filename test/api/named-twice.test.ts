@@ -31,7 +31,7 @@ t.test('an entry that a request names twice gets one response', async (t) => {
   })
 
   t.test('ListOffsets fails with INVALID_REQUEST', async (t) => {
-    const partitions = [-1, -2].map((timestamp) => ({ partitionIndex: 0, timestamp }))
+    const partitions = [-1n, -2n].map((timestamp) => ({ partitionIndex: 0, timestamp }))
     const { topics } = await broker.send(API_KEY.LIST_OFFSETS, 5, {
       replicaId: -1,
       topics: [{ name: 't', partitions }],

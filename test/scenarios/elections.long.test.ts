@@ -11,7 +11,7 @@ const offlinePartitions = (c: ScenarioCluster): number =>
   [...c.topic().partitions.values()].filter(({ leader }) => leader < 0).length
 
 async function latest(c: ScenarioCluster, id: number) {
-  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp: -1n }] }]
   const answer = await c.ask(id, API_KEY.LIST_OFFSETS, { replicaId: -1, isolationLevel: 0, topics }, { version: 7 })
   return answer.topics[0]!.partitions[0]!
 }

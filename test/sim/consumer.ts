@@ -168,7 +168,7 @@ export class Consumer {
   }
 
   async #listOffset({ address, epoch }: Leader, timestamp: number): Promise<[code: ErrorCode, offset: number]> {
-    const wanted = { partitionIndex: this.partition, currentLeaderEpoch: epoch, timestamp }
+    const wanted = { partitionIndex: this.partition, currentLeaderEpoch: epoch, timestamp: BigInt(timestamp) }
     const body = {
       replicaId: -1,
       isolationLevel: this.#isolationLevel,

@@ -14,7 +14,7 @@ export async function offsetAt(peer: Peer, { topic, index, name }: SoakPartition
   const { topics } = await peer.send(API_KEY.LIST_OFFSETS, {
     replicaId: -1,
     isolationLevel: 0,
-    topics: [{ name: topic, partitions: [{ partitionIndex: index, timestamp }] }],
+    topics: [{ name: topic, partitions: [{ partitionIndex: index, timestamp: BigInt(timestamp) }] }],
   })
   const { errorCode, offset } = topics[0]!.partitions[0]!
   expect(errorCode === 0, () => `${name}: ListOffsets for ${timestamp} failed with ${errorName(errorCode)}`)

@@ -13,7 +13,11 @@ export async function leaderRange(
 ): Promise<{ start: Offset; end: Offset } | ErrorCode> {
   if (link === undefined) return ErrorCode.NETWORK_EXCEPTION
   const ask = async (timestamp: number): Promise<{ offset: Offset } | ErrorCode> => {
-    const entry = { partitionIndex: partition.index, currentLeaderEpoch: partition.leaderEpoch, timestamp }
+    const entry = {
+      partitionIndex: partition.index,
+      currentLeaderEpoch: partition.leaderEpoch,
+      timestamp: BigInt(timestamp),
+    }
     const request = { replicaId: brokerId, isolationLevel: 0, topics: [{ name: partition.topic, partitions: [entry] }] }
     const { topics } = await link.listOffsets(request, listOffsetsVersion(metadataVersion))
     const answer = topics[0]?.partitions[0]

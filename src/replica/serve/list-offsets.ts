@@ -1,4 +1,5 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { Int64 } from '../../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -27,7 +28,7 @@ const DEBUGGING_REPLICA = -2
 
 interface Found {
   offset: Offset
-  timestamp: number
+  timestamp: Int64
   leaderEpoch: number
 }
 const NOTHING: Found = { offset: -1, timestamp: -1, leaderEpoch: -1 }
@@ -72,7 +73,7 @@ async function listOne(
   entry: ListOffsetsEntry,
 ): Promise<ListOffsetsResult> {
   const { timestamp } = entry
-  if (timestamp < 0 && !(request.apiVersion >= (KNOWN_SINCE[timestamp] ?? Number.POSITIVE_INFINITY))) {
+  if (timestamp < 0 && !(request.apiVersion >= (KNOWN_SINCE[Number(timestamp)] ?? Number.POSITIVE_INFINITY))) {
     return refusal(entry, ErrorCode.UNSUPPORTED_VERSION)
   }
   const partition = manager.find({ topic: entry.topic, topicId: ZERO_UUID, partition: entry.partition })

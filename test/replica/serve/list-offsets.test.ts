@@ -1,5 +1,6 @@
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { BatchField, writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { batch, batchOf, World } from '../world.ts'
 
 const DAY_MS = 86_400_000
@@ -150,4 +151,26 @@ t.test('OffsetForLeaderEpoch returns the end of an epoch', async (t) => {
   t.same(at(5), [0, 5, 2], 'an older epoch')
   t.same(at(4), [0, 4, 0], 'an epoch before the first one')
   t.same(at(5, 7), [ErrorCode.FENCED_LEADER_EPOCH, -1, -1])
+})
+
+t.test('timestamps in nanoseconds are accepted and searched exactly, also across segments', async (t) => {
+  const w = await world({
+    config: { 'message.timestamp.after.max.ms': '9223372036854775807', 'index.interval.bytes': '1' },
+  })
+  const base = 1_767_225_600_000_000_000n
+  for (const nanos of [1n, 2n, 3n, 4n, 5n, 6n]) {
+    const records = batch(['x'], { producerId: Number(nanos), producerEpoch: 0, baseSequence: 0 })
+    for (const field of [BatchField.BASE_TIMESTAMP, BatchField.MAX_TIMESTAMP])
+      records.writeBigInt64BE(base + nanos, field)
+    writeBatchCrc(records, 0, records.length)
+    t.equal((await w.produce(records)).errorCode, ErrorCode.NONE)
+    if (nanos === 3n) w.partition('t').log.roll()
+  }
+  const { log } = w.partition('t')
+  for (const offset of [0, 1, 2, 3, 5]) {
+    const timestamp = base + BigInt(offset + 1)
+    t.strictSame(await log.offsetForTimestamp(timestamp), { offset, timestamp, leaderEpoch: 0 })
+  }
+  t.equal(await log.offsetForTimestamp(base + 7n), undefined)
+  t.strictSame(await log.maxTimestamp(), { offset: 5, timestamp: base + 6n, leaderEpoch: 0 })
 })
