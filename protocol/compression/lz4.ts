@@ -3,7 +3,10 @@ import { reasonOf, undecodable } from './failures.ts'
 import { asBuffer, loadPackage } from './packages.ts'
 import { xxhash32 } from './xxhash32.ts'
 
-/** The package represents a block as 4 bytes with the decompressed size (little-endian), then the raw LZ4 block. */
+/**
+ * The package represents a block as 4 bytes with the decompressed size (little-endian), then the raw LZ4 block. For
+ * `uncompressSync` the size is an upper limit, and the function may overwrite it.
+ */
 interface Lz4Package {
   compressSync(data: Buffer): Buffer
   uncompressSync(data: Buffer): Buffer
@@ -20,6 +23,8 @@ const STORED_BLOCK = 0x80000000
 /** Each byte of a match length stands for at most 255 bytes of output; the slack covers the token before it. */
 const MAX_EXPANSION = 255
 const EXPANSION_SLACK = 64
+const MATCH_OFFSET_BYTES = 2
+const MIN_MATCH_BYTES = 4
 
 const FLAG_DICTIONARY = 0x01
 const FLAG_RESERVED = 0x02
@@ -27,13 +32,37 @@ const FLAG_CONTENT_SIZE = 0x08
 const FLAG_BLOCK_CHECKSUM = 0x10
 const FLAG_INDEPENDENT = 0x20
 
-/** The same library as in the native package, as WebAssembly. */
+/** An older release of the library in the native package, as WebAssembly. It needs the exact size of a block. */
 const FALLBACK = {
   packageName: 'lz4-wasm-nodejs',
   adapt: (wasm: Record<'compress' | 'decompress', (data: Uint8Array) => Uint8Array>): Lz4Package => ({
     compressSync: (data) => asBuffer(wasm.compress(data)),
-    uncompressSync: (data) => asBuffer(wasm.decompress(data)),
+    uncompressSync: (data) => {
+      data.writeUInt32LE(Math.min(data.readUInt32LE(), decompressedSize(data.subarray(SIZE_PREFIX_BYTES))))
+      return asBuffer(wasm.decompress(data))
+    },
   }),
+}
+
+/** Adds up the lengths of the literals and matches of a block. The decoder finds out whether the block is valid. */
+function decompressedSize(block: Buffer): number {
+  let at = 0
+  const lengthFrom = (nibble: number) => {
+    let length = nibble
+    for (let more = nibble === 15; more && at < block.length; more = block[at++] === 255) length += block[at]!
+    return length
+  }
+  let size = 0
+  while (at < block.length) {
+    const token = block[at++]!
+    const literals = lengthFrom(token >>> 4)
+    size += literals
+    at += literals
+    if (at >= block.length) break
+    at += MATCH_OFFSET_BYTES
+    size += MIN_MATCH_BYTES + lengthFrom(token & 15)
+  }
+  return size
 }
 
 const lz4Package = (): Lz4Package => loadPackage('lz4', 'lz4-napi', FALLBACK)

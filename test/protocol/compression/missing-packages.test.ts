@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { createRequire } from 'node:module'
 import t from 'tap'
 import { Codec, compress, decompress } from '../../../protocol/compression/index.ts'
@@ -22,17 +23,38 @@ t.test(
   },
 )
 
+function onlyWasm(name: string): unknown {
+  if (!name.includes('wasm')) throw new Error(`Cannot find module '${name}'`)
+  return createRequire(import.meta.url)(name)
+}
+
+t.test('in WebAssembly, snappy and lz4 read blocks of any size with short and long literals and matches', async (t) => {
+  const text = Buffer.from(Array.from({ length: 20_000 }, (_, n) => `{"order":${n ** 2 % 977}}`).join())
+  const noise = createHash('shake256', { outputLength: 600 }).digest()
+  const sizes = [0, 14, 15, 16, 19, 20, 269, 270, 271, 274, 525, 600]
+  const inputs = [
+    ...[1, 300, 65_535, 65_537, text.length].map((size) => text.subarray(0, size)),
+    ...sizes.flatMap((literals) => sizes.map((run) => Buffer.concat([noise.subarray(0, literals), Buffer.alloc(run)]))),
+  ]
+  const cases = [Codec.SNAPPY, Codec.LZ4].flatMap((codec) =>
+    inputs.map((data) => ({ codec, data, native: compress(codec, data) })),
+  )
+  t.teardown(withPackageLoader(onlyWasm))
+  const wrong = cases.filter(({ codec, data, native }) =>
+    [native, compress(codec, data)].some((compressed) => !decompress(codec, compressed).equals(data)),
+  )
+  t.equal(wrong.length, 0)
+})
+
 t.test('without the native packages, snappy and lz4 work in WebAssembly and agree with them', async (t) => {
   const data = Buffer.alloc(200_000, 'odradek')
   const codecs = [Codec.SNAPPY, Codec.LZ4]
   const native = codecs.map((codec) => compress(codec, data))
-  const putBack = withPackageLoader((name) => {
-    if (!name.includes('wasm')) throw new Error(`Cannot find module '${name}'`)
-    return createRequire(import.meta.url)(name)
-  })
+  const putBack = withPackageLoader(onlyWasm)
   t.teardown(putBack)
   const written = codecs.map((codec, index) => {
-    const damaged = Buffer.from(native[index]!).fill(0xff, 24, 40)
+    // Bytes 19 and 20 of the LZ4 frame are the offset of its first match.
+    const damaged = Buffer.from(native[index]!).fill(0xff, codec === Codec.LZ4 ? 19 : 24, 40)
     t.throws(() => decompress(codec, damaged), { code: ErrorCode.UNKNOWN_SERVER_ERROR })
     t.ok(decompress(codec, native[index]!).equals(data))
     return compress(codec, data)
