@@ -13,7 +13,7 @@ venv=$project/venv/bin
 # Brokers keep their data here, and delete it when they stop.
 data=$project/data
 mkdir "$data"
-export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_COMPILE=0 PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true
+export PIP_DISABLE_PIP_VERSION_CHECK=1 PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true
 
 # recipe PAGE FILE: writes the code block that begins with the name of the file.
 recipe() {
@@ -28,14 +28,17 @@ fails_with() {
   grep -F -- "$1" <<<"$output" || { echo "$output" && false; }
 }
 
-nothing_is_left() { ! pgrep -af "$project/.*--owned" && ! ls "$data" | grep odradek; }
+nothing_is_left() {
+  pgrep -af "$project/.*--owned"
+  [ $? = 1 ] && ! ls "$data" | grep odradek
+}
 
 # tidily COMMAND...: runs a command that must leave no broker and no data.
 tidily() { TMPDIR=$data timeout 300 "$@" && nothing_is_left; }
 
 install_wheel() {
   (cd "$repository" && node -e 'import("./scripts/wheel.js").then((m) => m.buildWheel(process.argv[1]))' "$project") &&
-    python3 -m venv venv && "$venv/pip" install -q ./*.whl -r "$here/requirements.txt"
+    python3 -m venv venv && "$venv/pip" install -q --no-compile ./*.whl -r "$here/requirements.txt"
 }
 
 ruff() { (cd "$repository" && "$venv/ruff" "$@" --config python/ruff.toml python/odradek compat/pip); }
@@ -58,7 +61,7 @@ check_python() {
   mkdir old && printf '#!/bin/sh\necho v18.20.4\n' >old/node && chmod +x old/node
   check 'without Node, the error names the extra' fails_with 'odradek[node]' env PATH="$venv" odradek --version
   check 'an old Node is named' fails_with 'old/node is 18.20.4' env PATH="$venv:$project/old" odradek --version
-  check 'the extra is installed' "$venv/pip" install -q "$(echo ./*.whl)[node]" || return
+  check 'the extra is installed' "$venv/pip" install -q --no-compile "$(echo ./*.whl)[node]" || return
   check 'the extra replaces an old Node' env PATH="$venv:$project/old" odradek --version
   recipe python.md test_orders.py
   check 'the Python recipe, without Node on the PATH' tidily env PATH="$venv" pytest -q -W error test_orders.py
@@ -91,5 +94,10 @@ cd "$project" || exit 1
 # What `npm install` gives npx.
 mkdir -p node_modules/.bin && echo '{ "private": true }' >package.json
 ln -s "$repository/bin/odradek.js" node_modules/.bin/odradek
-for language in ${*:-python go java}; do "check_$language" || [ "$failed" != 0 ] || exit 1; done
+for language in ${*:-python go java}; do
+  case $language in
+    python | go | java) "check_$language" ;;
+    *) echo "$language: the languages are python, go and java" >&2 && exit 2 ;;
+  esac
+done
 totals

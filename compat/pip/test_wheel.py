@@ -43,8 +43,10 @@ def odradek_cluster_options():
 
 def send(running, value, **config):
     producer = Producer({"bootstrap.servers": running.bootstrap_servers, "client.id": "shop", **config})
-    producer.produce("orders", value)
-    assert producer.flush(60) == 0
+    errors = []
+    producer.produce("orders", value, on_delivery=lambda error, _: errors.append(error))
+    producer.flush(60)
+    assert errors == [None]
     return producer
 
 
