@@ -71,6 +71,18 @@ module.exports = (test, fakes, load) => {
   }
   for (const when of ['import', 'start', 'use']) test(`fake timers are installed before the ${when}`, withFakes(when))
 
+  test('small zstd batches are served after one that unpacks to 40 MB', async () => {
+    const broker = await load().startBroker({ topics: { packed: 1 } })
+    try {
+      const produce = [PROGRAM, 'produce', 'packed', '--codec', 'zstd', '-b', broker.bootstrapServers]
+      for (const value of ['x'.repeat(40_000_000), 'small']) await node(produce, `${value}\n`)
+      const messages = await broker.messages('packed')
+      assert.equal(messages.map(({ value }) => value.length).join(), '40000000,5')
+    } finally {
+      await broker.stop()
+    }
+  })
+
   test('every option of startBroker is tested', async () => {
     const { message } = await load()
       .startBroker({ 'an option that does not exist': true })
