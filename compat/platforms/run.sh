@@ -51,7 +51,7 @@ part_image() {
   b() { buildah --root "$home/store" --runroot "$home/state" --storage-driver overlay "$@"; }
   container=$(b from scratch) && b add "$container" "$base" / && b add "$container" "$tools/node-22" /usr/local &&
     b add "$container" /etc/ssl/certs/ca-certificates.crt /ca.pem &&
-    b config --env PATH=/usr/local/bin:/usr/bin:/bin --env NODE_EXTRA_CA_CERTS=/ca.pem "$container" &&
+    b config --env PATH=/usr/local/bin:/usr/bin:/bin --env NODE_EXTRA_CA_CERTS=/ca.pem --env OPENSSL_CONF=/dev/null "$container" &&
     b commit --rm "$container" node:22-bookworm-slim &&
     b bud --pull-never --isolation chroot --format docker -t odradek "$repository" || return
   root=$(b mount "$(b from --pull-never odradek)") && echo '127.0.0.1 localhost' >"$root/etc/hosts"

@@ -110,6 +110,7 @@ function namespaceOfPids(): string {
 }
 
 function procFile(file: string): string {
+  if (process.platform !== 'linux') return ''
   try {
     return fs.readFileSync(file, 'utf8')
   } catch {
