@@ -123,11 +123,13 @@ export class LeaderState {
 
   /** Proposes to add a follower to the ISR, if it qualifies and no other change is pending. */
   proposeExpansion(brokerId: number): IsrProposal | undefined {
-    const { isr, highWatermark, epochStartOffset } = this.#partition
+    const { isr, highWatermark, epochStartOffset, log } = this.#partition
     const remote = this.#remotes.get(brokerId)
     if (this.#proposal !== undefined || remote === undefined) return undefined
     if (isr.includes(brokerId) || !this.#isEligible(remote)) return undefined
     if (!hasCommitted(remote, highWatermark, epochStartOffset)) return undefined
+    // As leader it would serve records that were deleted while it was away.
+    if (remote.logStartOffset >= 0 && remote.logStartOffset < log.logStartOffset) return undefined
     return this.#propose('expand', [...isr, brokerId])
   }
 

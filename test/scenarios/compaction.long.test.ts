@@ -76,3 +76,16 @@ t.test('a replica that was away for less than delete.retention.ms keeps its log'
   await c.allInSync()
   t.equal(c.replica(3).truncations, 0)
 })
+
+t.test('a replica that was away during DeleteRecords has deleted the records when it joins the ISR', async (t) => {
+  const c = await scenario(t, { controllers: 1, config: { 'replica.fetch.wait.max.ms': '5000' } })
+  await c.outcome(c.produce(1, ['a', 'b']))
+  await c.stop(3)
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
+  await c.ask(1, API_KEY.DELETE_RECORDS, { topics, timeoutMs: 30_000 })
+  // The leader's answers arrive late, so that the controller could decide before them.
+  c.world.extraLatencyMs.set('n1 n3', 500)
+  await c.boot(3)
+  await c.until(() => c.partition().isr.includes(3), 'broker 3 is in the ISR')
+  t.equal(c.replica(3).log.logStartOffset, 2)
+})
