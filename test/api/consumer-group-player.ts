@@ -244,7 +244,7 @@ function partitionsOf(text = ''): { topic: string; partitions: number[] }[] {
 }
 
 /** Returns a subscription or an assignment of a classic consumer, in version 1. */
-export function embedded<M extends AnyMessage>(message: M, value: M['Input']): Buffer {
+function embedded<M extends AnyMessage>(message: M, value: M['Input']): Buffer {
   const writer = new Writer()
   writer.int16(1)
   message.encode(writer, 1, value)

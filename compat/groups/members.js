@@ -1,0 +1,82 @@
+// Runs members of the group `readers`, which read the topic `events` until their standard input ends. They print
+//   got PARTITION MS, gave PARTITION MS   when they begin and cease to own a partition, by the wall clock
+//   read VALUE                            for each record
+import assert from 'node:assert/strict'
+import { delimiter } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { Program } from '../../dist/test/node/broker-process.js'
+
+const path = (name) => fileURLToPath(new URL(name, import.meta.url))
+const CLASSES = [`${process.env.APACHE_KAFKA_JARS}/*`, path('target/classes')].join(delimiter)
+const JAVA_OPTIONS = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
+const java = (protocol) => (servers) => ['java', ...JAVA_OPTIONS, '-cp', CLASSES, 'Member', servers, protocol]
+const COMMANDS = {
+  'classic java': java('classic'),
+  java: java('consumer'),
+  librdkafka: (servers) => [path('target/python/bin/python'), path('member.py'), servers],
+  'franz-go': (servers) => [path('target/member'), servers],
+  platformatic: (servers) => [process.execPath, path('../platformatic/group-member.js'), servers],
+}
+
+export class Members {
+  #servers
+  #all = []
+
+  constructor(bootstrap) {
+    this.#servers = bootstrap.join()
+  }
+
+  /** Starts a member, and returns a function that makes it leave. */
+  start(client) {
+    const program = new Program({ command: COMMANDS[client](this.#servers) })
+    this.#all.push({ client, program })
+    return () => {
+      program.child.stdin.end()
+      return program.exited
+    }
+  }
+
+  /** Returns the values that any member has read. */
+  values() {
+    return new Set(this.#lines('read').map(({ words }) => words[1]))
+  }
+
+  /** Returns the clients that have read a record. */
+  readers() {
+    return new Set(this.#lines('read').map(({ member }) => member.client))
+  }
+
+  /** Fails if a member got a partition before its last owner gave it up. Returns how often members got one. */
+  checkOwners() {
+    const byTime = (one, other) => one.words[2] - other.words[2]
+    const owners = new Map()
+    // Within one millisecond giving up comes first.
+    const events = [...this.#lines('gave'), ...this.#lines('got')].sort(byTime)
+    for (const { member, words } of events) {
+      const [event, partition] = words
+      const owner = owners.get(partition) ?? member
+      if (event === 'got') {
+        assert(owner === member, `${member.client} got partition ${partition} while ${owner.client} had it`)
+        owners.set(partition, member)
+      } else if (owner === member) owners.delete(partition)
+    }
+    return this.#lines('got').length
+  }
+
+  describe() {
+    return this.#all.map(({ client, program }) => `${client}: ${program.stderr.slice(-1000)}`).join('\n')
+  }
+
+  async kill() {
+    await Promise.all(this.#all.map(({ program }) => program.kill()))
+  }
+
+  #lines(event) {
+    return this.#all.flatMap((member) =>
+      member.program.stdout
+        .split('\n')
+        .slice(0, -1)
+        .flatMap((line) => (line.startsWith(`${event} `) ? { member, words: line.split(' ') } : [])),
+    )
+  }
+}

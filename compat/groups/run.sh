@@ -1,0 +1,19 @@
+#!/bin/bash
+# Consumer groups of KIP-848 with the Java client, librdkafka, franz-go and @platformatic/kafka, while their coordinator
+# is killed, or moves to Apache Kafka and back. Arguments choose the scenarios whose name contains one of them.
+# Needs a JDK of 17 or newer, Maven, Go and Python, which download the clients at the first run.
+set -euo pipefail
+cd "$(dirname "$0")"
+command -v go >/dev/null || { echo 'go is not installed (Debian: apt-get install golang)' >&2; exit 1; }
+(cd ../apache && source ../lib/jars.sh && download_jars target/jars)
+(cd ../platformatic && source ../lib/install.sh)
+export APACHE_KAFKA_JARS=$PWD/../apache/target/jars
+javac -cp "$APACHE_KAFKA_JARS/*" -d target/classes Member.java
+go build -o target/member .
+if [ ! -e target/python/.complete ] || [ ../python/requirements.txt -nt target/python/.complete ]; then
+  python3 -m venv --clear target/python
+  target/python/bin/pip install --quiet --disable-pip-version-check --only-binary :all: \
+    "$(grep '^confluent-kafka==' ../python/requirements.txt)"
+  touch target/python/.complete
+fi
+node scenarios.js "$@"

@@ -1,0 +1,175 @@
+// After each step a scenario waits until the group is stable, writes to each partition, and waits until all records have
+// been read. At its end it checks that no partition ever had two owners.
+import assert from 'node:assert/strict'
+import { API_KEY } from '../../dist/protocol/api/index.js'
+import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
+import { programsOf } from '../../dist/test/soak/apache-kafka.js'
+import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
+import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
+import { eventually, run, scenario } from '../lib/runner.js'
+import { Members } from './members.js'
+
+const PARTITIONS = 6
+const OFFSETS = '__consumer_offsets'
+const STEP_MS = 60_000
+const CONFIG = {
+  ...SOAK_TIMES,
+  'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+  'group.initial.rebalance.delay.ms': '0',
+  // librdkafka gives up a heartbeat that takes longer than the interval.
+  'group.consumer.heartbeat.interval.ms': '1500',
+  'group.consumer.min.heartbeat.interval.ms': '1500',
+  'offsets.topic.num.partitions': '1',
+}
+
+class Group {
+  #written = []
+
+  constructor(nodes) {
+    this.nodes = nodes
+    this.cluster = new ClusterClient(nodes)
+    this.members = new Members(nodes.bootstrap)
+  }
+
+  /** Waits for a stable group of this type and size whose members read. Returns what its coordinator says. */
+  async settle(type, size) {
+    let seen
+    const isSettled = async () => {
+      seen = await this.#describe(type)
+      return seen.groupState === 'Stable' && seen.members.length === size
+    }
+    await eventually(() => `no stable ${type} group of ${size}: ${JSON.stringify(seen)}`, isSettled, STEP_MS)
+    for (let index = 0; index < PARTITIONS; index++) await eventually('a write', () => this.#write(index), STEP_MS)
+    const unread = () => [...new Set(this.#written)].filter((value) => !this.members.values().has(value))
+    await eventually(
+      () => `not read: ${unread()}`,
+      () => unread().length === 0,
+      STEP_MS,
+    )
+    return seen
+  }
+
+  async #describe(type) {
+    const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
+    const { groups } = await (type === 'classic'
+      ? peer.send(API_KEY.DESCRIBE_GROUPS, { groups: ['readers'] })
+      : peer.send(API_KEY.CONSUMER_GROUP_DESCRIBE, { groupIds: ['readers'], includeAuthorizedOperations: false }))
+    return groups[0]
+  }
+
+  async #write(index) {
+    const value = `${index}/${this.#written.length}`
+    const { leader } = await this.cluster.partition('events', index)
+    const { errorCode } = await this.cluster.produce(leader, 'events', index, [value])
+    return errorCode === 0 && this.#written.push(value)
+  }
+
+  /** Kills the coordinator, runs `meanwhile`, and starts the node again. */
+  async withoutCoordinator(meanwhile) {
+    const node = this.nodes.node((await this.cluster.partition(OFFSETS)).leader)
+    await node.kill()
+    await meanwhile()
+    await node.start()
+    await this.cluster.waitForIsr(null)
+  }
+
+  async moveCoordinator(nodeId) {
+    await this.cluster.waitForIsr(null)
+    const replicas = [nodeId, ...this.nodes.all.map(({ id }) => id).filter((id) => id !== nodeId)]
+    const topics = [{ name: OFFSETS, partitions: [{ partitionIndex: 0, replicas }] }]
+    await this.cluster.any((peer) => peer.send(API_KEY.ALTER_PARTITION_REASSIGNMENTS, { topics }))
+    await eventually(`node ${nodeId} coordinates`, async () => {
+      const topicPartitions = [{ topic: OFFSETS, partitions: [0] }]
+      await this.cluster.any((peer) => peer.send(API_KEY.ELECT_LEADERS, { electionType: 0, topicPartitions }))
+      return (await this.cluster.partition(OFFSETS)).leader === nodeId
+    })
+  }
+}
+
+function groupScenario(name, options, steps) {
+  const body = async ({ note }) => {
+    const size = options.roles.length
+    const config = { ...CONFIG, 'offsets.topic.replication.factor': String(size) }
+    const nodes = await Nodes.start({ random: new SeededRandom(process.pid), config, ...options })
+    const group = new Group(nodes)
+    try {
+      await group.cluster.createTopic('events', PARTITIONS, size)
+      await steps(group)
+      note(`members got ${group.members.checkOwners()} partitions, and read ${group.members.values().size} records`)
+      await group.cluster.close()
+    } catch (error) {
+      note(`${group.members.describe()}\n${nodes.describe()}`)
+      throw error
+    } finally {
+      await group.members.kill()
+      nodes.end()
+    }
+    nodes.remove()
+  }
+  scenario(name, body, { deadlineMs: 300_000 })
+}
+
+groupScenario(
+  'Java consumers change over and back while coordinators are killed',
+  { roles: COMBINED },
+  async (group) => {
+    group.members.start('classic java')
+    const stopClassic = group.members.start('classic java')
+    await group.settle('classic', 2)
+    const stopNew = group.members.start('java')
+    await group.settle('consumer', 3)
+    await group.withoutCoordinator(() => group.settle('consumer', 3))
+    await stopClassic()
+    await group.settle('consumer', 2)
+    await stopNew()
+    await group.settle('classic', 1)
+    await group.withoutCoordinator(() => group.settle('classic', 1))
+  },
+)
+
+groupScenario(
+  'librdkafka and franz-go outlast their coordinator, and share with platformatic',
+  { roles: COMBINED },
+  async (group) => {
+    const stopFirst = group.members.start('librdkafka')
+    group.members.start('franz-go')
+    await group.settle('consumer', 2)
+    await group.withoutCoordinator(() => group.settle('consumer', 2))
+    // @platformatic/kafka 1.35.0 ends with a TypeError when its coordinator leaves the cluster, so it joins afterwards.
+    group.members.start('platformatic')
+    const { members } = await group.settle('consumer', 3)
+    assert(
+      members.every(({ memberType }) => memberType === 1),
+      'all members use the consumer protocol',
+    )
+    await stopFirst()
+    await group.settle('consumer', 2)
+    assert.equal(group.members.readers().size, 3)
+  },
+)
+
+const [ODRADEK, APACHE] = [1, 2]
+const MIXED = { roles: [['broker', 'controller'], ['broker']], program: programsOf([APACHE]) }
+
+groupScenario('a group moves to Apache Kafka and back without a rebalance', MIXED, async (group) => {
+  const stateOf = ({ groupEpoch, members }) => ({
+    groupEpoch,
+    members: members.map((member) => JSON.stringify(member)).sort(),
+  })
+  const moves = async (nodeId, size) => {
+    const before = await group.settle('consumer', size)
+    await group.moveCoordinator(nodeId)
+    assert.deepEqual(stateOf(await group.settle('consumer', size)), stateOf(before))
+  }
+  await group.cluster.any((peer) => peer.send(API_KEY.FIND_COORDINATOR, { coordinatorKeys: ['readers'] }))
+  await group.moveCoordinator(ODRADEK)
+  group.members.start('librdkafka')
+  group.members.start('classic java')
+  await moves(APACHE, 2)
+  const stopThird = group.members.start('franz-go')
+  await moves(ODRADEK, 3)
+  await stopThird()
+  await moves(APACHE, 2)
+})
+
+await run('groups', { ownNodes: true })
