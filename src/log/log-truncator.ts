@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { Slices } from '../base/slices.ts'
 import { runFilesSync } from './disk-reader.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
 import type { Flusher } from './flusher.ts'
@@ -13,6 +14,8 @@ export class LogTruncator {
   readonly #roller: Roller
   readonly #flusher: Flusher
   readonly #onRecoveryPointLowered: () => void
+  /** Retired segments whose `file.delete.delay.ms` is over. */
+  readonly #removable: Segment[] = []
 
   constructor(log: LogState, roller: Roller, flusher: Flusher, onRecoveryPointLowered: () => void) {
     this.#log = log
@@ -145,9 +148,21 @@ export class LogTruncator {
     for (const segment of segments) segment.closeFile()
     for (const segment of segments) {
       segment.markDeleted()
-      environment.timers.after(config['file.delete.delay.ms'], () => this.#removeMarked(segment))
+      environment.timers.after(config['file.delete.delay.ms'], () => {
+        if (this.#removable.push(segment) === 1) environment.timers.soon(() => void this.#removeInSlices())
+      })
     }
     this.#flusher.namesChanged()
+  }
+
+  /** The delays of thousands of segments can end in the same turn of the event loop. */
+  async #removeInSlices(): Promise<void> {
+    const slices = new Slices(this.#log.environment)
+    for (const segment of this.#removable) {
+      if (slices.isOver) await slices.pause()
+      this.#removeMarked(segment)
+    }
+    this.#removable.length = 0
   }
 
   #removeMarked(segment: Segment): void {
