@@ -41,3 +41,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
       - run: npm publish ./dist/release/*.tgz
+      - run: mkdir dist/pypi && cp dist/release/*.whl dist/pypi
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          packages-dir: dist/pypi
