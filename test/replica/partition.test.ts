@@ -17,6 +17,7 @@ class StubLog {
   highWatermark = 0
   gapOffset: number | undefined
   epochs: [number, number][] = []
+  compaction = {}
 
   acceptGap(): void {
     this.gapOffset = undefined

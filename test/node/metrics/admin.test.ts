@@ -42,7 +42,7 @@ t.test('odradek.admin.listener takes host:port or a port', async (t) => {
   t.same(parseAdminListener('9404'), { host: '127.0.0.1', port: 9404 })
   t.same(parseAdminListener('http://0.0.0.0:9404/'), { host: '0.0.0.0', port: 9404 })
   t.same(parseAdminListener('[::1]:0'), { host: '::1', port: 0 })
-  for (const wrong of ['', 'host', 'host:port', '70000', 'a:b:1', 'https://a:1'])
+  for (const wrong of ['', 'host', 'host:port', '70000', 'a:b:1', 'ftp://a:1'])
     t.equal(parseAdminListener(wrong), undefined)
   t.throws(() => setUp({ flags: { 'odradek.admin.listener': 'nowhere' } }), {
     message: /odradek\.admin\.listener=nowhere/,
