@@ -550,7 +550,11 @@ class MemoryFile implements DiskFile {
 
 /** Returns the path with slashes as separators and none at the end; the root is the empty string. */
 function normal(path: string): string {
-  return path.replaceAll('\\', '/').replace(/\/+$/, '')
+  // On Windows `path.resolve` adds a drive letter.
+  return path
+    .replace(/^[A-Z]:/i, '')
+    .replaceAll('\\', '/')
+    .replace(/\/+$/, '')
 }
 
 function parentOf(name: string): string {
