@@ -8,6 +8,7 @@ import { LogManager, type LogManagerOptions } from '../../src/log/log-manager.ts
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
+import { withoutUnixPaths } from '../platform.ts'
 import { batch, configWith, NOW_MS, TOPIC_ID } from './world.ts'
 
 class World {
@@ -388,6 +389,7 @@ t.test('another topic id is rejected', async (t) => {
 
 t.test(
   'a new log goes to the preferred directory or the one with the fewest logs, never to a cordoned one',
+  { skip: withoutUnixPaths },
   async (t) => {
     const w = new World()
     const manager = await w.open({ dirs: ['/a', '/b', '/c'], keys: { 'cordoned.log.dirs': ['/c'] } })
@@ -410,34 +412,38 @@ t.test('a partition in two directories is rejected', async (t) => {
   await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two logs: .*a.t-0 and .*b.t-0/ })
 })
 
-t.test('a failed directory goes offline with its logs, and the other stays online', async (t) => {
-  const w = new World()
-  const manager = await w.open({ dirs: ['/a', '/b'] })
-  const [one, two, three] = [0, 1, 2].map((i) => create(manager, 't', i))
-  const failed: string[] = []
-  manager.onDirFailure((dir) => failed.push(dir))
-  append(one!)
-  w.disk.hook = ({ path, kind }) =>
-    path.startsWith('/a/t-0') && kind === 'write' ? new DiskError('EIO', 'broken') : undefined
-  t.throws(() => append(one!), { name: 'DiskError', code: 'EIO' })
-  w.disk.hook = undefined
-  t.same(failed, ['/a'])
-  t.throws(() => append(one!), { code: 56 })
-  t.throws(() => append(three!), { code: 56 })
-  t.throws(() => manager.getOrCreate('t', 0, TOPIC_ID, configWith()), { code: 'EIO' })
-  append(two!)
-  t.equal(create(manager, 'new').dir, '/b/new-0')
-  t.same(
-    manager.dirs.map(({ isOnline }) => isOnline),
-    [false, true],
-  )
-  await manager.shutdown()
-  t.notOk(w.names('/a').includes('.kafka_cleanshutdown'), 'no clean shutdown marker')
-  t.ok(w.names('/b').includes('.kafka_cleanshutdown'))
-  t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, 1, 'no acknowledged record is lost')
-})
+t.test(
+  'a failed directory goes offline with its logs, and the other stays online',
+  { skip: withoutUnixPaths },
+  async (t) => {
+    const w = new World()
+    const manager = await w.open({ dirs: ['/a', '/b'] })
+    const [one, two, three] = [0, 1, 2].map((i) => create(manager, 't', i))
+    const failed: string[] = []
+    manager.onDirFailure((dir) => failed.push(dir))
+    append(one!)
+    w.disk.hook = ({ path, kind }) =>
+      path.startsWith('/a/t-0') && kind === 'write' ? new DiskError('EIO', 'broken') : undefined
+    t.throws(() => append(one!), { name: 'DiskError', code: 'EIO' })
+    w.disk.hook = undefined
+    t.same(failed, ['/a'])
+    t.throws(() => append(one!), { code: 56 })
+    t.throws(() => append(three!), { code: 56 })
+    t.throws(() => manager.getOrCreate('t', 0, TOPIC_ID, configWith()), { code: 'EIO' })
+    append(two!)
+    t.equal(create(manager, 'new').dir, '/b/new-0')
+    t.same(
+      manager.dirs.map(({ isOnline }) => isOnline),
+      [false, true],
+    )
+    await manager.shutdown()
+    t.notOk(w.names('/a').includes('.kafka_cleanshutdown'), 'no clean shutdown marker')
+    t.ok(w.names('/b').includes('.kafka_cleanshutdown'))
+    t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, 1, 'no acknowledged record is lost')
+  },
+)
 
-t.test('a failure reported twice takes the directory offline once', async (t) => {
+t.test('a failure reported twice takes the directory offline once', { skip: withoutUnixPaths }, async (t) => {
   const w = new World()
   const manager = await w.open()
   const log = create(manager, 't')
@@ -505,7 +511,7 @@ t.test('a damaged meta.properties takes only its own directory offline', async (
   await t.rejects(w.open({ dirs: [dir] }), { name: 'DiskError', message: /is damaged: / })
 })
 
-t.test('a log can be moved to another directory', async (t) => {
+t.test('a log can be moved to another directory', { skip: withoutUnixPaths }, async (t) => {
   const w = new World()
   const dirs = ['/a', '/b']
   const manager = await w.open({ dirs })
@@ -539,24 +545,28 @@ t.test('a log can be moved to another directory', async (t) => {
   t.equal(last.future('t', 0), undefined)
 })
 
-t.test('an interrupted move is completed if the cluster has the replica there', async (t) => {
-  for (const isAssignedDirectory of [true, false]) {
-    const w = new World()
-    const manager = await w.open({ dirs: ['/a', '/b'] })
-    manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')
-    append(manager.future('t', 0)!, 3)
-    manager.abandon()
-    w.disk.removeTree('/a/t-0')
-    const next = await w.open({ dirs: ['/a', '/b'] })
-    await next.promoteFutures(
-      (log, dirId) => isAssignedDirectory && log.topicId === TOPIC_ID && dirId === next.dirs[1]!.id,
-    )
-    t.equal(next.get('t', 0)?.dir, isAssignedDirectory ? '/b/t-0' : undefined)
-    t.equal(next.future('t', 0)?.logEndOffset, isAssignedDirectory ? undefined : 3)
-  }
-})
+t.test(
+  'an interrupted move is completed if the cluster has the replica there',
+  { skip: withoutUnixPaths },
+  async (t) => {
+    for (const isAssignedDirectory of [true, false]) {
+      const w = new World()
+      const manager = await w.open({ dirs: ['/a', '/b'] })
+      manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')
+      append(manager.future('t', 0)!, 3)
+      manager.abandon()
+      w.disk.removeTree('/a/t-0')
+      const next = await w.open({ dirs: ['/a', '/b'] })
+      await next.promoteFutures(
+        (log, dirId) => isAssignedDirectory && log.topicId === TOPIC_ID && dirId === next.dirs[1]!.id,
+      )
+      t.equal(next.get('t', 0)?.dir, isAssignedDirectory ? '/b/t-0' : undefined)
+      t.equal(next.future('t', 0)?.logEndOffset, isAssignedDirectory ? undefined : 3)
+    }
+  },
+)
 
-t.test('two future logs, or two logs of one partition, are rejected', async (t) => {
+t.test('two future logs, or two logs of one partition, are rejected', { skip: withoutUnixPaths }, async (t) => {
   for (const suffix of [`.${'0'.repeat(32)}-future`, '']) {
     const w = new World()
     await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
@@ -568,30 +578,34 @@ t.test('two future logs, or two logs of one partition, are rejected', async (t) 
   }
 })
 
-t.test('of two logs of one partition, the one in the directory known to the cluster stays', async (t) => {
-  for (const home of [0, 1]) {
-    const w = new World()
-    const first = await w.open({ dirs: ['/a', '/b'] })
-    append(create(first, 't', 0, first.dirs[0]!.id), 3)
-    await first.shutdown()
-    w.disk.rename('/a/t-0', '/t-0')
-    const second = await w.open({ dirs: ['/a', '/b'] })
-    append(create(second, 't', 0, second.dirs[1]!.id), 5)
-    await second.shutdown()
-    w.disk.rename('/t-0', '/a/t-0')
+t.test(
+  'of two logs of one partition, the one in the directory known to the cluster stays',
+  { skip: withoutUnixPaths },
+  async (t) => {
+    for (const home of [0, 1]) {
+      const w = new World()
+      const first = await w.open({ dirs: ['/a', '/b'] })
+      append(create(first, 't', 0, first.dirs[0]!.id), 3)
+      await first.shutdown()
+      w.disk.rename('/a/t-0', '/t-0')
+      const second = await w.open({ dirs: ['/a', '/b'] })
+      append(create(second, 't', 0, second.dirs[1]!.id), 5)
+      await second.shutdown()
+      w.disk.rename('/t-0', '/a/t-0')
 
-    const both = await w.open({ dirs: ['/a', '/b'] })
-    t.throws(() => both.resolveDuplicates(() => 1), {
-      name: 'LogDirError',
-      message: /t-0 has two logs: \/a.* and \/b/,
-    })
-    both.resolveDuplicates((_, dirId) => (dirId === both.dirs[home]!.id ? 2 : 1))
-    t.match(both.get('t', 0), { dir: ['/a/t-0', '/b/t-0'][home], logEndOffset: [3, 5][home] })
-    t.match(w.names(['/b', '/a'][home]!).join(), /t-0\.[0-9a-f]{32}-stray/, 'renamed, not deleted')
-    await both.shutdown()
-    t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, [3, 5][home])
-  }
-})
+      const both = await w.open({ dirs: ['/a', '/b'] })
+      t.throws(() => both.resolveDuplicates(() => 1), {
+        name: 'LogDirError',
+        message: /t-0 has two logs: \/a.* and \/b/,
+      })
+      both.resolveDuplicates((_, dirId) => (dirId === both.dirs[home]!.id ? 2 : 1))
+      t.match(both.get('t', 0), { dir: ['/a/t-0', '/b/t-0'][home], logEndOffset: [3, 5][home] })
+      t.match(w.names(['/b', '/a'][home]!).join(), /t-0\.[0-9a-f]{32}-stray/, 'renamed, not deleted')
+      await both.shutdown()
+      t.equal((await w.open({ dirs: ['/a', '/b'] })).get('t', 0)?.logEndOffset, [3, 5][home])
+    }
+  },
+)
 
 t.test('future logs that are not assigned to this broker are renamed to -stray', async (t) => {
   const w = new World()
