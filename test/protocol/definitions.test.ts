@@ -165,8 +165,8 @@ const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField
 /** Returns the default of a field in Apache Kafka, in the form of our definitions. */
 function factDefault(field: FactField, spec: FieldSpec): unknown {
   const { default: value } = field
-  // Only the text makes null the default. That matters for a tagged field, which is left out if it has its default.
-  if (value === 'null' || (value === null && spec.tag === undefined)) return null
+  // For a struct only the text makes null the default. That matters for a tagged one, which is left out if it has its default.
+  if (value === 'null' || (value === null && (spec.tag === undefined || spec.type.kind !== 'struct'))) return null
   switch (spec.type.kind) {
     case 'array':
       return []

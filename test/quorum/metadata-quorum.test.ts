@@ -129,7 +129,7 @@ t.test('an empty directory gets the same files as with Apache Kafka 4.3', async 
       epoch: 1,
       types: [
         'BeginTransactionRecord',
-        ...new Array(3).fill('FeatureLevelRecord'),
+        ...new Array(4).fill('FeatureLevelRecord'),
         'ConfigRecord',
         'EndTransactionRecord',
       ],
