@@ -16,6 +16,7 @@ import { LogManager } from '../src/log/log-manager.ts'
 import { topicConfig } from '../src/log/topic-config.ts'
 import type { Settings } from './main.ts'
 import { median, round } from './numbers.ts'
+import { topicBesideGroupsMs } from './topic-beside-groups.ts'
 
 interface GrowthCase {
   readonly n: number
@@ -34,6 +35,7 @@ const CASES: Record<string, GrowthCase> = {
     measure: (n) => withLog(n, (_, logs) => longestStallMs(() => logs.cleaner.removeOldSegments())),
   },
   rollWithProducers: { n: 100_000, limit: { stallMs: 100 }, measure: (n) => withLog(1, (log) => rollWith(log, n)) },
+  topicBesideGroups: { n: 10_000, limit: { ratio: 2 }, measure: topicBesideGroupsMs },
 }
 
 /** Measures work whose cost must not depend on what else exists, at a size N and at 10 N. */
