@@ -118,6 +118,12 @@ export class SharedNode {
     if (code !== 0 && code !== 143) throw new Error(`exited with ${code ?? signal} after SIGTERM:\n${this.recentLog()}`)
   }
 
+  async kill() {
+    const child = this.#child
+    this.#child = undefined
+    if (child?.kill('SIGKILL')) await new Promise((resolve) => child.once('exit', resolve))
+  }
+
   /** Writes data of every kind that the running program supports, see Cluster.java. */
   fill(round) {
     return java('Cluster', 'fill', this.bootstrap, round, ...this.#program.fills)
@@ -169,7 +175,7 @@ function run([command, ...args]) {
   })
 }
 
-async function freePorts(count) {
+export async function freePorts(count) {
   const servers = await Promise.all(
     Array.from({ length: count }, () => {
       const server = createServer()

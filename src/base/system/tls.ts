@@ -20,7 +20,7 @@ import { systemTimers } from './time.ts'
 /** First byte of a record with handshake messages. */
 const HANDSHAKE_RECORD = 0x16
 const ALERT = { certificateUnknown: 46, internalError: 80 } as const
-/** A handshake takes a millisecond of this thread, so a crowd of new clients takes turns with the established ones. */
+/** A handshake takes milliseconds of this thread, so a crowd of new clients takes turns with the established ones. */
 const HANDSHAKES_A_TURN = 2
 
 const contexts = new WeakMap<TlsContext, tls.SecureContext>()

@@ -42,7 +42,7 @@ const [DNS_NAME, IP_ADDRESS] = [TAG.IMPLICIT + 2, TAG.IMPLICIT + 7]
 const sequence = (...parts: Buffer[]) => der(TAG.SEQUENCE, ...parts)
 
 /**
- * Makes a P-256 key and a certificate for it (RFC 5280), for local work and tests. Takes a millisecond, where the
+ * Makes a P-256 key and a certificate for it (RFC 5280), for local work and tests. Takes milliseconds, where the
  * libraries for this take half a second, which each test would pay.
  * @param issuer a CA that this function has made. Without one the certificate is self-signed.
  */

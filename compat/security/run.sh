@@ -1,0 +1,11 @@
+#!/bin/bash
+# Runs kafkajs, kcat, the Java client and franz-go on SSL and SASL_SSL, against Apache Kafka 4.4.0 and Odradek with the
+# same files. Needs kcat, Go, a JDK of 17 or newer, and Maven.
+set -euo pipefail
+cd "$(dirname "$0")/../apache"
+source ../lib/jars.sh
+download_jars target/jars
+javac -cp 'target/jars/*' -d target/classes ../security/Login.java
+cd ../security
+(cd ../go && go build -o target/login ./login)
+exec node clients.js
