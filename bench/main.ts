@@ -10,9 +10,10 @@ import { table } from './numbers.ts'
 import { reset } from './reset.ts'
 import { start } from './start.ts'
 import { fetch, produce } from './throughput.ts'
+import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|growth|transactions|cores|cost|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|growth|transactions|cores|tls-crowd|cost|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
@@ -53,7 +54,7 @@ export interface Settings {
 
 /** What needs nothing but this repository. */
 const OWN = { start, produce, fetch, latency, background, reset, growth }
-const VERBS = { ...OWN, transactions, cores, cost, guard, compare }
+const VERBS = { ...OWN, transactions, cores, 'tls-crowd': tlsCrowd, cost, guard, compare }
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({
