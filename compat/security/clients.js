@@ -62,7 +62,12 @@ function javaProperties({ server, ca: trusted, identity, user, password, jwt, is
   const lines = [
     `bootstrap.servers=${server}`,
     `security.protocol=${user || jwt ? 'SASL_SSL' : 'SSL'}`,
-    ['ssl.truststore.type=PEM', `ssl.truststore.location=${trusted}`, 'enable.idempotence=false', 'max.block.ms=30000'],
+    [
+      'ssl.truststore.type=PEM',
+      `ssl.truststore.location=${trusted}`,
+      'enable.idempotence=false',
+      'max.block.ms=120000',
+    ],
     identity ? ['ssl.keystore.type=PEM', `ssl.keystore.location=${identity}`] : [],
     user ? ['sasl.mechanism=SCRAM-SHA-256', `sasl.jaas.config=${SECURITY}.scram.${scram}`] : [],
     jwt ? ['sasl.mechanism=OAUTHBEARER', `sasl.jaas.config=${SECURITY}.oauthbearer.${oauth}`] : [],
