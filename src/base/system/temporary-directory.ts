@@ -9,6 +9,8 @@ const PREFIX = 'odradek-'
 const MARKER = '.odradek-temporary'
 /** Delay of the removal of abandoned directories, so that it does not slow down the start. */
 const REMOVAL_DELAY_MS = 1000
+/** Once the lock is released, another process may create the marker again while it checks the directory. */
+const REMOVAL = { recursive: true, force: true, maxRetries: 5 }
 
 const locks = new Map<string, { release(): void }>()
 let isFirst = true
@@ -28,14 +30,14 @@ export function makeTemporaryDirectory(): string {
 export async function removeTemporaryDirectory(dir: string): Promise<void> {
   locks.get(dir)?.release()
   locks.delete(dir)
-  await rm(dir, { recursive: true, force: true })
+  await rm(dir, REMOVAL)
 }
 
 function removeAll(): void {
   for (const [dir, lock] of locks) {
     lock.release()
     try {
-      rmSync(dir, { recursive: true, force: true })
+      rmSync(dir, REMOVAL)
     } catch (error) {
       process.stderr.write(`odradek: ${dir} could not be removed: ${(error as Error).message}\n`)
     }
