@@ -107,9 +107,14 @@ function readJks(bytes: Buffer, { kind, password, keyPassword }: StoreAccess): S
   return { keys, certificates: stored.map(({ value }) => new X509Certificate(value)) }
 }
 
+/** Attribute with which keytool marks a certificate that was imported as trusted. */
+const JAVA_TRUSTED_OID = '2.16.840.1.113894.746875.1.1'
+
 /** Node's own `pfx` reads neither trust stores nor those of Java 8, and does not show the certificates. */
 function readPkcs12(bytes: Buffer, { kind, password }: StoreAccess): StoreContent {
   const { asn1, pkcs12, pki } = createRequire(import.meta.url)('node-forge') as typeof Forge
+  // The library keeps only the attributes that it has a name for.
+  pki.oids[JAVA_TRUSTED_OID] = 'trustedKeyUsage'
   let bags: Forge.pkcs12.Bag[]
   try {
     const store = pkcs12.pkcs12FromAsn1(asn1.fromDer(bytes.toString('latin1')), password ?? '')
@@ -120,6 +125,9 @@ function readPkcs12(bytes: Buffer, { kind, password }: StoreAccess): StoreConten
   const encoded = (value: Forge.asn1.Asn1) => Buffer.from(asn1.toDer(value).getBytes(), 'latin1')
   const keys: KeyObject[] = []
   const certificates: X509Certificate[] = []
+  // Java trusts the certificate of a key, and not its issuers.
+  if (kind === 'truststore' && bags.some(({ type }) => type !== pki.oids.certBag))
+    bags = bags.filter(({ attributes }) => attributes.localKeyId || attributes.trustedKeyUsage)
   // The library decodes what is RSA, and leaves all else as `asn1`.
   for (const bag of bags) {
     if (bag.type === pki.oids.certBag) {

@@ -34,6 +34,12 @@ t.test('stores of keytool are known by their bytes, and a subject reads as in Ja
   t.equal(read({ 'truststore.location': made('ec.jks') }).trusted!.length, 1, 'JKS needs no password for trust')
 })
 
+t.test('a trust store with a key trusts its certificate and the imported ones, but not its issuer', async (t) => {
+  const { trusted } = read({ 'truststore.location': made('both.p12'), 'truststore.password': 'changeit' })
+  const [imported] = read({ 'truststore.location': made('rsa.cer') }).trusted!
+  t.same(trusted!.map(({ subject }) => subject).sort(), ['CN=own', imported!.subject].sort())
+})
+
 t.test('PEM is read as people save it, and its chain is put in order', async (t) => {
   const root = makeCertificate({ name: 'root', isCa: true })
   const middle = makeCertificate({ name: 'middle', isCa: true }, root)
