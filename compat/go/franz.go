@@ -305,7 +305,7 @@ func franzTimeout(ctx context.Context) {
 	franzTransaction(ctx, late, topic, "late")
 	// Waits until the broker has aborted the transaction.
 	equal("committed values", len(franzCommitted(ctx, topic)), 0)
-	equal("late commit", late.EndTransaction(ctx, kgo.TryCommit), error(kerr.InvalidTxnState))
+	equal("late commit", late.EndTransaction(ctx, kgo.TryCommit), error(kerr.ProducerFenced))
 	next := franzClient(kgo.TransactionalID(id))
 	defer next.Close()
 	franzTransaction(ctx, next, topic, "again")
