@@ -100,11 +100,11 @@ export class SimNode {
   }
 
   /** Does what `odradek storage format` does on an empty disk, for a quorum whose voters are in the log. */
-  format(firstVoters: FirstVoters): void {
+  format(firstVoters: FirstVoters, { ignoreFormatted = false } = {}): void {
     const { time, random } = this.#world
     const clock = { wallMs: () => Math.floor(time.wallMs()), monotonicMs: () => time.monotonicMs() }
     const config = resolveConfig({ flags: this.flags }).values
-    const options = { config, clusterId: this.#clusterId, firstVoters, ignoreFormatted: false }
+    const options = { config, clusterId: this.#clusterId, firstVoters, ignoreFormatted }
     formatStorage({ clock, disk: this.disk, random: random.fork() }, options)
   }
 
@@ -196,6 +196,8 @@ export class SimNode {
   emptyMetadataDir(): void {
     this.#loseMetadata()
     this.disk.unmount(this.dirs[0]!)
+    // Beside a directory that is in use, the node accepts an empty one only when an operator has formatted it.
+    if (this.dirs.length > 1) this.format({ kind: 'none' }, { ignoreFormatted: true })
     this.#note('has an empty metadata directory')
   }
 
