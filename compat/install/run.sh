@@ -81,6 +81,8 @@ declare -A commands=([pnpm]=$managers/node_modules/.bin/pnpm [yarn]=$managers/no
 # yarn and Bun do not read npm's configuration in all places where it can be.
 registry=$(npm config get registry)
 export YARN_REGISTRY=$registry BUN_CONFIG_REGISTRY=$registry
+# Bun keeps a clone for each URL, and would install from that of an earlier run.
+export BUN_INSTALL_CACHE_DIR=$home/bun-cache
 
 if has_conda; then
   check 'Bun is installed' conda bun bun

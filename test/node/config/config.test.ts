@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
 import { ConfigError, readPropertiesFile, resolveConfig } from '../../../src/node/config/config.ts'
 import { keyOfVariable, mergeSources, parseTopicSpec } from '../../../src/node/config/config-sources.ts'
 import { setUp } from '../../../src/node/config/options.ts'
@@ -233,7 +234,7 @@ t.test('the setup of a node', async (t) => {
 
   t.test('has a temporary data directory if none is given', async (t) => {
     const { dataDirs, temporary } = setUp({ port: 0 })
-    t.teardown(() => rmSync(dataDirs[0]!, { recursive: true }))
+    t.teardown(() => removeTemporaryDirectory(dataDirs[0]!))
     t.equal(temporary, true)
     t.equal(dataDirs.length, 1)
   })
