@@ -1,3 +1,4 @@
+import { resolve } from 'node:path'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -133,7 +134,7 @@ t.test('on Windows a replica moves to another log directory when its files are c
   w.createTopic('t')
   await w.produce(batch(['x']))
   const reader = w.disk.open(`/a/t-0/${FIRST_SEGMENT}`)
-  w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: '/b' }])
+  w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
   await w.time.run(100)
   t.match(w.partition('t').log.dir, /a.t-0$/)
   reader.close()
