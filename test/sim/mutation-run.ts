@@ -98,5 +98,5 @@ export function mutated(file: string, patches: Mutation['patches']): string {
 
 function compile(source: string): string {
   const { code } = transformSync(source, { loader: 'ts', format: 'esm', target: 'es2023' })
-  return code.replace(/(from\s*"\.[^"]*)\.ts"/g, '$1.js"')
+  return code.replace(/((?:from|import)\s*"\.[^"]*)\.ts"/g, '$1.js"')
 }
