@@ -53,7 +53,6 @@ async function bundleProgram() {
     throw new Error('dist/program/main.js is read as ASCII: escape the other characters in regular expressions')
   // The environment is left out: its KAFKA_* variables could name a real data directory or cluster.
   const { TMPDIR, TEMP, SystemRoot } = process.env
-  // With `=` the command line goes through yargs, whose bytecode the other commands need.
   const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port=0', '--topic=first:1'], {
     env: { TMPDIR, TEMP, SystemRoot },
     timeout: 30_000,
