@@ -1,6 +1,6 @@
 import { SeededRandom } from '../src/testing/seeded-random.ts'
 import { programsOf } from '../test/soak/apache-kafka.ts'
-import { Nodes, ODRADEK } from '../test/soak/nodes.ts'
+import { freePorts, Nodes, ODRADEK } from '../test/soak/nodes.ts'
 
 /** Those of Apache Kafka's start script. */
 const JVM_FLAGS = [
@@ -21,23 +21,30 @@ export interface BothOptions {
   /** Number of nodes of each cluster. */
   readonly count: number
   readonly config?: Readonly<Record<string, string>>
+  /** Gives a single node a further listener, named SSL. */
+  readonly hasTls?: boolean
 }
+
+type BenchNodes = Nodes & { readonly tlsBootstrap: string | undefined }
 
 /** Runs `work` with a cluster of this broker and one of Apache Kafka, in this order. */
 export async function withBoth<T>(
-  { count, config = {} }: BothOptions,
-  work: (clusters: readonly Nodes[]) => Promise<T>,
+  { count, config = {}, hasTls = false }: BothOptions,
+  work: (clusters: readonly BenchNodes[]) => Promise<T>,
 ): Promise<T> {
   const roles = Array.from({ length: count }, () => ['broker', 'controller'] as const)
   const apacheKafka = programsOf(
     roles.map((_, index) => index + 1),
     JVM_FLAGS,
   )
-  const started: Nodes[] = []
+  const started: BenchNodes[] = []
   try {
     for (const program of [() => ODRADEK, apacheKafka]) {
       const random = new SeededRandom(Date.now() + started.length)
-      started.push(await Nodes.start({ random, roles, config: { ...CONFIG, ...config }, program }))
+      const tlsBootstrap = hasTls ? `127.0.0.1:${(await freePorts(random, 1))[0]}` : undefined
+      const listener = tlsBootstrap && `SSL://${tlsBootstrap}`
+      const nodes = await Nodes.start({ random, roles, config: { ...CONFIG, ...config }, program, listener })
+      started.push(Object.assign(nodes, { tlsBootstrap }))
     }
     return await work(started)
   } finally {

@@ -3,7 +3,7 @@
 // Reads commands from its input, with tabs between their words, and answers each with a line: the seconds it took, and
 // the 50th and 99th percentile of the time from a send to its answer in ms.
 //   produce  BOOTSTRAP TOPIC PARTITIONS PRODUCERS RECORDS BYTES PER_SECOND [KEY=VALUE ...]   PER_SECOND 0: no limit
-//   consume  BOOTSTRAP TOPIC PARTITIONS CONSUMERS RECORDS                                    RECORDS: of each consumer
+//   consume  BOOTSTRAP TOPIC PARTITIONS CONSUMERS RECORDS [KEY=VALUE ...]                    RECORDS: of each consumer
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,7 +40,7 @@ public class Load {
             long start = System.nanoTime();
             var result = switch (words.get(0)) {
                 case "produce" -> produce(words.get(1), words.get(2), numbers, pairs);
-                case "consume" -> consume(words.get(1), words.get(2), numbers);
+                case "consume" -> consume(words.get(1), words.get(2), numbers, pairs);
                 default -> throw new IllegalArgumentException(words.get(0));
             };
             double seconds = (result.end() - start) / 1e9;
@@ -54,10 +54,15 @@ public class Load {
         return sorted.length == 0 ? 0 : sorted[(int) Math.ceil(share * sorted.length) - 1];
     }
 
+    static Map<String, Object> configOf(String bootstrap, List<String> pairs) {
+        var config = new HashMap<String, Object>(Map.of("bootstrap.servers", bootstrap));
+        for (String pair : pairs) config.put(pair.split("=", 2)[0], pair.split("=", 2)[1]);
+        return config;
+    }
+
     static Result produce(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
         int partitions = numbers[0], producers = numbers[1], records = numbers[2] / producers, perSecond = numbers[4];
-        var config = new HashMap<String, Object>(Map.of("bootstrap.servers", bootstrap));
-        for (String pair : pairs) config.put(pair.split("=")[0], pair.split("=")[1]);
+        var config = configOf(bootstrap, pairs);
         byte[][] values = new byte[VALUES][numbers[3]];
         var random = new Random(1);
         // Half of each value is zeros, so that compression has an effect.
@@ -95,9 +100,9 @@ public class Load {
     }
 
     // Ends with the last record: closing a consumer waits for its pending Fetch, which takes fetch.max.wait.ms.
-    static Result consume(String bootstrap, String topic, int[] numbers) throws Exception {
+    static Result consume(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
         var partitions = IntStream.range(0, numbers[0]).mapToObj(index -> new TopicPartition(topic, index)).toList();
-        Map<String, Object> config = Map.of("bootstrap.servers", bootstrap);
+        var config = configOf(bootstrap, pairs);
         var ends = inParallel(numbers[1], () -> {
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
                 consumer.assign(partitions);

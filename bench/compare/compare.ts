@@ -5,7 +5,16 @@ import { JavaLoad } from './java-load.ts'
 import { withKfake } from './kfake.ts'
 import { type Summary, summarize, tableRows, writeTable } from './report.ts'
 import { createPartitions, RESTARTS, restart } from './restart.ts'
-import { BESIDE_KFAKE, CONFIG, ONE_NODE, runWorkload, THREE_NODES, type Workloads } from './workloads.ts'
+import {
+  BESIDE_KFAKE,
+  CONFIG,
+  ONE_NODE,
+  runWorkload,
+  THREE_NODES,
+  TLS_CONFIG,
+  WITH_TLS,
+  type Workloads,
+} from './workloads.ts'
 
 /**
  * Runs each workload on this broker and on another one in turn, with the same load generators, and prints each row when
@@ -13,7 +22,7 @@ import { BESIDE_KFAKE, CONFIG, ONE_NODE, runWorkload, THREE_NODES, type Workload
  * docs/performance.md.
  */
 export async function compare(settings: Settings): Promise<object> {
-  const names = Object.keys({ ...ONE_NODE, ...THREE_NODES, ...RESTARTS, ...BESIDE_KFAKE })
+  const names = Object.keys({ ...ONE_NODE, ...WITH_TLS, ...THREE_NODES, ...RESTARTS, ...BESIDE_KFAKE })
   const unknown = settings.workloads.find((part) => !names.some((name) => name.includes(part)))
   if (unknown !== undefined) throw new Error(`no workload has "${unknown}" in its name: ${names.join('; ')}`)
   const comparison = new Comparison(settings)
@@ -34,6 +43,7 @@ class Comparison {
   async run(): Promise<void> {
     try {
       await this.#besideApacheKafka(1, ONE_NODE, 'Memory after these rows')
+      await this.#besideApacheKafka(1, WITH_TLS, 'TLS, memory after these rows')
       await this.#besideApacheKafka(3, THREE_NODES, '3 nodes, memory after these rows')
       for (const [name, partitions] of this.#chosen(RESTARTS)) await this.#restarts(name, partitions)
       const args = Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])
@@ -45,7 +55,8 @@ class Comparison {
 
   async #besideApacheKafka(count: number, workloads: Workloads, memoryRow: string): Promise<void> {
     if (this.#chosen(workloads).length === 0) return
-    await withBoth({ count, config: CONFIG }, async (both) => {
+    const hasTls = workloads === WITH_TLS
+    await withBoth({ count, config: { ...CONFIG, ...(hasTls && TLS_CONFIG) }, hasTls }, async (both) => {
       await this.#measure(both, workloads)
       this.#add(memoryRow, [both.map(memoryOf)])
     })

@@ -4,6 +4,7 @@ import { cpuSeconds, residentMiB } from '../child.ts'
 /** A running broker or cluster of one of the programs that are compared. */
 export interface Contender {
   readonly bootstrap: readonly string[]
+  readonly tlsBootstrap?: string | undefined
   /** Its processes. */
   readonly all: readonly { readonly pid: number }[]
 }

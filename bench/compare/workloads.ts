@@ -1,3 +1,4 @@
+import { makeCertificate } from '../../src/security/tls/local-ca.ts'
 import { runLoad } from '../child.ts'
 import { Connection } from '../connection.ts'
 import type { LoadOptions } from '../load.ts'
@@ -19,6 +20,28 @@ export const CONFIG = {
   'log.segment.delete.delay.ms': '100',
   'log.initial.task.delay.ms': '0',
 }
+
+const ca = makeCertificate({ name: 'bench', isCa: true })
+const { key, cert } = makeCertificate({ name: 'broker', hosts: ['127.0.0.1'] }, ca)
+const inOneLine = (pem: string) => pem.replaceAll('\n', ' ')
+
+export const TLS_CONFIG = {
+  'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL',
+  'ssl.keystore.type': 'PEM',
+  'ssl.keystore.key': inOneLine(key),
+  'ssl.keystore.certificate.chain': inOneLine(cert),
+}
+
+/** Returns the settings that move a Java client to the listener with TLS, if there is one. */
+const securityAt = ({ tlsBootstrap }: Contender): string[] =>
+  tlsBootstrap === undefined
+    ? []
+    : [
+        `bootstrap.servers=${tlsBootstrap}`,
+        'security.protocol=SSL',
+        'ssl.truststore.type=PEM',
+        `ssl.truststore.certificates=${inOneLine(ca.cert)}`,
+      ]
 
 interface Run {
   readonly contender: Contender
@@ -65,7 +88,7 @@ function javaProduce(producer: JavaProducer = {}): Workload {
     measure({ contender, java, settings, topic }) {
       const records = Math.ceil((settings.megabytes * 1e6 * share) / recordBytes / producers) * producers
       const words = [contender.bootstrap.join(), topic, partitions, producers, records, recordBytes, 0, ...config]
-      return rated(contender, records * recordBytes, () => java.run('produce', ...words))
+      return rated(contender, records * recordBytes, () => java.run('produce', ...words, ...securityAt(contender)))
     },
   }
 }
@@ -86,7 +109,7 @@ const javaConsume = (consumers: number, share: number): Workload => ({
     } satisfies LoadOptions)
     await settle(contender)
     return rated(contender, records * RECORD_BYTES * consumers, () =>
-      java.run('consume', contender.bootstrap.join(), topic, 1, consumers, records),
+      java.run('consume', contender.bootstrap.join(), topic, 1, consumers, records, ...securityAt(contender)),
     )
   },
 })
@@ -173,6 +196,11 @@ export const ONE_NODE: Workloads = {
     partitions: 1,
     measure: async ({ contender, topic }) => ({ ms: await rebalanceMs(contender.bootstrap[0]!, topic, 100) }),
   },
+}
+
+export const WITH_TLS: Workloads = {
+  'TLS, Java producer': javaProduce({ share: 0.5 }),
+  'TLS, Java consumer, old records': javaConsume(1, 0.5),
 }
 
 export const THREE_NODES: Workloads = {

@@ -36,6 +36,8 @@ export interface NodesOptions {
   readonly roles: readonly (readonly Role[])[]
   /** Configuration of all nodes, without ids, listeners, voters and log directories. */
   readonly config: Readonly<Record<string, string>>
+  /** Further entry of `listeners`, for a single node. */
+  readonly listener?: string | undefined
   /** Address on which a node listens. Default 127.0.0.1. */
   readonly host?: (id: number) => string
   /** Command that runs a node's command line, such as `ip netns exec NAME`. */
@@ -210,6 +212,7 @@ export class Nodes {
     const listeners = [
       ...(roles.includes('broker') ? [`PLAINTEXT://${host}:${client}`] : []),
       ...(roles.includes('controller') ? [`CONTROLLER://${host}:${controller}`] : []),
+      ...(this.#options.listener === undefined ? [] : [this.#options.listener]),
     ]
     const properties = {
       'process.roles': roles.join(','),
@@ -232,7 +235,7 @@ export class Nodes {
   }
 }
 
-async function freePorts(random: SeededRandom, count: number): Promise<number[]> {
+export async function freePorts(random: SeededRandom, count: number): Promise<number[]> {
   const found = new Set<number>()
   while (found.size < count) {
     const port = PORTS.first + random.below(PORTS.count)
