@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ASSIGNORS } from '../../../src/coordinator/group/consumer/assignors/names.ts'
-import type { PartitionList, Partitions } from '../../../src/coordinator/group/consumer/partitions.ts'
+import type { PartitionList, Partitions } from '../../../src/coordinator/group/modern/partitions.ts'
 import { Harness } from './harness.ts'
 
 const keysOf = (list: PartitionList) =>

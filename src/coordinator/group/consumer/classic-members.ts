@@ -6,16 +6,19 @@ import { type JoinAnswer, joinFailed, type Reply, type SyncAnswer, syncFailed } 
 import type { SyncCommand } from '../classic/sync.ts'
 import { type Decision, NOTHING, withReason } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
+import { checkRoom, findMember } from '../modern/member-checks.ts'
+import { NO_PARTITIONS, owns, withoutEpochs } from '../modern/partitions.ts'
+import { MEMBER_STATE } from '../modern/parts.ts'
+import { isRefusal } from '../modern/refusal.ts'
 import type { GroupRecord } from '../records.ts'
 import { GroupChange } from './change.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import { admitsClassicMembers, downgrade, isDowngradeDue } from './conversion.ts'
 import { byTopicId, decodeSubscription, encodeAssignment } from './embedded-protocol.ts'
-import { MEMBER_STATE, type Member, type MemberMetadata, sortedNames } from './member.ts'
-import { owns, withoutEpochs } from './partitions.ts'
+import { type Member, type MemberMetadata, sortedNames } from './member.ts'
 import { reconcile } from './reconcile.ts'
-import { decisionOf, removeMembers, renewSession, setDeadline, timerName } from './sessions.ts'
-import { checkRoom, findMember, isRefusal, replaceMember, updateMember } from './subscribe.ts'
+import { deadlines, removeMembers, renewSession } from './sessions.ts'
+import { updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 
 /**
@@ -45,7 +48,7 @@ export function joinAsClassic(
   }
 
   const holder = group.staticMember(instanceId)
-  if (holder && command.memberId === '') replaceMember(change, holder, memberId)
+  if (holder && command.memberId === '') change.replaceMember(holder, memberId, NO_PARTITIONS)
   const old = change.member(memberId).metadata
   const metadata: MemberMetadata = {
     ...old,
@@ -64,7 +67,7 @@ export function joinAsClassic(
   const replacesLastNewMember =
     holder?.metadata.classic === null && isDowngradeDue(env, group.members.size, group.index.classicMembers + 1)
   if (replacesLastNewMember) {
-    const isOutdated = change.header.assignmentEpoch < change.header.epoch
+    const isOutdated = change.needsAssignment
     if (!isOutdated) reconcile(change, memberId, report)
     const reason = isOutdated ? `${joined}; the group is classic again` : undefined
     downgrade(shard, change, change.members.toMap().values(), reason)
@@ -73,7 +76,7 @@ export function joinAsClassic(
     reconcile(change, memberId, report)
     awaitSync(shard, group.groupId, change.member(memberId))
   }
-  return replyWhenCommitted(decisionOf(shard, change), reply, {
+  return replyWhenCommitted(deadlines.decisionOf(shard, change), reply, {
     ...joinFailed(memberId, ErrorCode.NONE),
     generationId: change.member(memberId).current.epoch,
     protocolType: PROTOCOL_TYPE,
@@ -85,7 +88,8 @@ function checkJoin(change: GroupChange, command: JoinCommand, memberId: string):
   const { index } = change.group
   const identity = { memberId, instanceId: command.groupInstanceId }
   if (!admitsClassicMembers(change.env)) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL
-  if (checkRoom(change, identity)) return ErrorCode.GROUP_MAX_SIZE_REACHED
+  if (checkRoom(change.group, change.env.config['group.consumer.max.size'], identity))
+    return ErrorCode.GROUP_MAX_SIZE_REACHED
   // The classic members need a protocol in common for when the group becomes classic.
   const isCommon = command.protocols.some(
     ({ name }) => (index.classicProtocols.get(name) ?? 0) === index.classicMembers,
@@ -98,9 +102,9 @@ function checkJoin(change: GroupChange, command: JoinCommand, memberId: string):
 }
 
 function awaitSync(shard: GroupShard, groupId: string, member: Member): void {
-  shard.env.timers.cancel(timerName('join', groupId, member.memberId))
+  shard.env.timers.cancel(deadlines.timerName('join', groupId, member.memberId))
   renewSession(shard, groupId, member)
-  setDeadline(shard, 'sync', groupId, member, member.metadata.rebalanceTimeoutMs)
+  deadlines.set(shard, 'sync', groupId, member, member.metadata.rebalanceTimeoutMs)
 }
 
 /** If the records fail, the caller of the operation replies. */
@@ -123,8 +127,8 @@ function findSender(group: ConsumerGroup, { memberId, groupInstanceId, generatio
 
 /** Returns the error that makes a member join again, which it must do within its rebalance timeout. */
 function demandJoin(shard: GroupShard, groupId: string, member: Member): ErrorCode {
-  if (!shard.env.timers.has(timerName('join', groupId, member.memberId))) {
-    setDeadline(shard, 'join', groupId, member, member.metadata.rebalanceTimeoutMs)
+  if (!shard.env.timers.has(deadlines.timerName('join', groupId, member.memberId))) {
+    deadlines.set(shard, 'join', groupId, member, member.metadata.rebalanceTimeoutMs)
   }
   return ErrorCode.REBALANCE_IN_PROGRESS
 }
@@ -148,7 +152,7 @@ export function syncAsClassic(
   if (epoch < group.header.get().assignmentEpoch && state !== MEMBER_STATE.UNREVOKED) {
     return refuse(demandJoin(shard, group.groupId, member))
   }
-  shard.env.timers.cancel(timerName('sync', group.groupId, member.memberId))
+  shard.env.timers.cancel(deadlines.timerName('sync', group.groupId, member.memberId))
   renewSession(shard, group.groupId, member)
   const assignment = encodeAssignment(shard.env.topics, withoutEpochs(assigned), protocol.metadata)
   return replyWhenCommitted(NOTHING, reply, { errorCode: ErrorCode.NONE, protocolType, protocolName, assignment })

@@ -6,12 +6,13 @@ import { prepareRebalance } from '../classic/rebalance.ts'
 import { groupRecord } from '../classic/stored.ts'
 import type { GroupEnvironment } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
+import { fromList, NO_PARTITIONS, withEpoch, withoutEpochs } from '../modern/partitions.ts'
+import { MEMBER_STATE } from '../modern/parts.ts'
+import { type Refusal, refusal } from '../modern/refusal.ts'
 import { GroupChange } from './change.ts'
 import { ConsumerGroup } from './consumer-group.ts'
 import { byTopicId, decodeAssignment, decodeSubscription, encodeAssignment } from './embedded-protocol.ts'
-import { MEMBER_STATE, type Member, NEW_MEMBER, sortedNames } from './member.ts'
-import { fromList, NO_PARTITIONS, withEpoch, withoutEpochs } from './partitions.ts'
-import { type Refusal, refusal } from './subscribe.ts'
+import { type Member, NEW_MEMBER, sortedNames } from './member.ts'
 
 /** A group changes its type while its members keep their partitions: generation and group epoch are one number. */
 

@@ -1,10 +1,11 @@
 import type { ConsumerGroupDescribeResponse } from '../../../../protocol/api/69-consumer-group-describe.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { GroupEnvironment } from '../environment.ts'
+import { mergeOwned, NO_PARTITIONS, type Partitions, toList, withoutEpochs } from '../modern/partitions.ts'
+import { Tally } from '../modern/tally.ts'
 import { preferredAssignor } from './assignors/names.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
-import { KEYS_OF, Tally } from './member-index.ts'
-import { mergeOwned, NO_PARTITIONS, type Partitions, toList, withoutEpochs } from './partitions.ts'
+import { KEYS_OF } from './member-index.ts'
 
 export type DescribedGroup = (typeof ConsumerGroupDescribeResponse.Input)['groups'][number]
 

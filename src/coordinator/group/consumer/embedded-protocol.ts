@@ -4,8 +4,8 @@ import { ConsumerProtocolSubscription } from '../../../../protocol/group/consume
 import type { AnyMessage } from '../../../../protocol/schema/message.ts'
 import { Reader } from '../../../../protocol/wire/reader.ts'
 import { Writer } from '../../../../protocol/wire/writer.ts'
+import type { PartitionList, Partitions } from '../modern/partitions.ts'
 import type { TopicDirectory } from '../ports.ts'
-import type { PartitionList, Partitions } from './partitions.ts'
 
 /** Subscriptions and assignments of classic consumers, which are bytes in JoinGroup and SyncGroup. */
 

@@ -5,15 +5,18 @@ import type {
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import type { Outcome } from '../../runtime/ports.ts'
 import type { GroupShard } from '../group-shard.ts'
+import { checkEpoch, checkReleased, checkRoom, fenced, findMember, notFound } from '../modern/member-checks.ts'
+import { NO_PARTITIONS, owns, toList, withEpoch, withoutEpochs } from '../modern/partitions.ts'
+import { EPOCH, MEMBER_STATE } from '../modern/parts.ts'
+import { isRefusal, type Refusal } from '../modern/refusal.ts'
 import type { GroupRecord } from '../records.ts'
 import { GroupChange } from './change.ts'
 import { unstoredGroup, upgrade } from './conversion.ts'
-import { EPOCH, MEMBER_STATE, type Member, type MemberMetadata, sortedNames } from './member.ts'
-import { NO_PARTITIONS, owns, toList, withEpoch, withoutEpochs } from './partitions.ts'
+import { type Member, type MemberMetadata, sortedNames } from './member.ts'
 import { reconcile } from './reconcile.ts'
 import { checkRegex, maybeSearchTopics } from './regex.ts'
-import { awaitRevocation, decisionOf, removeMembers, renewSession } from './sessions.ts'
-import { checkRoom, findMember, isRefusal, type Refusal, refusal, replaceMember, updateMember } from './subscribe.ts'
+import { awaitRevocation, deadlines, removeMembers, renewSession } from './sessions.ts'
+import { updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 
 /** A valid request with a member id. Null fields, and -1 for the timeout, are those of the member's last request. */
@@ -26,8 +29,6 @@ export interface HeartbeatCommand extends ConsumerGroupHeartbeatRequest {
 type Answer = Omit<typeof ConsumerGroupHeartbeatResponse.Input, 'throttleTimeMs'>
 export type HeartbeatOutcome = Outcome<GroupRecord, Answer | Refusal>
 
-const ABANDON = 'The member must abandon all its partitions and rejoin.'
-
 const refused = (response: Refusal): HeartbeatOutcome => ({ records: [], response })
 
 /**
@@ -38,12 +39,15 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   const { groupId, memberId, instanceId, topicPartitions: owned } = command
   const change = openGroup(shard, command)
   if (isRefusal(change)) return refused(change)
-  const problem = checkRoom(change, command) ?? checkMember(change, command) ?? checkSubscription(change, command)
+  const problem =
+    checkRoom(change.group, shard.env.config['group.consumer.max.size'], command) ??
+    checkMember(change, command) ??
+    checkSubscription(change, command)
   if (problem) return refused(problem)
 
   const isJoining = command.memberEpoch === EPOCH.JOIN
   const predecessor = isJoining ? change.group.staticMember(instanceId) : undefined
-  if (predecessor) replaceMember(change, predecessor, memberId)
+  if (predecessor) change.replaceMember(predecessor, memberId, NO_PARTITIONS)
   const before = change.member(memberId)
   const joined = predecessor ? `static member ${instanceId} started again` : `member ${memberId} joined`
   const metadata = metadataOf(before.metadata, command)
@@ -67,14 +71,14 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
     heartbeatIntervalMs: shard.env.setting(groupId, 'consumer.heartbeat.interval.ms'),
     assignment: sendsAssignment ? { topicPartitions: toList(withoutEpochs(assigned)) } : null,
   }
-  return { ...decisionOf(shard, change), response }
+  return { ...deadlines.decisionOf(shard, change), response }
 }
 
 /** Handles the last heartbeat of a member. A static member with epoch -2 keeps its partitions for one session. */
 export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
   const { groupId, memberId, memberEpoch } = command
   const group = shard.consumer(groupId)
-  if (!group) return refused(notFound(shard, groupId, `Group ${groupId} not found.`))
+  if (!group) return refused(notFound('consumer', groupId, shard.group(groupId)))
   const member = findMember(group, command)
   if (isRefusal(member)) return refused(member)
   const response = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 }
@@ -90,9 +94,6 @@ export function leaveConsumerGroup(shard: GroupShard, command: HeartbeatCommand)
 export const hasSubscription = (request: ConsumerGroupHeartbeatRequest): boolean =>
   request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null
 
-const notFound = (shard: GroupShard, groupId: string, ifNone: string): Refusal =>
-  refusal(ErrorCode.GROUP_ID_NOT_FOUND, shard.group(groupId) ? `Group ${groupId} is not a consumer group.` : ifNone)
-
 /** Begins the change of the group. A member that joins creates the group, or converts a classic group. */
 function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand): GroupChange | Refusal {
   const { env } = shard
@@ -100,7 +101,7 @@ function openGroup(shard: GroupShard, { groupId, memberEpoch }: HeartbeatCommand
   if (known) return new GroupChange(env, known)
   const other = shard.group(groupId)
   if (memberEpoch !== EPOCH.JOIN || (other && other.type !== 'classic')) {
-    return notFound(shard, groupId, `Consumer group ${groupId} not found.`)
+    return notFound('consumer', groupId, other, 'Consumer group')
   }
   const classic = shard.classic(groupId)
   if (classic && classic.members.size > 0) return upgrade(env, classic)
@@ -113,39 +114,21 @@ function adoptClassicMembers(shard: GroupShard, { group }: GroupChange): void {
 }
 
 function checkMember({ group }: GroupChange, command: HeartbeatCommand): Refusal | undefined {
-  const { memberId, instanceId } = command
   if (command.memberEpoch !== EPOCH.JOIN) {
     const member = findMember(group, command)
-    return isRefusal(member) ? member : checkEpoch(member, command)
+    return isRefusal(member) ? member : checkProgress(member, command)
   }
-  const holder = group.staticMember(instanceId)
+  const holder = group.staticMember(command.instanceId)
   // A classic member does not say when it stops, so it can be replaced at any time.
-  if (!holder || holder.metadata.classic || holder.current.epoch === EPOCH.STATIC_LEAVE) return undefined
-  return refusal(
-    ErrorCode.UNRELEASED_INSTANCE_ID,
-    `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is ` +
-      `owned by ${holder.memberId} member.`,
-  )
+  return holder?.metadata.classic ? undefined : checkReleased(holder, command)
 }
 
-/** Accepts the previous epoch too if the member has no partition that it must not have: it has missed a response. */
-function checkEpoch(
-  { current }: Member,
-  { memberEpoch, topicPartitions: owned }: HeartbeatCommand,
-): Refusal | undefined {
-  const fenced = (what: string) =>
-    refusal(ErrorCode.FENCED_MEMBER_EPOCH, `The consumer group member ${what}. ${ABANDON}`)
-  if (current.state > MEMBER_STATE.UNRELEASED && owned?.length !== 0) return fenced('is in a unknown state')
-  if (memberEpoch === current.epoch) return undefined
-  const isSmaller = memberEpoch < current.epoch
-  const isWithinAssignment = owned?.every(({ topicId, partitions }) =>
-    partitions.every((partition) => owns(current.assigned, topicId, partition)),
-  )
-  if (isSmaller && memberEpoch === current.previousEpoch && isWithinAssignment) return undefined
-  return fenced(
-    `has a ${isSmaller ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one known by the group ` +
-      `coordinator (${current.epoch})`,
-  )
+function checkProgress(member: Member, { memberEpoch, topicPartitions: owned }: HeartbeatCommand): Refusal | undefined {
+  const { state, assigned } = member.current
+  if (state > MEMBER_STATE.UNRELEASED && owned?.length !== 0) return fenced('consumer', 'is in a unknown state')
+  const isWithinAssignment = () =>
+    owned?.every(({ topicId, partitions }) => partitions.every((one) => owns(assigned, topicId, one))) === true
+  return checkEpoch('consumer', member, memberEpoch, isWithinAssignment)
 }
 
 function checkSubscription({ group }: GroupChange, { subscribedTopicRegex: regex }: HeartbeatCommand) {

@@ -1,17 +1,13 @@
 import { type MemberProtocol, offersSame } from '../classic/member.ts'
-import { NO_PARTITIONS, type OwnedPartitions, sameItems } from './partitions.ts'
-
-/** Member epochs with a meaning of their own. */
-export const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
-
-/**
- * States of a member, as numbered in records.
- *
- * - STABLE: has its target of its epoch.
- * - UNREVOKED: must confirm that it has given up partitions. Until then its epoch stays.
- * - UNRELEASED: waits for partitions that other members have not given up yet.
- */
-export const MEMBER_STATE = { STABLE: 0, UNREVOKED: 1, UNRELEASED: 2 } as const
+import { NO_PARTITIONS, type OwnedPartitions, type Partitions, sameItems } from '../modern/partitions.ts'
+import {
+  EPOCH,
+  type GroupEpoch,
+  MEMBER_STATE,
+  type MemberOf,
+  type Progress,
+  type TargetEpoch,
+} from '../modern/parts.ts'
 
 /** Client and subscription of a member. */
 export interface MemberMetadata {
@@ -30,24 +26,20 @@ export interface MemberMetadata {
   readonly classic: { readonly sessionTimeoutMs: number; readonly protocols: readonly MemberProtocol[] } | null
 }
 
-/** How far a member is on the way to its target. */
-export interface CurrentAssignment {
-  readonly epoch: number
-  /** Epoch before the last change, which the member still sends if it has missed a response. */
-  readonly previousEpoch: number
-  /** One of MEMBER_STATE, unless a later release of Apache Kafka wrote the record. */
-  readonly state: number
+export interface CurrentAssignment extends Progress {
   readonly assigned: OwnedPartitions
   /** Partitions that the member was told to give up. It owns them until it confirms. */
   readonly revoking: OwnedPartitions
 }
 
-/** Member of a consumer group. Each of its two parts is one record. */
-export interface Member {
-  readonly memberId: string
+export interface ConsumerParts {
+  readonly header: GroupEpoch & TargetEpoch & { readonly hasPartitionsRecord: boolean }
   readonly metadata: MemberMetadata
   readonly current: CurrentAssignment
+  readonly target: Partitions
 }
+
+export type Member = MemberOf<ConsumerParts>
 
 export const NEW_MEMBER: Omit<Member, 'memberId'> = {
   metadata: {
@@ -71,9 +63,6 @@ export const NEW_MEMBER: Omit<Member, 'memberId'> = {
 }
 
 export const sortedNames = (names: Iterable<string>): string[] => [...new Set(names)].sort()
-
-export const isReconciled = ({ current }: Member, targetEpoch: number): boolean =>
-  current.state === MEMBER_STATE.STABLE && current.epoch === targetEpoch
 
 const PLAIN_FIELDS = [
   'instanceId',

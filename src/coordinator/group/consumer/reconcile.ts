@@ -1,5 +1,3 @@
-import type { GroupChange } from './change.ts'
-import { type CurrentAssignment, isReconciled, MEMBER_STATE, type Member } from './member.ts'
 import {
   filterOwned,
   mergeOwned,
@@ -8,7 +6,10 @@ import {
   owns,
   type PartitionList,
   withEpoch,
-} from './partitions.ts'
+} from '../modern/partitions.ts'
+import { isReconciled, MEMBER_STATE } from '../modern/parts.ts'
+import type { GroupChange } from './change.ts'
+import type { CurrentAssignment, Member } from './member.ts'
 
 const { STABLE, UNREVOKED, UNRELEASED } = MEMBER_STATE
 

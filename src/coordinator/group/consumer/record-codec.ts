@@ -1,8 +1,8 @@
 import type { ConsumerGroupCurrentMemberAssignmentValue } from '../../../../protocol/group/consumer-group-current-member-assignment.ts'
 import type { ConsumerGroupMemberMetadataValue } from '../../../../protocol/group/consumer-group-member-metadata.ts'
 import type { GroupRecordInput, GroupRecord as WireRecord } from '../../../../protocol/group/index.ts'
+import { ascending, fromList, type OwnedPartitions, toList } from '../modern/partitions.ts'
 import { type CurrentAssignment, type MemberMetadata, sortedNames } from './member.ts'
-import { ascending, fromList, type OwnedPartitions, toList } from './partitions.ts'
 import { type ConsumerPart, type ConsumerRecord, consumerRecord } from './records.ts'
 
 /** All values have only this version. */

@@ -2,9 +2,9 @@ import { ErrorCode, ProtocolError } from '../../../../protocol/errors.ts'
 import { compilePattern } from '../../../base/pattern.ts'
 import { type Decision, NOTHING } from '../environment.ts'
 import type { GroupShard } from '../group-shard.ts'
+import { type Refusal, refusal } from '../modern/refusal.ts'
 import { GroupChange } from './change.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
-import { type Refusal, refusal } from './subscribe.ts'
 
 /** A search gives way to other clients after this time. */
 const SLICE_MS = 2

@@ -1,57 +1,9 @@
-import { ErrorCode } from '../../../../protocol/errors.ts'
+import { sameItems } from '../modern/partitions.ts'
 import { preferredAssignor } from './assignors/names.ts'
 import type { GroupChange } from './change.ts'
-import type { ConsumerGroup } from './consumer-group.ts'
-import { EPOCH, type Member, type MemberMetadata, sameMetadata } from './member.ts'
-import { NO_PARTITIONS, sameItems } from './partitions.ts'
+import { type MemberMetadata, sameMetadata } from './member.ts'
 
-/** Steps that members of both protocols take when they join or change. Messages are those of Apache Kafka. */
-
-export interface Refusal {
-  readonly errorCode: ErrorCode
-  readonly errorMessage: string
-}
-
-export const refusal = (errorCode: ErrorCode, errorMessage: string): Refusal => ({ errorCode, errorMessage })
-
-export const isRefusal = (value: object): value is Refusal => 'errorMessage' in value
-
-export interface Identity {
-  readonly memberId: string
-  readonly instanceId: string | null
-}
-
-/** Returns the member that a request names. An instance id must belong to the member id. */
-export function findMember(group: ConsumerGroup, { memberId, instanceId }: Identity): Member | Refusal {
-  if (instanceId === null) {
-    const unknown = () =>
-      refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`)
-    return group.members.get(memberId) ?? unknown()
-  }
-  const member = group.staticMember(instanceId)
-  if (!member) return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
-  if (member.memberId === memberId) return member
-  return refusal(
-    ErrorCode.FENCED_INSTANCE_ID,
-    `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`,
-  )
-}
-
-export function checkRoom({ env, group }: GroupChange, { memberId, instanceId }: Identity): Refusal | undefined {
-  const maxSize = env.config['group.consumer.max.size']
-  if (group.members.size < maxSize || group.members.has(memberId) || group.staticMember(instanceId)) return undefined
-  const message = `The consumer group has reached its maximum capacity of ${maxSize} members.`
-  return refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message)
-}
-
-/** Gives the partitions of a static member to its successor, without a rebalance. */
-export function replaceMember(change: GroupChange, old: Member, memberId: string): void {
-  const target = change.targets.get(old.memberId) ?? NO_PARTITIONS
-  change.removeMember(old.memberId)
-  change.setMetadata(memberId, old.metadata)
-  change.setTarget(memberId, target)
-  change.setCurrent(memberId, { ...old.current, epoch: EPOCH.JOIN, previousEpoch: EPOCH.JOIN })
-}
+/** The step that members of both protocols take when they join or change. */
 
 /**
  * Stores what a member says about itself. Starts a group epoch if subscriptions, assignor or topics have changed.

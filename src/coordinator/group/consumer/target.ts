@@ -1,20 +1,13 @@
+import { NO_PARTITIONS, samePartitions } from '../modern/partitions.ts'
 import type { Subscriber } from './assignors/assignor.ts'
 import { ASSIGNORS, preferredAssignor } from './assignors/names.ts'
 import type { GroupChange } from './change.ts'
-import { NO_PARTITIONS, samePartitions } from './partitions.ts'
 
-/**
- * Computes the target assignment if the group epoch is ahead of it, but at most once in each assignment interval, so
- * that many members that join together cause few assignments (KIP-1263).
- */
+/** Computes the target assignment if one is due. */
 export function maybeAssign(change: GroupChange): void {
-  const { env, group, header } = change
-  if (header.assignmentEpoch >= header.epoch) return
-  const nowMs = env.nowMs()
-  const sinceMs = nowMs - header.assignmentTimestamp
-  // The last coordinator's clock may have been ahead of this one.
-  const isTooEarly = sinceMs >= 0 && sinceMs < env.setting(group.groupId, 'consumer.assignment.interval.ms')
-  if (header.assignmentTimestamp !== 0 && isTooEarly) return
+  const { env, group } = change
+  if (!change.needsAssignment) return
+  if (change.isTooEarlyToAssign(env.setting(group.groupId, 'consumer.assignment.interval.ms'))) return
 
   const { subscribers, partitionCounts } = subscriptionsOf(change)
   const assign = ASSIGNORS.get(preferredAssignor(env.assignors, change.tally('assignors')))!
@@ -23,7 +16,7 @@ export function maybeAssign(change: GroupChange): void {
     const old = change.targets.get(memberId)
     if (!old || !samePartitions(old, target)) change.setTarget(memberId, target)
   }
-  change.endAssignment(nowMs)
+  change.endAssignment(env.nowMs())
 }
 
 function subscriptionsOf(change: GroupChange) {

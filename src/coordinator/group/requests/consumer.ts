@@ -11,14 +11,13 @@ import {
   heartbeatConsumerGroup,
   leaveConsumerGroup,
 } from '../consumer/heartbeat.ts'
-import { EPOCH } from '../consumer/member.ts'
+import { notFound, problemOfIds } from '../modern/member-checks.ts'
+import { EPOCH } from '../modern/parts.ts'
+import { shortened } from '../modern/refusal.ts'
 import type { GroupRequestContext } from '../ports.ts'
 import type { RequestDeps } from './deps.ts'
 
 type HeartbeatResponse = typeof ConsumerGroupHeartbeatResponse.Input
-
-/** Messages repeat ids and regular expressions of the request, which may each be as long as a string can be. */
-const MAX_MESSAGE_CHARACTERS = 2000
 
 /** Handles the requests of consumer groups (KIP-848). Error messages are those of Apache Kafka. */
 export class ConsumerRequests {
@@ -35,7 +34,7 @@ export class ConsumerRequests {
     mayDescribe: (topic: string) => boolean,
   ): Promise<HeartbeatResponse> {
     const { runtime, partitionFor, env } = this.#deps
-    const problem = problemOfIds(request, apiVersion) ?? problemOfEpoch(request)
+    const problem = problemOfIds(request, needsMemberId(request, apiVersion)) ?? problemOfEpoch(request)
     if (problem) return heartbeatFailed(ErrorCode.INVALID_REQUEST, problem)
     const { serverAssignor: assignor } = request
     if (assignor !== null && !env.assignors.includes(assignor)) {
@@ -62,15 +61,13 @@ export class ConsumerRequests {
       (shard) => {
         const group = shard.committedConsumer(groupId)
         if (group) return describeConsumerGroup(shard.env, group)
-        const why = shard.committedGroup(groupId) ? 'is not a consumer group' : 'not found'
-        return describeFailed(groupId, ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} ${why}.`)
+        const { errorCode, errorMessage } = notFound('consumer', groupId, shard.committedGroup(groupId))
+        return describeFailed(groupId, errorCode, errorMessage)
       },
       (code) => describeFailed(groupId, code),
     )
   }
 }
-
-const shortened = (message: string | undefined): string | null => message?.slice(0, MAX_MESSAGE_CHARACTERS) ?? null
 
 const heartbeatFailed = (errorCode: ErrorCode, message?: string): HeartbeatResponse => ({
   throttleTimeMs: 0,
@@ -91,16 +88,9 @@ const describeFailed = (groupId: string, errorCode: ErrorCode, message?: string)
   members: [],
 })
 
-const isBlank = (text: string | null): boolean => text?.trim() === ''
-
 /** In v0 the coordinator chooses the id of a member that joins; since v1 the client does (KIP-1082). */
-function problemOfIds(request: ConsumerGroupHeartbeatRequest, apiVersion: number): string | undefined {
-  const needsMemberId = apiVersion >= 1 || request.memberEpoch > 0 || request.memberEpoch === EPOCH.LEAVE
-  if (needsMemberId && isBlank(request.memberId)) return "MemberId can't be empty."
-  if (isBlank(request.groupId)) return "GroupId can't be empty."
-  if (isBlank(request.instanceId)) return "InstanceId can't be empty."
-  return isBlank(request.rackId) ? "RackId can't be empty." : undefined
-}
+const needsMemberId = ({ memberEpoch }: ConsumerGroupHeartbeatRequest, apiVersion: number): boolean =>
+  apiVersion >= 1 || memberEpoch > 0 || memberEpoch === EPOCH.LEAVE
 
 function problemOfEpoch(request: ConsumerGroupHeartbeatRequest): string | undefined {
   const { memberEpoch } = request

@@ -1,4 +1,4 @@
-import type { Partitions } from '../partitions.ts'
+import type { Partitions } from '../../modern/partitions.ts'
 
 /** A member as an assignor sees it. */
 export interface Subscriber {

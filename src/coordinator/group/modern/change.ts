@@ -1,0 +1,122 @@
+import type { GroupEnvironment } from '../environment.ts'
+import type { GroupRecord } from '../records.ts'
+import type { ModernGroup } from './modern-group.ts'
+import { type CommonPart, EPOCH, type MemberOf, type Parts } from './parts.ts'
+
+/** A map with changes laid over it; null stands for a deleted key. */
+export class Overlay<V> {
+  readonly changes = new Map<string, V | null>()
+  readonly #base: Pick<ReadonlyMap<string, V>, 'get'> & { entries(): Iterable<[string, V]> }
+
+  constructor(base: Pick<ReadonlyMap<string, V>, 'get'> & { entries(): Iterable<[string, V]> }) {
+    this.#base = base
+  }
+
+  get(key: string): V | undefined {
+    return this.changes.has(key) ? (this.changes.get(key) ?? undefined) : this.#base.get(key)
+  }
+
+  /** Returns a copy with the changes. */
+  toMap(): Map<string, V> {
+    const map = new Map(this.#base.entries())
+    for (const [key, value] of this.changes) {
+      if (value === null) map.delete(key)
+      else map.set(key, value)
+    }
+    return map
+  }
+}
+
+/**
+ * Collects the records of one operation on a group, and shows the group as it will be when they are replayed. The group
+ * itself does not change.
+ */
+export abstract class ModernChange<P extends Parts, G extends ModernGroup<P>> {
+  readonly env: GroupEnvironment
+  readonly group: G
+  readonly records: GroupRecord[]
+  readonly members: Overlay<MemberOf<P>>
+  readonly targets: Overlay<P['target']>
+  #header: P['header']
+
+  /** @param records those that create the group, or replace another group by it */
+  constructor(env: GroupEnvironment, group: G, records: GroupRecord[] = []) {
+    this.env = env
+    this.group = group
+    this.records = records
+    this.members = new Overlay(group.members)
+    this.targets = new Overlay(group.targets)
+    this.#header = group.header.get()
+  }
+
+  /** Adds the record of a part. */
+  protected abstract write(part: CommonPart<P>): void
+
+  get header(): P['header'] {
+    return this.#header
+  }
+
+  protected updateHeader(fields: Partial<P['header']>): void {
+    this.#header = { ...this.#header, ...fields }
+  }
+
+  /** Returns a member, or a new one that has no records yet. */
+  member(memberId: string): MemberOf<P> {
+    return this.members.get(memberId) ?? { ...this.group.newMember, memberId }
+  }
+
+  setMetadata(memberId: string, metadata: P['metadata']): void {
+    this.members.changes.set(memberId, { ...this.member(memberId), metadata })
+    this.write({ part: 'member', memberId, value: metadata })
+  }
+
+  setCurrent(memberId: string, current: P['current']): void {
+    this.members.changes.set(memberId, { ...this.member(memberId), current })
+    this.write({ part: 'member assignment', memberId, value: current })
+  }
+
+  setTarget(memberId: string, target: P['target']): void {
+    this.targets.changes.set(memberId, target)
+    this.write({ part: 'member target', memberId, value: target })
+  }
+
+  removeMember(memberId: string): void {
+    this.members.changes.set(memberId, null)
+    this.targets.changes.set(memberId, null)
+    for (const part of ['member assignment', 'member target', 'member'] as const) {
+      this.write({ part, memberId, value: null })
+    }
+  }
+
+  /** Gives all that a static member has to its successor, without a rebalance. */
+  replaceMember(old: MemberOf<P>, memberId: string, noTarget: P['target']): void {
+    const target = this.targets.get(old.memberId) ?? noTarget
+    this.removeMember(old.memberId)
+    this.setMetadata(memberId, old.metadata)
+    this.setTarget(memberId, target)
+    this.setCurrent(memberId, { ...old.current, epoch: EPOCH.JOIN, previousEpoch: EPOCH.JOIN })
+  }
+
+  /** Whether the group epoch is ahead of the target assignment. */
+  get needsAssignment(): boolean {
+    return this.#header.assignmentEpoch < this.#header.epoch
+  }
+
+  /**
+   * A target assignment is computed at most once in each assignment interval, so that many members that join together
+   * cause few assignments (KIP-1263).
+   */
+  isTooEarlyToAssign(intervalMs: number): boolean {
+    const { assignmentTimestamp } = this.#header
+    const sinceMs = this.env.nowMs() - assignmentTimestamp
+    // The last coordinator's clock may have been ahead of this one.
+    return assignmentTimestamp !== 0 && sinceMs >= 0 && sinceMs < intervalMs
+  }
+
+  /** Marks the targets as those of the current group epoch. */
+  endAssignment(assignmentTimestamp: number): void {
+    const value = { assignmentEpoch: this.#header.epoch, assignmentTimestamp }
+    this.#header = { ...this.#header, ...value }
+    this.write({ part: 'assignment', value })
+  }
+}

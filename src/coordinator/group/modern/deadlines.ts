@@ -1,0 +1,73 @@
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import { type Decision, NOTHING } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import type { ModernChange } from './change.ts'
+import type { ModernGroup } from './modern-group.ts'
+import { MEMBER_STATE, type MemberOf, type Parts } from './parts.ts'
+
+/** Time after which the removal of a member is tried again, in case that its records could not be written. */
+const RETRY_MS = 500
+
+/** What a member must do in time, and what is said of it otherwise. Only classic members must join and sync. */
+const DEADLINES = {
+  session: 'sent no heartbeat for',
+  revocation: 'did not give up partitions within',
+  join: 'did not join again within',
+  sync: 'did not ask for its partitions within',
+} as const
+type Deadline = keyof typeof DEADLINES
+
+interface Kind<P extends Parts, G extends ModernGroup<P>> {
+  readonly type: G['type']
+  groupOf(shard: GroupShard, groupId: string): G | undefined
+  remove(shard: GroupShard, group: G, member: MemberOf<P>, reason: string): Decision
+}
+
+/** The timers that remove late members from the groups of one kind. */
+export class Deadlines<P extends Parts, G extends ModernGroup<P>> {
+  readonly #kind: Kind<P, G>
+
+  constructor(kind: Kind<P, G>) {
+    this.#kind = kind
+  }
+
+  timerName(deadline: Deadline, groupId: string, memberId: string): string {
+    // Group and member ids may contain slashes, so the length keeps names unambiguous.
+    return `${this.#kind.type} ${deadline}/${groupId.length}/${groupId}/${memberId}`
+  }
+
+  /** Removes the member after `timeoutMs`, unless the timer is started again or cancelled, or the member's epoch moves on. */
+  set(shard: GroupShard, deadline: Deadline, groupId: string, member: MemberOf<P>, timeoutMs: number): void {
+    const { memberId } = member
+    const { epoch } = member.current
+    const name = this.timerName(deadline, groupId, memberId)
+    const expire = (): Decision => {
+      const group = this.#kind.groupOf(shard, groupId)
+      const late = group?.members.get(memberId)
+      if (!group || !late || (deadline !== 'session' && late.current.epoch !== epoch)) return NOTHING
+      if (deadline === 'revocation' && late.current.state !== MEMBER_STATE.UNREVOKED) return NOTHING
+      shard.env.timers.schedule(name, RETRY_MS, expire)
+      return this.#kind.remove(shard, group, late, `member ${memberId} ${DEADLINES[deadline]} ${timeoutMs} ms`)
+    }
+    shard.env.timers.schedule(name, timeoutMs, expire)
+  }
+
+  /** Returns the records of a change. The timers of removed members stay until the removal cannot be reverted. */
+  decisionOf(shard: GroupShard, { records, group: { groupId } }: ModernChange<P, G>): Decision {
+    const removed = records.flatMap((record) =>
+      'part' in record && record.part === 'member' && 'value' in record && record.value === null ? record.memberId : [],
+    )
+    if (removed.length === 0) return { records, response: undefined }
+    const settled = (code: ErrorCode) => {
+      if (code !== ErrorCode.NONE) return undefined
+      for (const memberId of removed) {
+        if (this.#kind.groupOf(shard, groupId)?.members.has(memberId)) continue
+        for (const deadline of Object.keys(DEADLINES) as Deadline[]) {
+          shard.env.timers.cancel(this.timerName(deadline, groupId, memberId))
+        }
+      }
+      return undefined
+    }
+    return { records, response: undefined, settled }
+  }
+}

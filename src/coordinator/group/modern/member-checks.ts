@@ -1,0 +1,100 @@
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Group } from '../group.ts'
+import type { ModernGroup } from './modern-group.ts'
+import { EPOCH, type MemberOf, type Parts } from './parts.ts'
+import { type Refusal, refusal } from './refusal.ts'
+
+/** Checks of the member that sends a heartbeat. Messages are those of Apache Kafka. */
+
+export interface Identity {
+  readonly memberId: string
+  readonly instanceId: string | null
+}
+
+const isBlank = (text: string | null): boolean => text?.trim() === ''
+
+/** Returns the message for the first id of a request that is blank. */
+export function problemOfIds(
+  request: Identity & { readonly groupId: string; readonly rackId: string | null },
+  needsMemberId = true,
+): string | undefined {
+  if (needsMemberId && isBlank(request.memberId)) return "MemberId can't be empty."
+  if (isBlank(request.groupId)) return "GroupId can't be empty."
+  if (isBlank(request.instanceId)) return "InstanceId can't be empty."
+  return isBlank(request.rackId) ? "RackId can't be empty." : undefined
+}
+
+/** @param other the group of another type that has the id, if any */
+export const notFound = (type: string, groupId: string, other: Group | undefined, subject = 'Group'): Refusal =>
+  refusal(
+    ErrorCode.GROUP_ID_NOT_FOUND,
+    other ? `Group ${groupId} is not a ${type} group.` : `${subject} ${groupId} not found.`,
+  )
+
+/** Returns the member that a request names. An instance id must belong to the member id. */
+export function findMember<P extends Parts>(
+  group: ModernGroup<P>,
+  { memberId, instanceId }: Identity,
+): MemberOf<P> | Refusal {
+  if (instanceId === null) {
+    const unknown = () =>
+      refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`)
+    return group.members.get(memberId) ?? unknown()
+  }
+  const member = group.staticMember(instanceId)
+  if (!member) return refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Instance id ${instanceId} is unknown.`)
+  if (member.memberId === memberId) return member
+  return refusal(
+    ErrorCode.FENCED_INSTANCE_ID,
+    `Static member ${memberId} with instance id ${instanceId} was fenced by member ${member.memberId}.`,
+  )
+}
+
+export function checkRoom<P extends Parts>(
+  group: ModernGroup<P>,
+  maxSize: number,
+  { memberId, instanceId }: Identity,
+): Refusal | undefined {
+  if (group.members.size < maxSize || group.members.has(memberId) || group.staticMember(instanceId)) return undefined
+  const message = `The ${group.type} group has reached its maximum capacity of ${maxSize} members.`
+  return refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message)
+}
+
+/** Checks that the holder of the instance id of a member that joins has left. */
+export function checkReleased(
+  holder: MemberOf<Parts> | undefined,
+  { memberId, instanceId }: Identity,
+): Refusal | undefined {
+  if (!holder || holder.current.epoch === EPOCH.STATIC_LEAVE) return undefined
+  return refusal(
+    ErrorCode.UNRELEASED_INSTANCE_ID,
+    `Static member ${memberId} with instance id ${instanceId} cannot join the group because the instance id is ` +
+      `owned by ${holder.memberId} member.`,
+  )
+}
+
+export const fenced = (type: string, what: string): Refusal =>
+  refusal(
+    ErrorCode.FENCED_MEMBER_EPOCH,
+    `The ${type} group member ${what}. The member must abandon all its partitions and rejoin.`,
+  )
+
+/**
+ * Accepts the previous epoch too if the member has nothing that it must not have: it has missed a response.
+ * @param isWithinAssignment whether all that the request says the member has is assigned to it
+ */
+export function checkEpoch(
+  type: string,
+  { current }: MemberOf<Parts>,
+  memberEpoch: number,
+  isWithinAssignment: () => boolean,
+): Refusal | undefined {
+  if (memberEpoch === current.epoch) return undefined
+  const isSmaller = memberEpoch < current.epoch
+  if (isSmaller && memberEpoch === current.previousEpoch && isWithinAssignment()) return undefined
+  return fenced(
+    type,
+    `has a ${isSmaller ? 'smaller' : 'greater'} member epoch (${memberEpoch}) than the one known by the group ` +
+      `coordinator (${current.epoch})`,
+  )
+}

@@ -1,0 +1,82 @@
+/** Member epochs with a meaning of their own. */
+export const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
+
+/**
+ * States of a member, as numbered in the records of consumer groups.
+ *
+ * - STABLE: has its target of its epoch.
+ * - UNREVOKED: must confirm that it has given up partitions. Until then its epoch stays.
+ * - UNRELEASED: waits for partitions that other members have not given up yet.
+ */
+export const MEMBER_STATE = { STABLE: 0, UNREVOKED: 1, UNRELEASED: 2 } as const
+
+/** How far a member is on the way to its target. */
+export interface Progress {
+  readonly epoch: number
+  /** Epoch before the last change, which the member still sends if it has missed a response. */
+  readonly previousEpoch: number
+  /** One of MEMBER_STATE, unless a later release of Apache Kafka wrote the record. */
+  readonly state: number
+}
+
+/** The group epoch grows with each change that needs a new target assignment. */
+export interface GroupEpoch {
+  readonly epoch: number
+  readonly metadataHash: bigint
+}
+
+/** The group epoch for which the target assignment was computed. */
+export interface TargetEpoch {
+  readonly assignmentEpoch: number
+  /** Wall clock in ms; 0 if the next target may be computed at once. */
+  readonly assignmentTimestamp: number
+}
+
+/** A group starts at epoch 1, because a member with epoch 0 is one that joins. */
+export const FIRST_EPOCHS: GroupEpoch & TargetEpoch = {
+  epoch: 1,
+  metadataHash: 0n,
+  assignmentEpoch: 1,
+  assignmentTimestamp: 0,
+}
+
+/** The types in which the kinds of groups differ. */
+export interface Parts {
+  /** The parts of a group that have one record each. */
+  readonly header: GroupEpoch & TargetEpoch
+  /** What a member says about itself. */
+  readonly metadata: object
+  /** What a member has. */
+  readonly current: Progress
+  /** What a member is to get. */
+  readonly target: object
+}
+
+/** A member of a group. Each of its two parts is one record. */
+export interface MemberOf<P extends Parts> {
+  readonly memberId: string
+  readonly metadata: P['metadata']
+  readonly current: P['current']
+}
+
+/** Records that groups of all kinds have; a null value deletes the part. */
+export type CommonPart<P extends Parts> =
+  | { readonly part: 'assignment'; readonly value: TargetEpoch | null }
+  | { readonly part: 'member'; readonly memberId: string; readonly value: P['metadata'] | null }
+  | { readonly part: 'member target'; readonly memberId: string; readonly value: P['target'] | null }
+  | { readonly part: 'member assignment'; readonly memberId: string; readonly value: P['current'] | null }
+
+export const isReconciled = ({ current }: MemberOf<Parts>, targetEpoch: number): boolean =>
+  current.state === MEMBER_STATE.STABLE && current.epoch === targetEpoch
+
+/** Returns the tombstones with which those of a whole group begin. Apache Kafka fails to load them in any other order. */
+export function commonTombstones<P extends Parts>(memberIds: readonly string[]): CommonPart<P>[] {
+  const ofMembers = (part: 'member' | 'member target' | 'member assignment') =>
+    memberIds.map((memberId) => ({ part, memberId, value: null }))
+  return [
+    ...ofMembers('member assignment'),
+    ...ofMembers('member target'),
+    { part: 'assignment', value: null },
+    ...ofMembers('member'),
+  ]
+}
