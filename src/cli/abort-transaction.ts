@@ -1,10 +1,10 @@
 import type { Argv } from 'yargs'
-import { API_KEY } from '../../protocol/api/index.ts'
-import { type Client, check, withClient } from './client.ts'
+import type { Client } from '../client/client.ts'
+import { abortTransaction, openTransactions, type ProducerToAbort } from '../client/open-transactions.ts'
+import { type LedPartition, namedPartitions, partitionText } from '../client/topic-partitions.ts'
 import { CommandError } from './command-error.ts'
-import { openTransactions } from './open-transactions.ts'
 import type { BootstrapArguments } from './options.ts'
-import { type LedPartition, namedPartitions, partitionText } from './topic-partitions.ts'
+import { withClient } from './with-client.ts'
 
 export interface AbortArguments extends BootstrapArguments {
   topic: string
@@ -29,26 +29,8 @@ export async function abort(args: AbortArguments): Promise<void> {
   const { bootstrapServer, topic, partition } = args
   await withClient(bootstrapServer, async (client) => {
     const [led] = await namedPartitions(client, [`${topic}:${partition}`])
-    const { coordinatorEpoch, ...producer } = await producerToAbort(client, led!, args)
-    const marker = {
-      ...producer,
-      // The response has -1 if the partition has no marker of this producer yet. Coordinator epochs begin at 0.
-      coordinatorEpoch: Math.max(0, coordinatorEpoch),
-      transactionResult: false,
-      topics: [{ name: topic, partitionIndexes: [partition] }],
-    }
-    const leader = await client.broker(led!.leaderId)
-    const { markers } = await leader.send(API_KEY.WRITE_TXN_MARKERS, { markers: [marker] })
-    const result = markers[0]?.topics[0]?.partitions[0]
-    if (result === undefined) throw new CommandError(`${partitionText(led!)}: the leader did not write the marker.`)
-    check(result.errorCode, partitionText(led!))
+    await abortTransaction(client, led!, await producerToAbort(client, led!, args))
   })
-}
-
-interface ProducerToAbort {
-  readonly producerId: bigint
-  readonly producerEpoch: number
-  readonly coordinatorEpoch: number
 }
 
 async function producerToAbort(client: Client, led: LedPartition, args: AbortArguments): Promise<ProducerToAbort> {
@@ -57,8 +39,7 @@ async function producerToAbort(client: Client, led: LedPartition, args: AbortArg
     const open = (await openTransactions(client, [led])).find((one) => one.startOffset === startOffset)
     if (open === undefined)
       throw new CommandError(`${partitionText(led)}: no open transaction starts at offset ${startOffset}.`)
-    const { producerId, producerEpoch, coordinatorEpoch } = open
-    return { producerId, producerEpoch, coordinatorEpoch }
+    return open
   }
   if (producerId === undefined || producerEpoch === undefined || coordinatorEpoch === undefined)
     throw new CommandError(

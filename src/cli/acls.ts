@@ -1,5 +1,6 @@
 import type { Argv, CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { check } from '../client/client.ts'
 import {
   bindingsOf,
   creationOf,
@@ -13,9 +14,9 @@ import {
   resourcesOf,
   resourceText,
 } from './acl-words.ts'
-import { check, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
+import { withClient } from './with-client.ts'
 
 type ListArguments = BootstrapArguments & ResourceArguments & { principal: string[] }
 type ChangeArguments = BootstrapArguments & EntryArguments

@@ -1,10 +1,11 @@
 import type { CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { type Client, withClient } from './client.ts'
-import { clusterInfo } from './cluster-info.ts'
+import type { Client } from '../client/client.ts'
+import { clusterInfo } from '../client/cluster-info.ts'
+import { quorumLeader } from '../client/quorum-info.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
-import { quorumLeader } from './quorum-info.ts'
 import { unregisterBroker, unregisterOptions } from './unregister.ts'
+import { withClient } from './with-client.ts'
 
 /** `odradek cluster` describes the cluster; `odradek cluster unregister ID` removes a broker from it. */
 export const clusterCommand: CommandModule = {

@@ -1,8 +1,9 @@
 import type { Argv, CommandModule } from 'yargs'
 import { API_KEY, type ApiOf } from '../../protocol/api/index.ts'
-import { type Client, check, withClient } from './client.ts'
+import { type Client, check } from '../client/client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, keyValue } from './options.ts'
+import { withClient } from './with-client.ts'
 
 const ENTITIES = { topic: 2, broker: 4 } as const
 type Entity = keyof typeof ENTITIES

@@ -1,10 +1,10 @@
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
-import type { Client } from './client.ts'
+import type { Client } from '../client/client.ts'
+import { ISOLATION, type IsolationLevel, OFFSET_OF, offsetsAt } from '../client/offsets.ts'
+import { type LedPartition, partitionKey } from '../client/topic-partitions.ts'
+import type { Position } from '../client/topic-reader.ts'
 import { CommandError } from './command-error.ts'
-import { ISOLATION, type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
 import { parseTime } from './times.ts'
-import { type LedPartition, partitionKey } from './topic-partitions.ts'
-import type { Position } from './topic-reader.ts'
 
 /** Position in each partition at which reading begins. */
 type Start =

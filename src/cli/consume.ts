@@ -1,5 +1,7 @@
 import type { CommandModule } from 'yargs'
-import { type Client, withClient } from './client.ts'
+import type { Client } from '../client/client.ts'
+import { namedPartitions, partitionKey } from '../client/topic-partitions.ts'
+import { TopicReader } from '../client/topic-reader.ts'
 import { CommandError } from './command-error.ts'
 import { FORMAT_TOKENS, type OutputOptions, type RecordFormat, recordFormat } from './consume-output.ts'
 import { type Range, type RangeArguments, rangeOf, startPositions } from './consume-range.ts'
@@ -8,8 +10,7 @@ import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { progress } from './progress.ts'
 import { isOutputClosed, writeOut } from './standard-output.ts'
 import { stopSignal } from './stop-signal.ts'
-import { namedPartitions, partitionKey } from './topic-partitions.ts'
-import { TopicReader } from './topic-reader.ts'
+import { withClient } from './with-client.ts'
 
 /** How long a member without partitions waits before it checks for a rebalance again. */
 const IDLE_MS = 200
@@ -106,7 +107,7 @@ async function consume(client: Client, range: Range, printer: Printer, options: 
     client,
     topics.map((topic) => (partition === undefined ? topic : `${topic}:${partition}`)),
   )
-  const reader = new TopicReader(client, await startPositions(client, partitions, range), range.isolationLevel)
+  const reader = new TopicReader(client, await startPositions(client, partitions, range), readerOptions(range))
   while (!printer.isDone(reader)) await printer.print(reader)
   printer.summarize()
 }
@@ -137,7 +138,7 @@ async function consumeInGroup(
         process.stderr.write(`${startIgnored(group!, continued.topic)}\n`)
       }
       const positions = await startPositions(client, partitions, range, committed)
-      const reader = new TopicReader(client, positions, range.isolationLevel)
+      const reader = new TopicReader(client, positions, readerOptions(range))
       while (!member.mustRejoin && stop.signal === undefined) {
         if (printer.isDone(reader)) return
         const before = positions.map(({ offset }) => offset)
@@ -152,6 +153,11 @@ async function consumeInGroup(
     stop.resend()
   }
 }
+
+const readerOptions = ({ isolationLevel }: Range) => ({
+  isolationLevel,
+  onNote: (text: string) => void process.stderr.write(`${text}\n`),
+})
 
 const isStartNamed = ({ offset, fromBeginning, timestamp }: ConsumeArguments): boolean =>
   offset !== undefined || fromBeginning || timestamp !== undefined

@@ -2,9 +2,10 @@ import type { CommandModule } from 'yargs'
 import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { check, errorText, withClient } from './client.ts'
+import { check, errorText } from '../client/client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
+import { withClient } from './with-client.ts'
 
 interface ElectArguments extends BootstrapArguments {
   preferred: boolean

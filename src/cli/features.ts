@@ -1,9 +1,10 @@
 import type { Argv, CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { type Client, check } from '../client/client.ts'
 import { VERSION } from '../node/version.ts'
-import { type Client, check, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
+import { withClient } from './with-client.ts'
 
 const UPGRADE = 1
 const SAFE_DOWNGRADE = 2

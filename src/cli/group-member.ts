@@ -1,13 +1,13 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { Timer } from '../base/time.ts'
+import { type Client, type Connection, check } from '../client/client.ts'
+import { committedOffsets } from '../client/group-info.ts'
+import { partitionsOf } from '../client/group-members.ts'
+import { nestedInTopics } from '../client/topic-partitions.ts'
 import { PeerError } from '../net/peer.ts'
-import { type Client, type Connection, check } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { assignRanges, encodeSubscription } from './group-assignment.ts'
-import { committedOffsets } from './group-info.ts'
-import { partitionsOf } from './group-members.ts'
-import { nestedInTopics } from './topic-partitions.ts'
 
 const PROTOCOL_TYPE = 'consumer'
 /**

@@ -1,18 +1,14 @@
 import type { Argv } from 'yargs'
-import { API_KEY } from '../../protocol/api/index.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
-import { type Client, check, withClient } from './client.ts'
+import type { Client } from '../client/client.ts'
+import { committedOffsets, describeGroup } from '../client/group-info.ts'
+import { commitOffsets, newOffsets, type OffsetChange, type ResetTarget } from '../client/offset-reset.ts'
+import { ledPartitions, namedPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { CommandError } from './command-error.ts'
-import { committedOffsets, describeGroup } from './group-info.ts'
-import { newOffsets, type OffsetChange, type ResetTarget, targetOf } from './offset-reset.ts'
 import { type FileOffset, offsetsCsv, readOffsetsCsv } from './offsets-csv.ts'
 import { type BootstrapArguments, table } from './options.ts'
-import { ledPartitions, namedPartitions, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
+import { targetOf } from './reset-target.ts'
+import { withClient } from './with-client.ts'
 
-/** OffsetCommit version that names topics instead of topic ids. */
-const COMMIT_VERSION = 8
-/** Generation of commits that do not come from a member of the group. */
-const NO_GENERATION = -1
 /** States of a group without members. */
 const INACTIVE = ['Empty', 'Dead']
 
@@ -87,7 +83,7 @@ export async function resetOffsets(args: ResetArguments): Promise<void> {
     // All groups are checked before the first one is changed.
     if (execute)
       for (const group of groups)
-        await commit(
+        await commitOffsets(
           client,
           group,
           planned.filter((one) => one.group === group),
@@ -122,28 +118,6 @@ async function planGroup(client: Client, group: string, { target, topic, allTopi
   const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: ownRows ?? [] })
   for (const note of notes) process.stderr.write(`${note}\n`)
   return changes.map((change) => ({ group, ...change }))
-}
-
-async function commit(client: Client, groupId: string, changes: readonly GroupChange[]): Promise<void> {
-  const coordinator = await client.coordinator(groupId)
-  const request = {
-    groupId,
-    generationIdOrMemberEpoch: NO_GENERATION,
-    memberId: '',
-    topics: nestedInTopics(changes, ({ partition, offset }) => ({
-      partitionIndex: partition,
-      committedOffset: offset,
-      committedMetadata: '',
-    })),
-  }
-  const { topics } = await coordinator.send(API_KEY.OFFSET_COMMIT, request, { version: COMMIT_VERSION })
-  for (const { name: topic, partitions } of topics) {
-    for (const { partitionIndex: partition, errorCode } of partitions) {
-      if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID)
-        throw new CommandError(`Group ${groupId} has members again: stop its consumers, then reset its offsets.`)
-      check(errorCode, partitionText({ topic, partition }))
-    }
-  }
 }
 
 function formatted(changes: readonly GroupChange[], { groups, export: asCsv, json }: ResetArguments): string {

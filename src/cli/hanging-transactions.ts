@@ -1,10 +1,10 @@
 import type { Argv } from 'yargs'
-import { type Client, withClient } from './client.ts'
+import type { Client } from '../client/client.ts'
+import { openTransactions, withoutCoordinator } from '../client/open-transactions.ts'
+import type { LedPartition } from '../client/topic-partitions.ts'
 import { CommandError } from './command-error.ts'
-import { type OpenTransaction, openTransactions } from './open-transactions.ts'
 import { type BootstrapArguments, tabbedTable } from './options.ts'
-import { type LedPartition, partitionKey } from './topic-partitions.ts'
-import { listTransactions, transactionInfo } from './transaction-info.ts'
+import { withClient } from './with-client.ts'
 
 const MINUTE_MS = 60_000
 
@@ -76,18 +76,4 @@ async function partitionsOf(
         leaderId: brokerId ?? leaderId,
       })),
   )
-}
-
-/** Returns the transactions that no coordinator is going to end. */
-async function withoutCoordinator(
-  client: Client,
-  open: readonly OpenTransaction[],
-): Promise<readonly OpenTransaction[]> {
-  const producerIds = [...new Set(open.map(({ producerId }) => producerId))]
-  const pending = new Set<string>()
-  for (const { transactionalId, producerId } of await listTransactions(client, { producerIds })) {
-    const partitions = (await transactionInfo(client, transactionalId))?.partitions ?? []
-    for (const partition of partitions) pending.add(`${producerId}/${partition}`)
-  }
-  return open.filter((one) => !pending.has(`${one.producerId}/${partitionKey(one)}`))
 }

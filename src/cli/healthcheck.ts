@@ -3,9 +3,9 @@ import type { CommandModule } from 'yargs'
 import { createSystem } from '../base/system/create-system.ts'
 import { formatHostPort } from '../net/listener.ts'
 import type { HealthTarget } from '../process/container.ts'
-import { withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer as bootstrapOption } from './options.ts'
+import { withClient } from './with-client.ts'
 
 /** Shorter than for other commands, as health checks run every few seconds. */
 const TIMEOUT_MS = 5_000

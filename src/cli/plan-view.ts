@@ -1,7 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
+import type { Client } from '../client/client.ts'
+import { type BrokerInfo, clusterInfo, reassignmentKey, reassignments, topicInfos } from '../client/cluster-info.ts'
 import type { PlanPartition, PlanView } from '../controller/balance/view.ts'
-import type { Client } from './client.ts'
-import { type BrokerInfo, clusterInfo, reassignmentKey, reassignments, topicInfos } from './cluster-info.ts'
 import { CommandError } from './command-error.ts'
 
 export interface ViewOptions {

@@ -2,14 +2,15 @@ import type { CommandModule } from 'yargs'
 import { Codec } from '../../protocol/compression/index.ts'
 import { ExpectedError } from '../../protocol/expected-error.ts'
 import type { PlacedRecord } from '../base/record-file.ts'
-import { type Client, type TopicMetadata, withClient } from './client.ts'
+import type { Client, TopicMetadata } from '../client/client.ts'
+import { BATCH_BYTES, RecordProducer } from '../client/record-producer.ts'
+import { parseTopicPartitions } from '../client/topic-partitions.ts'
 import { CommandError } from './command-error.ts'
 import { linesOf } from './lines.ts'
 import { type BootstrapArguments, bootstrapServer, keyValue } from './options.ts'
 import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
 import { progress } from './progress.ts'
-import { BATCH_BYTES, RecordProducer } from './record-producer.ts'
-import { parseTopicPartitions } from './topic-partitions.ts'
+import { withClient } from './with-client.ts'
 
 /** Text is sent when so much has been read: enough for full batches of several partitions. */
 const HELD_TEXT_BYTES = 16 * BATCH_BYTES
@@ -94,7 +95,11 @@ export const produceCommand: CommandModule = {
 }
 
 async function produce(client: Client, parser: LineParser, options: ProduceArguments): Promise<void> {
-  const producer = new RecordProducer(client, { acks: ACKS[options.acks], codec: CODECS[options.codec] })
+  const producer = new RecordProducer(client, {
+    acks: ACKS[options.acks],
+    codec: CODECS[options.codec],
+    onSent: (sent) => progress(`${sent} records`),
+  })
   const add = await recordRouter(client, producer, options)
   const maxHeldBytes = options.json ? HELD_JSON_BYTES : HELD_TEXT_BYTES
   try {

@@ -1,8 +1,9 @@
 import type { CommandModule } from 'yargs'
-import { withClient } from './client.ts'
-import { clusterInfo } from './cluster-info.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { clusterInfo } from '../client/cluster-info.ts'
+import { type QuorumInfo, type QuorumReplica, quorumInfo } from '../client/quorum-info.ts'
 import { type BootstrapArguments, bootstrapServer, tabbedTable } from './options.ts'
-import { nodeJson, type QuorumInfo, type QuorumReplica, quorumInfo } from './quorum-info.ts'
+import { withClient } from './with-client.ts'
 
 /** `odradek quorum status|replication`, as kafka-metadata-quorum describe prints it. */
 export const quorumCommand: CommandModule = {
@@ -93,3 +94,17 @@ const rowOf = (replica: QuorumReplica, end: number, role: string): (string | num
   replica.lastCaughtUpTimestamp,
   role,
 ]
+
+/** Formats a node as kafka-metadata-quorum does: JSON with a space after colons and commas. */
+function nodeJson({ nodes }: QuorumInfo, { replicaId, replicaDirectoryId }: QuorumReplica): string {
+  const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? []
+  const endpoints = listeners.map(
+    ({ name, host, port }) => `"${name}://${host.includes(':') ? `[${host}]` : host}:${port}"`,
+  )
+  const fields = [
+    `"id": ${replicaId}`,
+    ...(replicaDirectoryId === ZERO_UUID ? [] : [`"directoryId": "${replicaDirectoryId}"`]),
+    ...(endpoints.length === 0 ? [] : [`"endpoints": [${endpoints.join(', ')}]`]),
+  ]
+  return `{${fields.join(', ')}}`
+}

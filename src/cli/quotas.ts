@@ -1,8 +1,9 @@
 import type { Argv, CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { check, withClient } from './client.ts'
+import { check } from '../client/client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, keyValue, table } from './options.ts'
+import { withClient } from './with-client.ts'
 
 const TYPES = ['user', 'client-id', 'ip'] as const
 const QUOTAS = [

@@ -1,13 +1,14 @@
 import type { Argv, CommandModule } from 'yargs'
+import type { Client } from '../client/client.ts'
+import { reassignments, topicInfos } from '../client/cluster-info.ts'
 import { copied, planRebalance } from '../controller/balance/plan.ts'
 import type { Move, PlanView } from '../controller/balance/view.ts'
-import { type Client, withClient } from './client.ts'
-import { reassignments, topicInfos } from './cluster-info.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
 import { planJson, readPlanFile } from './plan-file.ts'
 import { planView } from './plan-view.ts'
 import { runMoves, startMoves, unthrottle } from './reassignment-run.ts'
+import { withClient } from './with-client.ts'
 
 const MAX_MOVES = 5
 

@@ -1,11 +1,11 @@
 import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { type Client, check } from '../client/client.ts'
+import { clusterInfo, reassignments } from '../client/cluster-info.ts'
 import { copied } from '../controller/balance/plan.ts'
 import { brokersOf, type ConfigChange, throttleOf, unthrottleOf } from '../controller/balance/throttle.ts'
 import { byTopic, type Move } from '../controller/balance/view.ts'
-import { type Client, check } from './client.ts'
-import { clusterInfo, reassignments } from './cluster-info.ts'
 import { progress } from './progress.ts'
 
 const POLL_MS = 200

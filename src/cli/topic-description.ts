@@ -1,5 +1,4 @@
-import { API_KEY } from '../../protocol/api/index.ts'
-import type { Client } from './client.ts'
+import type { Client } from '../client/client.ts'
 import {
   clusterInfo,
   type PartitionInfo,
@@ -8,10 +7,9 @@ import {
   reassignments,
   type TopicInfo,
   topicInfos,
-} from './cluster-info.ts'
+} from '../client/cluster-info.ts'
+import { topicConfigs } from '../client/topic-configs.ts'
 
-const TOPIC_RESOURCE = 2
-const DEFAULT_CONFIG = 5
 const MIN_ISR = 'min.insync.replicas'
 
 /** Shows partitions that meet any of the chosen conditions; all partitions if none is chosen. */
@@ -37,7 +35,7 @@ export async function describeTopics(
   const live = new Set(brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id))
   const text: string[] = []
   for (const topic of topics) {
-    const configs = await topicConfigs(client, topic.name)
+    const configs = await shownConfigs(client, topic.name)
     if (!filtered) text.push(headOf(topic, moving, configs.overrides))
     for (const partition of topic.partitions) {
       const reassignment = moving.get(reassignmentKey({ topic: topic.name, ...partition }))
@@ -96,14 +94,11 @@ function rowOf(topic: string, partition: PartitionInfo, reassignment: Reassignme
   return `\t${cells.join('\t')}\n`
 }
 
-async function topicConfigs(client: Client, topic: string): Promise<{ overrides: string; minIsr: number }> {
-  const { results } = await client.send(API_KEY.DESCRIBE_CONFIGS, {
-    resources: [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }],
-  })
-  const configs = results[0]?.configs ?? []
+async function shownConfigs(client: Client, topic: string): Promise<{ overrides: string; minIsr: number }> {
+  const configs = (await topicConfigs(client, [topic])).get(topic) ?? []
   const overrides = configs
     // As in kafka-topics, this includes values from the broker's configuration.
-    .filter(({ configSource }) => configSource !== DEFAULT_CONFIG)
+    .filter(({ isDefault }) => !isDefault)
     .map(({ name, value }) => `${name}=${value}`)
     .join()
   return { overrides, minIsr: Number(configs.find(({ name }) => name === MIN_ISR)?.value ?? 1) }

@@ -1,14 +1,15 @@
 import type { Argv } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { type Client, check } from '../client/client.ts'
+import { topicInfos } from '../client/cluster-info.ts'
 import { planFactor } from '../controller/balance/change-factor.ts'
-import { type Client, check, withClient } from './client.ts'
-import { topicInfos } from './cluster-info.ts'
 import { CommandError } from './command-error.ts'
 import { allowInternalOption, refuseInternal } from './internal-topics.ts'
 import type { BootstrapArguments } from './options.ts'
 import { planView } from './plan-view.ts'
 import { runMoves, startMoves } from './reassignment-run.ts'
 import { parseTopics } from './topic-specs.ts'
+import { withClient } from './with-client.ts'
 
 interface AlterArguments extends BootstrapArguments {
   topics: string[]

@@ -1,9 +1,10 @@
 import type { Argv } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { check, withClient } from './client.ts'
+import { check } from '../client/client.ts'
 import { type BootstrapArguments, keyValue } from './options.ts'
 import { parseTopics } from './topic-specs.ts'
+import { withClient } from './with-client.ts'
 
 /** Makes the broker use its num.partitions and default.replication.factor. */
 const BROKER_DEFAULT = -1

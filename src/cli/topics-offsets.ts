@@ -1,10 +1,11 @@
 import type { Argv } from 'yargs'
-import { type Client, withClient } from './client.ts'
+import type { Client } from '../client/client.ts'
+import { OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
+import { type LedPartition, ledPartitions, namedPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { CommandError } from './command-error.ts'
-import { OFFSET_OF, tryOffsetsAt } from './offsets.ts'
 import { type BootstrapArguments, table } from './options.ts'
 import { parseTime } from './times.ts'
-import { type LedPartition, ledPartitions, namedPartitions, partitionKey } from './topic-partitions.ts'
+import { withClient } from './with-client.ts'
 
 interface OffsetsArguments extends BootstrapArguments {
   topics: string[]

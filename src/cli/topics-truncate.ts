@@ -1,12 +1,8 @@
 import type { Argv } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { type Client, errorText, withClient } from './client.ts'
-import { CommandError } from './command-error.ts'
-import { OFFSET_OF, offsetsAt } from './offsets.ts'
-import { type BootstrapArguments, table } from './options.ts'
-import { readPartitionFile } from './partition-file.ts'
-import { parseTime } from './times.ts'
+import { type Client, errorText } from '../client/client.ts'
+import { OFFSET_OF, offsetsAt } from '../client/offsets.ts'
 import {
   byTopicAndPartition,
   groupBy,
@@ -15,7 +11,12 @@ import {
   nestedInTopics,
   partitionKey,
   partitionText,
-} from './topic-partitions.ts'
+} from '../client/topic-partitions.ts'
+import { CommandError } from './command-error.ts'
+import { type BootstrapArguments, table } from './options.ts'
+import { readPartitionFile } from './partition-file.ts'
+import { parseTime } from './times.ts'
+import { withClient } from './with-client.ts'
 
 /** DeleteRecords takes this offset as the high watermark. */
 const ALL_RECORDS = -1

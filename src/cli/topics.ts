@@ -2,7 +2,7 @@ import type { Argv, CommandModule } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { check, type TopicMetadata, withClient } from './client.ts'
+import { check, type TopicMetadata } from '../client/client.ts'
 import { allowInternalOption, refuseInternal } from './internal-topics.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { describeTopics, type PartitionFilter } from './topic-description.ts'
@@ -10,6 +10,7 @@ import { alterOptions, alterTopics } from './topics-alter.ts'
 import { createOptions, createTopics } from './topics-create.ts'
 import { offsetsOptions, showOffsets } from './topics-offsets.ts'
 import { truncateOptions, truncateTopics } from './topics-truncate.ts'
+import { withClient } from './with-client.ts'
 
 /** `odradek topics create|list|describe|offsets|alter|truncate|delete`, with the output of kafka-topics. */
 export const topicsCommand: CommandModule = {

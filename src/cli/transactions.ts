@@ -1,10 +1,11 @@
 import type { Argv, CommandModule } from 'yargs'
+import type { Client } from '../client/client.ts'
+import { listTransactions, transactionInfo } from '../client/transaction-info.ts'
 import { type AbortArguments, abort, abortOptions } from './abort-transaction.ts'
-import { type Client, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { type FindHangingArguments, findHanging, findHangingOptions } from './hanging-transactions.ts'
 import { type BootstrapArguments, bootstrapServer, tabbedTable } from './options.ts'
-import { listTransactions, transactionInfo } from './transaction-info.ts'
+import { withClient } from './with-client.ts'
 
 /** `odradek transactions list|describe|find-hanging|abort`, with the options and columns of kafka-transactions. */
 export const transactionsCommand: CommandModule = {

@@ -1,9 +1,10 @@
 import type { Argv } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
-import { check, withClient } from './client.ts'
-import { clusterInfo, topicInfos } from './cluster-info.ts'
+import { check } from '../client/client.ts'
+import { clusterInfo, topicInfos } from '../client/cluster-info.ts'
 import { CommandError } from './command-error.ts'
 import type { BootstrapArguments } from './options.ts'
+import { withClient } from './with-client.ts'
 
 export const unregisterOptions = (yargs: Argv) =>
   yargs.positional('id', { type: 'number', demandOption: true, describe: 'node.id of the broker' })

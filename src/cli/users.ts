@@ -4,11 +4,12 @@ import type { AlterUserScramCredentialsRequest } from '../../protocol/api/51-alt
 import { API_KEY } from '../../protocol/api/index.ts'
 import { systemRandom } from '../base/system/random.ts'
 import { decodeTextFile } from '../base/text-file.ts'
+import { type Client, check } from '../client/client.ts'
 import { SCRAM_ITERATIONS, SCRAM_NUMBER, type ScramMechanism, scramMechanism } from '../metadata/scram.ts'
 import { randomText, saltedPassword } from '../security/scram.ts'
-import { type Client, check, withClient } from './client.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
+import { withClient } from './with-client.ts'
 
 const MECHANISMS = Object.keys(SCRAM_NUMBER) as ScramMechanism[]
 

@@ -56,7 +56,7 @@ export async function clusterInfo(client: Client): Promise<ClusterInfo> {
   return { clusterId, controllerId, brokers: all.sort((one, other) => one.id - other.id) }
 }
 
-/** Returns the named topics, or all, sorted by name. Throws CommandError if one does not exist. */
+/** Returns the named topics, or all, sorted by name. Throws ClientError if one does not exist. */
 export async function topicInfos(client: Client, names: readonly string[] | null): Promise<TopicInfo[]> {
   const topics = client.serves(API_KEY.DESCRIBE_TOPIC_PARTITIONS)
     ? await describedTopics(client, names)

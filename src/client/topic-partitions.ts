@@ -1,5 +1,5 @@
 import type { Client, TopicMetadata } from './client.ts'
-import { CommandError } from './command-error.ts'
+import { ClientError } from './client-error.ts'
 
 export const NO_LEADER = -1
 
@@ -18,7 +18,7 @@ export const partitionText = ({ topic, partition }: Pick<LedPartition, 'topic' |
 
 /**
  * Returns the partitions named by texts such as `orders` or `orders:0,2`, sorted by topic and partition. Throws
- * CommandError if a topic or a partition does not exist.
+ * ClientError if a topic or a partition does not exist.
  */
 export async function namedPartitions(client: Client, texts: readonly string[]): Promise<LedPartition[]> {
   const wanted = new Map<string, Set<number> | 'all'>()
@@ -32,7 +32,7 @@ export async function namedPartitions(client: Client, texts: readonly string[]):
     const chosen = wanted.get(name) ?? 'all'
     const missing = chosen === 'all' ? [] : [...chosen].filter((index) => !partitions.some(isPartition(index)))
     if (missing.length > 0)
-      throw new CommandError(`Topic ${name} has no partition ${missing.join()}; it has ${partitions.length}.`)
+      throw new ClientError(`Topic ${name} has no partition ${missing.join()}; it has ${partitions.length}.`)
   }
   return ledPartitions(topics).filter(({ topic, partition }) => {
     const chosen = wanted.get(topic)
@@ -79,10 +79,10 @@ export const nestedInTopics = <T extends { readonly topic: string }, P>(
 ): { name: string; partitions: P[] }[] =>
   [...groupBy(items, ({ topic }) => topic)].map(([name, ofTopic]) => ({ name, partitions: ofTopic.map(partitionOf) }))
 
-/** Parses `orders` or `orders:0,2`. Throws CommandError. */
+/** Parses `orders` or `orders:0,2`. Throws ClientError. */
 export function parseTopicPartitions(text: string): { topic: string; partitions: number[] | 'all' } {
   const [, topic, list] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? []
   if (topic === undefined)
-    throw new CommandError(`${text}: write a topic, or some of its partitions such as orders:0,2.`)
+    throw new ClientError(`${text}: write a topic, or some of its partitions such as orders:0,2.`)
   return { topic, partitions: list === undefined ? 'all' : list.split(',').map(Number) }
 }

@@ -2,19 +2,14 @@ import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, errorMessage, errorName } from '../../protocol/errors.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
-import { createSystem } from '../base/system/create-system.ts'
-import { Connector } from '../net/connector.ts'
+import { type ClientSecurity, Connector } from '../net/connector.ts'
 import { formatHostPort } from '../net/listener.ts'
 import { type Peer, PeerError, type SendOptions } from '../net/peer.ts'
-import { VERSION } from '../node/version.ts'
-import { CommandError } from './command-error.ts'
-import type { Bootstrap } from './options.ts'
+import { ClientError } from './client-error.ts'
 
-const CLIENT_ID = 'odradek-cli'
-const SOFTWARE = { name: 'odradek', version: VERSION }
-/** Time limit for connecting and for the first response, unless --timeout is given. */
+/** Time limit for connecting and for the first response, by default. */
 const CONNECT_TIMEOUT_MS = 10_000
-/** Time limit for every later response, unless --timeout is given. */
+/** Time limit for every later response, by default. */
 const REQUEST_TIMEOUT_MS = 30_000
 
 const RETRY_MS = 100
@@ -43,6 +38,17 @@ const COORDINATORS = {
   },
 } as const
 type CoordinatorKind = keyof typeof COORDINATORS
+
+export interface ClientOptions {
+  readonly clientId: string
+  /** For ApiVersions (KIP-511). */
+  readonly software: { readonly name: string; readonly version: string }
+  readonly security: ClientSecurity
+  /** Time limit for connecting and for each response. */
+  readonly timeoutMs?: number | undefined
+  /** Sentence that follows the error if the bootstrap server closes the connection instead of answering. */
+  readonly closedHint?: string | undefined
+}
 
 export interface Coordinator {
   readonly nodeId: number
@@ -101,35 +107,33 @@ export class Client {
   /** Time limit for a request, also sent to the broker as its `timeoutMs` field. */
   readonly timeoutMs: number
   readonly #bootstrap: Connection
-  readonly #options: Omit<Bootstrap, 'servers'>
+  readonly #options: ClientOptions
   readonly #connections = new Map<number, Promise<Connection>>()
   #brokers = new Map<number, HostPort>()
 
-  private constructor(system: System, bootstrap: Connection, options: Omit<Bootstrap, 'servers'>) {
+  private constructor(system: System, bootstrap: Connection, options: ClientOptions) {
     this.system = system
     this.timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS
     this.#options = options
     this.#bootstrap = bootstrap
   }
 
-  /** Connects to the first of the comma-separated servers that answers. Throws CommandError. */
-  static async connect({ servers, ...options }: Bootstrap): Promise<Client> {
-    const system = createSystem()
+  /** Connects to the first of the servers that answers. Throws ClientError. */
+  static async connect(system: System, servers: readonly HostPort[], options: ClientOptions): Promise<Client> {
     const failures: string[] = []
-    for (const server of servers.split(',')) {
+    for (const server of servers) {
       try {
-        return new Client(system, await connect(system, parseServer(server.trim()), options), options)
+        return new Client(system, await connect(system, server, options), options)
       } catch (error) {
-        if (error instanceof CommandError) throw error
         failures.push((error as Error).message)
       }
     }
-    throw new CommandError(
+    throw new ClientError(
       failures.length === 1 ? failures[0]! : `Cannot connect to any bootstrap server: ${failures.join('; ')}`,
     )
   }
 
-  /** Returns the metadata of the named topics, or of all. Throws CommandError if one does not exist. */
+  /** Returns the metadata of the named topics, or of all. Throws ClientError if one does not exist. */
   async topics(names: readonly string[] | null, { create = false } = {}): Promise<TopicMetadata[]> {
     const response = await this.send(API_KEY.METADATA, {
       topics: names?.map((name) => ({ name })) ?? null,
@@ -151,7 +155,9 @@ export class Client {
     try {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
-      throw this.#options.security.login === undefined ? withHint(error) : error
+      const { closedHint } = this.#options
+      if (closedHint === undefined || !(error instanceof PeerError) || error.code !== 'ECLOSED') throw error
+      throw new ClientError(`${error.message}. ${closedHint}`)
     }
   }
 
@@ -164,7 +170,7 @@ export class Client {
   /** Connects to a broker of the last metadata response, once. */
   async broker(nodeId: number): Promise<Connection> {
     const address = this.#brokers.get(nodeId)
-    if (!address) throw new CommandError(`Broker ${nodeId} is not available.`)
+    if (!address) throw new ClientError(`Broker ${nodeId} is not available.`)
     const known = this.#connections.get(nodeId)
     if (known !== undefined) return known
     const connection = connect(this.system, address, this.#options)
@@ -189,12 +195,12 @@ export class Client {
     return new Map(await Promise.all(responses))
   }
 
-  /** Returns the coordinator of a group, once it has loaded the group. Throws CommandError. */
+  /** Returns the coordinator of a group, once it has loaded the group. Throws ClientError. */
   async coordinator(group: string): Promise<Connection> {
     return (await this.findCoordinator('group', group)).connection
   }
 
-  /** Returns the coordinator of a group or transactional id, once it has loaded the key's state. Throws CommandError. */
+  /** Returns the coordinator of a group or transactional id, once it has loaded the key's state. Throws ClientError. */
   async findCoordinator(kind: CoordinatorKind, key: string): Promise<Coordinator> {
     const { errorCode, coordinator } = await this.#unlessPending(() => this.#tryFindCoordinator(kind, key))
     check(errorCode, `${COORDINATORS[kind].about} ${key}`)
@@ -221,18 +227,18 @@ export class Client {
 
   /** Repeats a request while its error says that a coordinator is being elected or loading, until the time limit. */
   async #unlessPending<Response extends { errorCode: number }>(ask: () => Promise<Response>): Promise<Response> {
-    const deadline = Date.now() + this.timeoutMs
+    const { clock } = this.system
+    const deadline = clock.monotonicMs() + this.timeoutMs
     for (;;) {
       const response = await ask()
-      if (!COORDINATOR_PENDING.has(response.errorCode) || Date.now() >= deadline) return response
+      if (!COORDINATOR_PENDING.has(response.errorCode) || clock.monotonicMs() >= deadline) return response
       await this.pause(RETRY_MS)
     }
   }
 
-  /** Unlike `system.timers`, this keeps the process alive when all connections are closed. */
   pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
-      setTimeout(resolve, delayMs)
+      this.system.timers.after(delayMs, resolve)
     })
   }
 
@@ -243,40 +249,24 @@ export class Client {
   }
 }
 
-/** Runs `use` with a connected client, and closes the client even if `use` fails. */
-export async function withClient<T>(bootstrap: Bootstrap, use: (client: Client) => Promise<T>): Promise<T> {
-  const client = await Client.connect(bootstrap)
-  try {
-    return await use(client)
-  } finally {
-    await client.close()
-  }
-}
-
-/** Throws CommandError for any error code but NONE. `about` names what the request was for, such as `Topic orders`. */
+/** Throws ClientError for any error code but NONE. `about` names what the request was for, such as `Topic orders`. */
 export function check(errorCode: number, about: string, message?: string | null): void {
   if (errorCode === ErrorCode.NONE) return
-  throw new CommandError(errorText(about, errorCode, message))
+  throw new ClientError(errorText(about, errorCode, message), errorCode)
 }
 
 export const errorText = (about: string, errorCode: number, message?: string | null): string =>
   // Some responses have an empty error message.
   `${about}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`
 
-/** A SASL listener closes the connection of a client that does not authenticate, without a response. */
-function withHint(error: unknown): unknown {
-  if (!(error instanceof PeerError) || error.code !== 'ECLOSED') return error
-  return new CommandError(`${error.message}. If this listener uses SASL, give --command-config.`)
-}
-
-async function connect(system: System, address: HostPort, options: Omit<Bootstrap, 'servers'>): Promise<Connection> {
-  const { security, timeoutMs } = options
+async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Connection> {
+  const { clientId, software, security, timeoutMs } = options
   const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS
   const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs }
   try {
     const peer = await new Connector(system, security).connect(address, {
-      clientId: CLIENT_ID,
-      software: SOFTWARE,
+      clientId,
+      software,
       ...limits,
     })
     return new Connection(peer, timeoutMs ?? REQUEST_TIMEOUT_MS)
@@ -289,10 +279,4 @@ async function connect(system: System, address: HostPort, options: Omit<Bootstra
       error,
     )
   }
-}
-
-function parseServer(server: string): HostPort {
-  const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(server)
-  if (!match) throw new CommandError(`--bootstrap-server ${server}: write it as host:port.`)
-  return { host: match[1] ?? match[2]!, port: Number(match[3]) }
 }

@@ -5,7 +5,7 @@ import { batches } from '../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../protocol/records/record.ts'
 import { PeerError } from '../net/peer.ts'
 import { type Client, check, errorText } from './client.ts'
-import { CommandError } from './command-error.ts'
+import { ClientError } from './client-error.ts'
 import { type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
 import { groupBy, ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
 
@@ -31,15 +31,25 @@ export interface Position {
   leaderId: number
   /** The next offset to read. */
   offset: number
-  /** Offset at which --exit stops: by default the end of the partition when reading began. */
+  /** Offset at which `read(true)` stops: by default the end of the partition when reading began. */
   readonly end: number
 }
 
+export type FetchedRecord = DecodedRecord & { readonly isAborted?: true }
+
 export interface Fetched {
   readonly position: Position
-  readonly records: readonly DecodedRecord[]
+  readonly records: readonly FetchedRecord[]
   /** The offset after the last batch. */
   readonly next: number
+}
+
+interface ReaderOptions {
+  readonly isolationLevel: IsolationLevel
+  /** Returns the records of aborted transactions too, marked. Brokers name those only for READ_COMMITTED. */
+  readonly keepsAborted?: boolean
+  /** Called with a sentence for the user when records were deleted before they were read. */
+  onNote?(text: string): void
 }
 
 type Answer = ApiOf<typeof API_KEY.FETCH>['response']['T']['responses'][number]['partitions'][number]
@@ -48,13 +58,13 @@ type Answer = ApiOf<typeof API_KEY.FETCH>['response']['T']['responses'][number][
 export class TopicReader {
   readonly positions: readonly Position[]
   readonly #client: Client
-  readonly #isolationLevel: IsolationLevel
+  readonly #options: ReaderOptions
   /** Set while a partition has no known leader: the cause, and the time after which reading fails. */
   #lost: { readonly error: Error; readonly deadline: number } | undefined
 
-  constructor(client: Client, positions: readonly Position[], isolationLevel: IsolationLevel) {
+  constructor(client: Client, positions: readonly Position[], options: ReaderOptions) {
     this.#client = client
-    this.#isolationLevel = isolationLevel
+    this.#options = options
     this.positions = positions
   }
 
@@ -71,14 +81,14 @@ export class TopicReader {
     const unfinished = this.positions.filter(({ offset, end }) => !stopsAtEnd || offset < end)
     const byLeader = groupBy(unfinished, ({ leaderId }) => leaderId)
     const [leaderless] = byLeader.get(NO_LEADER) ?? []
-    if (leaderless) this.#lose(new CommandError(errorText(partitionText(leaderless), ErrorCode.LEADER_NOT_AVAILABLE)))
+    if (leaderless) this.#lose(new ClientError(errorText(partitionText(leaderless), ErrorCode.LEADER_NOT_AVAILABLE)))
     byLeader.delete(NO_LEADER)
     const fetched = await Promise.all([...byLeader].map(([leaderId, positions]) => this.#fetch(leaderId, positions)))
     return fetched.flat()
   }
 
   #lose(error: Error): void {
-    this.#lost ??= { error, deadline: Date.now() + this.#client.timeoutMs }
+    this.#lost ??= { error, deadline: this.#client.system.clock.monotonicMs() + this.#client.timeoutMs }
   }
 
   async #findLeaders({ error, deadline }: { error: Error; deadline: number }): Promise<void> {
@@ -88,7 +98,7 @@ export class TopicReader {
     const leaders = new Map(ledPartitions(topics).map((one) => [partitionKey(one), one.leaderId]))
     for (const position of this.positions) position.leaderId = leaders.get(partitionKey(position)) ?? NO_LEADER
     if (this.positions.every(({ leaderId }) => leaderId !== NO_LEADER)) this.#lost = undefined
-    else if (Date.now() >= deadline) throw error
+    else if (this.#client.system.clock.monotonicMs() >= deadline) throw error
   }
 
   async #fetch(leaderId: number, positions: readonly Position[]): Promise<Fetched[]> {
@@ -101,7 +111,7 @@ export class TopicReader {
       maxWaitMs: MAX_WAIT_MS,
       minBytes: 1,
       maxBytes: MAX_BYTES,
-      isolationLevel: this.#isolationLevel,
+      isolationLevel: this.#options.isolationLevel,
       topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })),
       forgottenTopicsData: [],
     }
@@ -126,32 +136,38 @@ export class TopicReader {
     const { errorCode } = answer
     const where = partitionText(position)
     if (LEADER_CHANGED.has(errorCode)) {
-      this.#lose(new CommandError(errorText(where, errorCode)))
+      this.#lose(new ClientError(errorText(where, errorCode)))
       return []
     }
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       const first = await offsetsAt(this.#client, [position], OFFSET_OF.EARLIEST)
       const [start] = [...first.values()]
       if (start !== undefined && start.offset > position.offset) {
-        process.stderr.write(`${where}: records before offset ${start.offset} were deleted; continuing from there.\n`)
+        this.#options.onNote?.(`${where}: records before offset ${start.offset} were deleted; continuing from there.`)
         position.offset = start.offset
         return []
       }
     }
     check(errorCode, where)
-    return [{ position, ...decode(answer, position.offset) }]
+    return [{ position, ...decode(answer, position.offset, this.#options) }]
   }
 }
 
 /** Returns the records from `offset` on; the first batch may begin before it. */
-function decode(answer: Answer, offset: number): { records: DecodedRecord[]; next: number } {
-  const records: DecodedRecord[] = []
+function decode(
+  answer: Answer,
+  offset: number,
+  { keepsAborted }: ReaderOptions,
+): { records: FetchedRecord[]; next: number } {
+  const records: FetchedRecord[] = []
   let next = offset
   const aborted = new AbortedTransactions(answer.abortedTransactions ?? [])
   for (const batch of batches(answer.records ?? Buffer.alloc(0))) {
     next = Math.max(next, batch.nextOffset)
-    if (aborted.has(batch) || batch.isControl) continue
-    for (const record of readRecords(batch)) if (record.offset >= offset) records.push(record)
+    const isAborted = aborted.has(batch)
+    if (batch.isControl || (isAborted && !keepsAborted)) continue
+    for (const record of readRecords(batch))
+      if (record.offset >= offset) records.push(isAborted ? { ...record, isAborted } : record)
   }
   return { records, next }
 }

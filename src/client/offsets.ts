@@ -1,7 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Client, errorText } from './client.ts'
-import { CommandError } from './command-error.ts'
+import { ClientError } from './client-error.ts'
 import {
   groupBy,
   type LedPartition,
@@ -24,7 +24,7 @@ export interface FoundOffset {
 }
 
 /**
- * Returns the offsets of the first records at or after a time, by partitionKey. Throws CommandError if any partition
+ * Returns the offsets of the first records at or after a time, by partitionKey. Throws ClientError if any partition
  * fails.
  */
 export async function offsetsAt(
@@ -34,7 +34,7 @@ export async function offsetsAt(
   isolationLevel?: IsolationLevel,
 ): Promise<Map<string, FoundOffset>> {
   const { found, failed } = await tryOffsetsAt(client, partitions, timestamp, isolationLevel)
-  if (failed.length > 0) throw new CommandError(failed.join('\n'))
+  if (failed.length > 0) throw new ClientError(failed.join('\n'))
   return found
 }
 

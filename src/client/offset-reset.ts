@@ -1,10 +1,15 @@
-import type { Client } from './client.ts'
-import { CommandError } from './command-error.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { type Client, check } from './client.ts'
+import { ClientError } from './client-error.ts'
 import type { CommittedOffset } from './group-info.ts'
 import { OFFSET_OF, offsetsAt } from './offsets.ts'
-import type { FileOffset } from './offsets-csv.ts'
-import { parseDuration, parseTime } from './times.ts'
-import { type LedPartition, partitionKey, partitionText } from './topic-partitions.ts'
+import { type LedPartition, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
+
+/** OffsetCommit version that names topics instead of topic ids. */
+const COMMIT_VERSION = 8
+/** Generation of commits that do not come from a member of the group. */
+const NO_GENERATION = -1
 
 /** Position to which offsets are reset. */
 export type ResetTarget =
@@ -12,17 +17,6 @@ export type ResetTarget =
   | { readonly kind: 'offset'; readonly offset: number }
   | { readonly kind: 'shift'; readonly by: number }
   | { readonly kind: 'time'; readonly timestamp: number }
-
-export interface TargetArguments {
-  toEarliest: boolean
-  toLatest: boolean
-  toCurrent: boolean
-  toOffset: number | undefined
-  shiftBy: number | undefined
-  toDatetime: string | undefined
-  byDuration: string | undefined
-  fromFile: string | undefined
-}
 
 export interface OffsetChange {
   readonly topic: string
@@ -32,32 +26,11 @@ export interface OffsetChange {
   readonly offset: number
 }
 
-/** Returns the target named by the options. Throws CommandError unless there is exactly one. */
-export function targetOf(args: TargetArguments): ResetTarget {
-  const targets: ResetTarget[] = []
-  if (args.toEarliest) targets.push({ kind: 'earliest' })
-  if (args.toLatest) targets.push({ kind: 'latest' })
-  if (args.toCurrent) targets.push({ kind: 'current' })
-  if (args.toOffset !== undefined) targets.push({ kind: 'offset', offset: args.toOffset })
-  if (args.shiftBy !== undefined) targets.push({ kind: 'shift', by: args.shiftBy })
-  if (args.toDatetime !== undefined)
-    targets.push({ kind: 'time', timestamp: parseTime('to-datetime', args.toDatetime) })
-  if (args.byDuration !== undefined)
-    targets.push({ kind: 'time', timestamp: Math.max(0, Date.now() - parseDuration('by-duration', args.byDuration)) })
-  if (args.fromFile !== undefined) targets.push({ kind: 'file' })
-  const [target] = targets
-  if (target === undefined || targets.length > 1)
-    throw new CommandError(
-      'Choose exactly one target: --to-earliest, --to-latest, --to-current, --to-offset N, --shift-by N, ' +
-        '--to-datetime TIME, --by-duration DURATION or --from-file FILE.',
-    )
-  return target
-}
-
 interface ResetInput {
   readonly target: ResetTarget
   readonly committed: readonly CommittedOffset[]
-  readonly rows: readonly FileOffset[]
+  /** The offsets of the target `file`. */
+  readonly rows: readonly CommittedOffset[]
 }
 
 /**
@@ -99,7 +72,7 @@ export async function newOffsets(
         case 'file':
           return within(fileOffsets.get(key)!)
         case 'shift':
-          if (current === undefined) throw new CommandError(`${where}: there is no committed offset to shift.`)
+          if (current === undefined) throw new ClientError(`${where}: there is no committed offset to shift.`)
           return within(current + target.by)
         case 'time': {
           const found = atTime!.get(key)!.offset
@@ -111,4 +84,31 @@ export async function newOffsets(
     return { topic, partition, current, offset: wanted() }
   })
   return { changes, notes }
+}
+
+/** Commits offsets for a group without members. Throws ClientError. */
+export async function commitOffsets(
+  client: Client,
+  groupId: string,
+  changes: readonly CommittedOffset[],
+): Promise<void> {
+  const coordinator = await client.coordinator(groupId)
+  const request = {
+    groupId,
+    generationIdOrMemberEpoch: NO_GENERATION,
+    memberId: '',
+    topics: nestedInTopics(changes, ({ partition, offset }) => ({
+      partitionIndex: partition,
+      committedOffset: offset,
+      committedMetadata: '',
+    })),
+  }
+  const { topics } = await coordinator.send(API_KEY.OFFSET_COMMIT, request, { version: COMMIT_VERSION })
+  for (const { name: topic, partitions } of topics) {
+    for (const { partitionIndex: partition, errorCode } of partitions) {
+      if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID)
+        throw new ClientError(`Group ${groupId} has members again: stop its consumers, then reset its offsets.`)
+      check(errorCode, partitionText({ topic, partition }))
+    }
+  }
 }

@@ -1,8 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { type Client, check } from './client.ts'
-import { CommandError } from './command-error.ts'
+import { ClientError } from './client-error.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 
@@ -40,21 +39,7 @@ export async function quorumInfo(client: Client): Promise<QuorumInfo> {
   const response = await client.send(API_KEY.DESCRIBE_QUORUM, REQUEST)
   check(response.errorCode, 'Quorum', response.errorMessage)
   const partition = response.topics[0]?.partitions[0]
-  if (partition === undefined) throw new CommandError('The broker did not describe the metadata quorum.')
+  if (partition === undefined) throw new ClientError('The broker did not describe the metadata quorum.')
   check(partition.errorCode, 'Quorum', partition.errorMessage)
   return { ...partition, nodes: response.nodes }
-}
-
-/** Formats a node as kafka-metadata-quorum does: JSON with a space after colons and commas. */
-export function nodeJson({ nodes }: QuorumInfo, { replicaId, replicaDirectoryId }: QuorumReplica): string {
-  const listeners = nodes.find(({ nodeId }) => nodeId === replicaId)?.listeners ?? []
-  const endpoints = listeners.map(
-    ({ name, host, port }) => `"${name}://${host.includes(':') ? `[${host}]` : host}:${port}"`,
-  )
-  const fields = [
-    `"id": ${replicaId}`,
-    ...(replicaDirectoryId === ZERO_UUID ? [] : [`"directoryId": "${replicaDirectoryId}"`]),
-    ...(endpoints.length === 0 ? [] : [`"endpoints": [${endpoints.join(', ')}]`]),
-  ]
-  return `{${fields.join(', ')}}`
 }

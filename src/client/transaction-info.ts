@@ -11,7 +11,7 @@ export interface TransactionInfo extends State {
   readonly partitions: readonly string[]
 }
 
-/** Returns the state of a transactional id; undefined if its coordinator does not know it. Throws CommandError. */
+/** Returns the state of a transactional id; undefined if its coordinator does not know it. Throws ClientError. */
 export async function transactionInfo(client: Client, transactionalId: string): Promise<TransactionInfo | undefined> {
   const { nodeId, connection } = await client.findCoordinator('transaction', transactionalId)
   const request = { transactionalIds: [transactionalId] }
@@ -39,7 +39,7 @@ export interface TransactionFilters {
   readonly idPattern?: string | undefined
 }
 
-/** Returns the transactional ids of all coordinators, sorted. Throws CommandError. */
+/** Returns the transactional ids of all coordinators, sorted. Throws ClientError. */
 export async function listTransactions(
   client: Client,
   { producerIds = [], openForMs, idPattern }: TransactionFilters = {},

@@ -4,7 +4,6 @@ import { buildBatch, type RecordInput } from '../../protocol/records/build.ts'
 import { partitionOfKey } from '../../protocol/records/partitioner.ts'
 import type { NewRecord } from '../base/record-json.ts'
 import { type Client, check, type TopicMetadata } from './client.ts'
-import { progress } from './progress.ts'
 import { partitionKey, partitionText } from './topic-partitions.ts'
 
 /** Approximate size of a batch. A larger record is sent alone. */
@@ -13,6 +12,13 @@ export const BATCH_BYTES = 256 * 1024
 const OVERHEAD_BYTES = 32
 /** Produce version that names topics instead of topic ids. */
 const PRODUCE_VERSION = 9
+
+interface ProducerOptions {
+  readonly acks: number
+  readonly codec: Codec
+  /** Called after each batch, with the number of records sent so far. */
+  onSent?(sent: number): void
+}
 
 interface Batch {
   readonly topic: TopicMetadata
@@ -28,20 +34,20 @@ export class RecordProducer {
   /** Approximate size of the records that wait for `flush`. */
   heldBytes = 0
   readonly #client: Client
-  readonly #options: { readonly acks: number; readonly codec: Codec }
+  readonly #options: ProducerOptions
   #batches: Batch[] = []
   /** The newest batch of each partition. */
   readonly #open = new Map<string, Batch>()
   #round = 0
 
-  constructor(client: Client, options: { readonly acks: number; readonly codec: Codec }) {
+  constructor(client: Client, options: ProducerOptions) {
     this.#client = client
     this.#options = options
   }
 
   /** Without a partition, the key chooses it as in Kafka's Java client; records without a key take turns. */
   add(topic: TopicMetadata, record: NewRecord): void {
-    const { key, value, headers, timestamp = Date.now() } = record
+    const { key, value, headers, timestamp = this.#client.system.clock.wallMs() } = record
     const count = topic.partitions.length
     const partition = record.partition ?? (key ? partitionOfKey(key, count) : this.#round++ % count)
     const bytes = [record, ...headers].reduce((sum, one) => sum + sizeOf(one), 0)
@@ -65,7 +71,7 @@ export class RecordProducer {
     for (const batch of batches) {
       await this.#send(batch)
       this.sent += batch.records.length
-      progress(`${this.sent} records`)
+      this.#options.onSent?.(this.sent)
     }
   }
 

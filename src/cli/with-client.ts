@@ -1,0 +1,42 @@
+import type { HostPort } from '../base/network.ts'
+import { createSystem } from '../base/system/create-system.ts'
+import { Client } from '../client/client.ts'
+import { VERSION } from '../node/version.ts'
+import { CommandError } from './command-error.ts'
+import type { Bootstrap } from './options.ts'
+
+const CLIENT_ID = 'odradek-cli'
+const SOFTWARE = { name: 'odradek', version: VERSION }
+/** A SASL listener closes the connection of a client that does not authenticate, without a response. */
+const SASL_HINT = 'If this listener uses SASL, give --command-config.'
+const KEEP_ALIVE_MS = 3_600_000
+
+/** Runs `use` with a connected client, and closes the client even if `use` fails. */
+export async function withClient<T>(
+  { servers, security, timeoutMs }: Bootstrap,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
+  const addresses = servers.split(',').map((server) => parseServer(server.trim()))
+  const closedHint = security.login === undefined ? SASL_HINT : undefined
+  const client = await Client.connect(createSystem(), addresses, {
+    clientId: CLIENT_ID,
+    software: SOFTWARE,
+    security,
+    timeoutMs,
+    closedHint,
+  })
+  // The client's timers do not keep the process alive, and it may wait for a retry with all connections closed.
+  const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
+  try {
+    return await use(client)
+  } finally {
+    clearInterval(keepAlive)
+    await client.close()
+  }
+}
+
+function parseServer(server: string): HostPort {
+  const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(server)
+  if (!match) throw new CommandError(`--bootstrap-server ${server}: write it as host:port.`)
+  return { host: match[1] ?? match[2]!, port: Number(match[3]) }
+}

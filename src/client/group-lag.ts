@@ -1,0 +1,57 @@
+import { ErrorCode } from '../../protocol/errors.ts'
+import { type Client, check } from './client.ts'
+import { committedOffsets, describeGroup } from './group-info.ts'
+import { OFFSET_OF, tryOffsetsAt } from './offsets.ts'
+import { byTopicAndPartition, ledPartitions, partitionKey } from './topic-partitions.ts'
+
+interface GroupRow {
+  readonly topic: string | null
+  readonly partition: number | null
+  /** Null if the group has committed no offset. */
+  readonly currentOffset: number | null
+  /** Null for a topic that was deleted, or a partition without a leader. */
+  readonly logEndOffset: number | null
+  readonly lag: number | null
+  readonly consumerId: string | null
+  readonly host: string | null
+  readonly clientId: string | null
+}
+
+export interface DescribedGroup {
+  readonly group: string
+  readonly state: string
+  readonly members: number
+  readonly partitions: readonly GroupRow[]
+}
+
+/** Returns a row for each partition with an offset or a member, and one for each member without partitions. */
+export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
+  const coordinator = await client.coordinator(group)
+  const { state, members } = await describeGroup(coordinator, group)
+  const committed = await committedOffsets(coordinator, group)
+  if (state === 'Dead' && committed.length === 0) check(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${group}`)
+  const assigned = members.flatMap((member) => member.partitions.map((partition) => ({ ...partition, member })))
+  const owners = new Map(assigned.map((one) => [partitionKey(one), one.member]))
+  const offsets = new Map(committed.map((one) => [partitionKey(one), one.offset]))
+  const shown = new Map([...committed, ...assigned].map((one) => [partitionKey(one), one]))
+  const led = ledPartitions(await client.topics(null)).filter((partition) => shown.has(partitionKey(partition)))
+  const { found: ends } = await tryOffsetsAt(client, led, OFFSET_OF.LATEST)
+  const rows = [...shown.values()].sort(byTopicAndPartition).map((one): GroupRow => {
+    const key = partitionKey(one)
+    const currentOffset = offsets.get(key) ?? null
+    const logEndOffset = ends.get(key)?.offset ?? null
+    const lag = currentOffset === null || logEndOffset === null ? null : Math.max(0, logEndOffset - currentOffset)
+    const { topic, partition } = one
+    return { topic, partition, currentOffset, logEndOffset, lag, ...ownerOf(owners.get(key)) }
+  })
+  const idle = members.filter((member) => member.partitions.length === 0)
+  const nothing = { topic: null, partition: null, currentOffset: null, logEndOffset: null, lag: null }
+  const partitions = [...rows, ...idle.map((member) => ({ ...nothing, ...ownerOf(member) }))]
+  return { group, state, members: members.length, partitions }
+}
+
+const ownerOf = (member?: { memberId: string; clientHost: string; clientId: string }) => ({
+  consumerId: member?.memberId ?? null,
+  host: member?.clientHost ?? null,
+  clientId: member?.clientId ?? null,
+})

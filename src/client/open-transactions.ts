@@ -1,0 +1,102 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { type Client, check } from './client.ts'
+import { ClientError } from './client-error.ts'
+import {
+  groupBy,
+  type LedPartition,
+  NO_LEADER,
+  nestedInTopics,
+  partitionKey,
+  partitionText,
+} from './topic-partitions.ts'
+import { listTransactions, transactionInfo } from './transaction-info.ts'
+
+/** A transaction that has no end marker in a partition. */
+export interface OpenTransaction {
+  readonly topic: string
+  readonly partition: number
+  readonly producerId: bigint
+  readonly producerEpoch: number
+  /** -1 if no transaction of this producer has ended in the partition. */
+  readonly coordinatorEpoch: number
+  readonly startOffset: number
+  /** Time of the producer's last batch in the partition. */
+  readonly lastTimestamp: number
+}
+
+/** Returns the open transactions in partitions, as the broker `leaderId` of each reports them. Throws ClientError. */
+export async function openTransactions(
+  client: Client,
+  partitions: readonly LedPartition[],
+): Promise<readonly OpenTransaction[]> {
+  const leaders = groupBy(partitions, ({ leaderId }) => leaderId)
+  for (const partition of leaders.get(NO_LEADER) ?? []) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(partition))
+  const found = await Promise.all([...leaders].map(([brokerId, led]) => openTransactionsAt(client, brokerId, led)))
+  return found.flat()
+}
+
+async function openTransactionsAt(
+  client: Client,
+  brokerId: number,
+  partitions: readonly LedPartition[],
+): Promise<readonly OpenTransaction[]> {
+  const broker = await client.broker(brokerId)
+  const { topics } = await broker.send(API_KEY.DESCRIBE_PRODUCERS, {
+    topics: nestedInTopics(partitions, ({ partition }) => partition).map(({ name, partitions: partitionIndexes }) => ({
+      name,
+      partitionIndexes,
+    })),
+  })
+  return topics.flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap(({ partitionIndex: partition, errorCode, errorMessage, activeProducers }) => {
+      check(errorCode, partitionText({ topic, partition }), errorMessage)
+      return activeProducers
+        .filter(({ currentTxnStartOffset }) => currentTxnStartOffset >= 0)
+        .map(({ currentTxnStartOffset, ...producer }) => ({
+          topic,
+          partition,
+          ...producer,
+          startOffset: currentTxnStartOffset,
+        }))
+    }),
+  )
+}
+
+export type ProducerToAbort = Pick<OpenTransaction, 'producerId' | 'producerEpoch' | 'coordinatorEpoch'>
+
+/** Writes an abort marker to one partition, without the transaction's coordinator. Throws ClientError. */
+export async function abortTransaction(
+  client: Client,
+  led: LedPartition,
+  { producerId, producerEpoch, coordinatorEpoch }: ProducerToAbort,
+): Promise<void> {
+  const { topic, partition } = led
+  const marker = {
+    producerId,
+    producerEpoch,
+    // The response has -1 if the partition has no marker of this producer yet. Coordinator epochs begin at 0.
+    coordinatorEpoch: Math.max(0, coordinatorEpoch),
+    transactionResult: false,
+    topics: [{ name: topic, partitionIndexes: [partition] }],
+  }
+  const leader = await client.broker(led.leaderId)
+  const { markers } = await leader.send(API_KEY.WRITE_TXN_MARKERS, { markers: [marker] })
+  const result = markers[0]?.topics[0]?.partitions[0]
+  if (result === undefined) throw new ClientError(`${partitionText(led)}: the leader did not write the marker.`)
+  check(result.errorCode, partitionText(led))
+}
+
+/** Returns the transactions that no coordinator is going to end. */
+export async function withoutCoordinator(
+  client: Client,
+  open: readonly OpenTransaction[],
+): Promise<readonly OpenTransaction[]> {
+  const producerIds = [...new Set(open.map(({ producerId }) => producerId))]
+  const pending = new Set<string>()
+  for (const { transactionalId, producerId } of await listTransactions(client, { producerIds })) {
+    const partitions = (await transactionInfo(client, transactionalId))?.partitions ?? []
+    for (const partition of partitions) pending.add(`${producerId}/${partition}`)
+  }
+  return open.filter((one) => !pending.has(`${one.producerId}/${partitionKey(one)}`))
+}
