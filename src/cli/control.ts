@@ -1,5 +1,6 @@
 import type { Argv, CommandModule, Options } from 'yargs'
-import { type Field, ROUTES, type Route } from '../instruments/http-routes.ts'
+import type { Field } from '../http/fields.ts'
+import { ROUTES, type Route } from '../instruments/http-routes.ts'
 import { CommandError } from './command-error.ts'
 
 interface ControlArguments {

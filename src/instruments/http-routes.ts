@@ -1,6 +1,7 @@
 import type { DecodedRecord } from '../../protocol/records/record.ts'
 import type { Fault, FaultOptions } from '../api/faults/fault.ts'
 import { toRecordJson } from '../base/record-json.ts'
+import type { Field, Fields } from '../http/fields.ts'
 import type { RecordToProduce, RunningNode, TestControls } from './controls.ts'
 import { listOf, ref, type Schema } from './http-schemas.ts'
 import { DEFAULT_TIMEOUT_MS } from './waits.ts'
@@ -12,19 +13,13 @@ interface RouteRequest {
   readonly body: Readonly<Record<string, unknown>>
 }
 
-export interface Field {
-  readonly type: 'string' | 'integer' | 'number' | 'boolean'
-  readonly doc: string
-  readonly required?: boolean
-}
-
 export interface Endpoint {
   readonly method: 'GET' | 'POST' | 'DELETE'
   /** Parts in braces are parameters. */
   readonly path: string
   readonly doc: string
-  readonly query?: Readonly<Record<string, Field>>
-  readonly body?: Readonly<Record<string, Field>>
+  readonly query?: Fields
+  readonly body?: Fields
   /** The body is `{ "records": [...] }`, in place of `body`. */
   readonly takesRecords?: boolean
   readonly returns: Schema

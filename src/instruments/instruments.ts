@@ -76,10 +76,7 @@ export class Instruments {
       groupTime,
       requests: this.#activity.requestLog,
       onGroupEvent: this.#activity.addGroupEvent,
-      loadControlsHandler: async (token) => {
-        const { answerControls } = await import('./http-controls.ts')
-        return (request) => answerControls(request, context, token)
-      },
+      loadControls: async (token) => (await import('./http-controls.ts')).controlsTable(context, token),
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Logger, LogLevel } from '../base/logger.ts'
+import { loopbackHost } from '../base/loopback.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { randomUuid } from '../base/random.ts'
@@ -9,7 +10,6 @@ import { formatHostPort, formatShifted, parseListeners } from '../net/listener.t
 import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/config.ts'
 import type { TopicToCreate } from '../node/config/config-sources.ts'
 import { type NodeSetup, type StartOptions, setUp } from '../node/config/options.ts'
-import { loopbackHost } from '../node/loopback.ts'
 import { movedAdminListeners } from '../node/metrics/admin-server.ts'
 import type { NodeComponents } from '../node/node-components.ts'
 import { nodeDirectory, refuseSingleNode } from '../node/storage/data-dirs.ts'

@@ -1,9 +1,9 @@
 import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../base/logger.ts'
 import { nearestName } from '../base/nearest-name.ts'
+import { httpUrl } from '../http/address.ts'
 import { seededTopic } from '../instruments/seeds.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
-import { adminUrl } from '../node/metrics/admin-server.ts'
 import type { LocalSecurity, localSecurity } from './local-security.ts'
 import type { Config, Topics } from './option-types.ts'
 
@@ -42,7 +42,7 @@ export async function securityOf(
 }
 
 export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>
-  address && adminUrl(address)
+  address && httpUrl(address)
 
 /** Refuses unknown options, so that a misspelt option is not ignored. @throws ConfigError */
 export function checkOptions(owner: string, options: object, known: readonly string[]): void {

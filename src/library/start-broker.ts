@@ -1,4 +1,5 @@
 import type { LogLevel } from '../base/logger.ts'
+import { loopbackHost } from '../base/loopback.ts'
 import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { removeTemporaryDirectory } from '../base/system/temporary-directory.ts'
@@ -6,7 +7,6 @@ import type { TestControls } from '../instruments/controls.ts'
 import { instrumentedNode } from '../instruments/instrumented-node.ts'
 import { formatHostPort } from '../net/listener.ts'
 import { setUp } from '../node/config/options.ts'
-import { loopbackHost } from '../node/loopback.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
 import { refuseFakedTicks } from './faked-ticks.ts'
 import {

@@ -1,21 +1,13 @@
-import type { IncomingMessage } from 'node:http'
 import type { RequestLog } from '../api/activity/request-log.ts'
 import type { InjectedFaults } from '../api/faults/faults.ts'
 import type { AdjustableTime } from '../base/adjustable-time.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
+import type { RouteTable } from '../http/routes.ts'
 import type { AdminOptions, openAdmin } from './metrics/admin-server.ts'
 
 /** What a node needs of its open server for metrics, health and controls. */
 export type OpenAdmin = { readonly [Key in keyof Admin]: Admin[Key] }
 type Admin = NonNullable<Awaited<ReturnType<typeof openAdmin>>>
-
-export interface JsonResponse {
-  readonly status: number
-  readonly json: unknown
-}
-
-/** Answers an HTTP request for the test controls. Returns undefined for a path that the controls do not have. */
-export type ControlsHandler = (request: IncomingMessage) => Promise<JsonResponse | undefined>
 
 /** The places where tests observe and disturb a node. `src/instruments` implements them. */
 export interface NodeHooks {
@@ -29,5 +21,5 @@ export interface NodeHooks {
   readonly openAdmin?: (options: AdminOptions) => Promise<OpenAdmin | undefined>
   onGroupEvent(event: GroupEvent): void
   /** @param token required in each request unless null */
-  loadControlsHandler(token: string | null): Promise<ControlsHandler>
+  loadControls(token: string | null): Promise<RouteTable>
 }

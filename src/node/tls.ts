@@ -114,8 +114,8 @@ export class NodeTls {
     return loaded.rules(subjectOf(certificate))
   }
 
-  /** Makes the server for metrics and controls serve HTTPS. Returns a function that ends its handshakes. */
-  secureAdmin(http: Server): () => void {
+  /** Makes a server of src/http serve HTTPS. Returns a function that ends its handshakes. */
+  secureHttp(http: Server): () => void {
     return serveHttps(http, this.listener(ADMIN_LISTENER)!.server, (from, problem) =>
       // Without the port, so that the logger counts the repetitions.
       this.#options.logger.warn(`TLS handshake failed: ${problem}`, { remote: from.host, listener: ADMIN_LISTENER }),

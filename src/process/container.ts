@@ -1,13 +1,13 @@
 // What differs in the Docker image, which sets ODRADEK_CONTAINER_DATA.
 import { writeFileSync } from 'node:fs'
 import type { Logger } from '../base/logger.ts'
+import { isLoopback } from '../base/loopback.ts'
 import type { HostPort, Socket } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { isWildcard } from '../net/listener.ts'
 import { type BrokerConfig, resolveConfig } from '../node/config/config.ts'
 import { isController, nodeListeners } from '../node/config/listeners.ts'
 import { DEFAULT_PORT, type StartOptions, setUp } from '../node/config/options.ts'
-import { isLoopback } from '../node/loopback.ts'
 import type { Node } from '../node/node.ts'
 import { isSibling } from './siblings.ts'
 

@@ -1,6 +1,6 @@
+import { httpUrl, parseHttpAddress } from '../http/address.ts'
 import { formatHostPort } from '../net/listener.ts'
 import type { BrokerConfig } from '../node/config/config.ts'
-import { adminUrl, parseAdminListener } from '../node/metrics/admin-server.ts'
 import type { Node } from '../node/node.ts'
 import { VERSION } from '../node/version.ts'
 
@@ -14,12 +14,12 @@ export interface NodeAddresses {
 
 export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
   const { nodeId, listeners, adminAddress } = node
-  const metricsAddress = adminAddress && (parseAdminListener(config['odradek.metrics.listener'] ?? '') ?? adminAddress)
+  const metricsAddress = adminAddress && (parseHttpAddress(config['odradek.metrics.listener'] ?? '') ?? adminAddress)
   return {
     id: nodeId,
     bootstrap: listeners[0] ? formatHostPort(listeners[0].advertised) : null,
-    controls: config['odradek.controls.enable'] && adminAddress ? adminUrl(adminAddress) : null,
-    metrics: metricsAddress ? `${adminUrl(metricsAddress)}/metrics` : null,
+    controls: config['odradek.controls.enable'] && adminAddress ? httpUrl(adminAddress) : null,
+    metrics: metricsAddress ? `${httpUrl(metricsAddress)}/metrics` : null,
   }
 }
 

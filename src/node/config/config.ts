@@ -19,6 +19,7 @@ import { decodeTextFile } from '../../base/text-file.ts'
 import { controllerConfig } from '../../controller/config.ts'
 import { groupConfig } from '../../coordinator/group/config.ts'
 import { transactionConfig } from '../../coordinator/transaction/config.ts'
+import { parseHttpAddress } from '../../http/address.ts'
 import { logConfig } from '../../log/log-config.ts'
 import { problemOfGroupBounds } from '../../metadata/broker-values.ts'
 import { netConfig } from '../../net/config.ts'
@@ -27,7 +28,7 @@ import { quotaConfig } from '../../quota/config.ts'
 import { replicaConfig } from '../../replica/config.ts'
 import { securityConfig } from '../../security/config.ts'
 import { tlsConfig } from '../../security/tls/config.ts'
-import { parseAdminListener, problemOfControls } from '../metrics/admin-server.ts'
+import { problemOfControls } from '../metrics/admin-server.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { ConfigError, mergeSources } from './config-sources.ts'
 import { withDefaultsOf } from './release-defaults.ts'
@@ -51,7 +52,7 @@ const nodeConfigTable = configTable({
   'odradek.admin.listener': string({
     default: null,
     doc: 'Address for GET /metrics and /health: host:port, or a port on 127.0.0.1. With https://host:port it uses TLS. Off unless set.',
-    validate: (text) => (parseAdminListener(text) ? undefined : 'expected host:port, or a port on 127.0.0.1'),
+    validate: (text) => (parseHttpAddress(text) ? undefined : 'expected host:port, or a port on 127.0.0.1'),
   }),
   'odradek.controls.enable': boolean({
     default: false,
@@ -64,7 +65,7 @@ const nodeConfigTable = configTable({
   'odradek.metrics.listener': string({
     default: null,
     doc: 'Second address for GET /metrics and /health, without the test controls. Needs odradek.admin.listener.',
-    validate: (text) => (parseAdminListener(text)?.port ? undefined : 'expected host:port or a port, other than 0'),
+    validate: (text) => (parseHttpAddress(text)?.port ? undefined : 'expected host:port or a port, other than 0'),
   }),
   'odradek.metrics.partitions': boolean({
     default: false,

@@ -1,34 +1,18 @@
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { type HostPort, NetworkError } from '../../base/network.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import type { HostPort } from '../../base/network.ts'
 import type { Clock } from '../../base/time.ts'
-import { formatHostPort } from '../../net/listener.ts'
+import { parseHttpAddress } from '../../http/address.ts'
+import { jsonReply, type RouteTable, statusOf, textReply } from '../../http/routes.ts'
+import type { HttpServer } from '../../http/server.ts'
 import type { BrokerConfig } from '../config/config.ts'
-import type { ControlsHandler, NodeHooks } from '../hooks.ts'
-import { isLoopback, loopbackHost } from '../loopback.ts'
+import type { NodeHooks } from '../hooks.ts'
 import type { NodeComponents } from '../node-components.ts'
 import type { NodeTls } from '../tls.ts'
-import type { RenderedMetrics } from './render.ts'
-
-export interface AdminAddress extends HostPort {
-  readonly isHttps?: boolean
-}
-
-export const adminUrl = (address: AdminAddress): string =>
-  `${address.isHttps ? 'https' : 'http'}://${formatHostPort(address)}`
-
-/** Parses `host:port` or a port alone, which means 127.0.0.1. Returns undefined for any other text. */
-export function parseAdminListener(text: string): AdminAddress | undefined {
-  const match = /^(?:https?:\/\/)?(?:(?:\[([^\]]+)\]|([^:[\]/]+)):)?(\d{1,5})\/?$/.exec(text.trim())
-  const port = Number(match?.[3])
-  if (!match || port > 65_535) return undefined
-  return { host: match[1] ?? match[2] ?? loopbackHost(), port, ...(/^\s*https:\//.test(text) && { isHttps: true }) }
-}
 
 /** Returns the settings of the HTTP listeners for a further node on this machine. */
 export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
   const moved = (['odradek.admin.listener', 'odradek.metrics.listener'] as const).flatMap((key) => {
-    const first = parseAdminListener(config[key] ?? '')
+    const first = parseHttpAddress(config[key] ?? '')
     return first === undefined ? [] : [[key, `${first.isHttps ? 'https://' : ''}${move(first)}`]]
   })
   return Object.fromEntries(moved)
@@ -37,93 +21,10 @@ export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort
 /** Returns why the test controls cannot be used with these settings. */
 export function problemOfControls(config: BrokerConfig): string | undefined {
   if (!config['odradek.controls.enable']) return undefined
-  const listener = parseAdminListener(config['odradek.admin.listener'] ?? '')
+  const listener = parseHttpAddress(config['odradek.admin.listener'] ?? '')
   if (listener === undefined) return 'odradek.controls.enable needs odradek.admin.listener, where it takes requests'
   if (config['odradek.controls.token'] !== null || isLoopback(listener.host)) return undefined
   return `odradek.controls.enable needs odradek.controls.token, since others reach odradek.admin.listener at ${listener.host}`
-}
-
-interface Health {
-  readonly status: 'ok' | 'starting' | 'stopping'
-  readonly nodeId: number
-  readonly roles: readonly string[]
-  /** Leader of the metadata quorum; -1 if unknown. */
-  readonly controllerId: number
-}
-
-export interface AdminPages {
-  readonly controls?: ControlsHandler
-  health(): Health
-  metrics(): Promise<RenderedMetrics>
-}
-
-/** Serves `GET /metrics` for Prometheus and `GET /health` for supervisors: 200 if the node is up, otherwise 503. */
-export class AdminServer {
-  readonly address: AdminAddress
-  readonly #server: Server
-  /** Undefined without TLS. */
-  readonly #endHandshakes: (() => void) | undefined
-
-  private constructor(server: Server, at: AdminAddress, endHandshakes: (() => void) | undefined) {
-    this.#endHandshakes = endHandshakes
-    this.#server = server
-    this.address = { ...at, port: (server.address() as AddressInfo).port }
-  }
-
-  /** @throws NetworkError if it cannot listen at this address */
-  static async open(
-    at: AdminAddress,
-    pages: AdminPages,
-    tls: NodeTls | undefined,
-    key = 'odradek.admin.listener',
-  ): Promise<AdminServer> {
-    const { createServer } = await import('node:http')
-    const server = createServer((request, response) => void answer(request, response, pages))
-    const endHandshakes = at.isHttps ? tls!.secureAdmin(server) : undefined
-    return new Promise((resolve, reject) => {
-      server.once('error', (error: NodeJS.ErrnoException) =>
-        reject(new NetworkError(error.code ?? 'EIO', `${key} ${formatHostPort(at)}: ${error.message}`)),
-      )
-      // This server alone must not keep the process alive.
-      server.listen(at.port, at.host, () => resolve(new AdminServer(server.unref(), at, endHandshakes)))
-    })
-  }
-
-  close(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#server.close(() => resolve())
-      this.#server.closeAllConnections()
-      this.#endHandshakes?.()
-    })
-  }
-}
-
-async function answer(request: IncomingMessage, response: ServerResponse, pages: AdminPages): Promise<void> {
-  const controlled = await pages.controls?.(request)
-  if (controlled) return send(response, controlled.status, 'application/json', `${JSON.stringify(controlled.json)}\n`)
-  const { method, url = '/' } = request
-  const path = url.split('?')[0]
-  if (path !== '/health' && path !== '/metrics')
-    return send(response, 404, 'text/plain', `Not found. This server has ${placesOf(pages)}.\n`)
-  if (method !== 'GET' && method !== 'HEAD')
-    return send(response, 405, 'text/plain', 'Only GET and HEAD are supported.\n')
-  if (path === '/health') {
-    const health = pages.health()
-    return send(response, health.status === 'ok' ? 200 : 503, 'application/json', `${JSON.stringify(health)}\n`)
-  }
-  try {
-    const { contentType, text } = await pages.metrics()
-    send(response, 200, contentType, text)
-  } catch (error) {
-    send(response, 500, 'text/plain', `${(error as Error).message}\n`)
-  }
-}
-
-const placesOf = ({ controls }: AdminPages): string =>
-  controls ? '/metrics, /health, and the test controls that /openapi.json describes' : '/metrics and /health'
-
-function send(response: ServerResponse, status: number, type: string, body: string): void {
-  response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) }).end(body)
 }
 
 export interface AdminOptions {
@@ -132,50 +33,65 @@ export interface AdminOptions {
   readonly hooks: NodeHooks | undefined
   readonly tls?: NodeTls | undefined
   components(): NodeComponents | undefined
-  status(): Health['status']
+  status(): 'ok' | 'starting' | 'stopping'
 }
 
-async function controlPages({ hooks, config }: AdminOptions): Promise<Partial<AdminPages>> {
-  if (hooks === undefined || !config['odradek.controls.enable']) return {}
-  return { controls: await hooks.loadControlsHandler(config['odradek.controls.token']) }
+/** Returns `GET /metrics` for Prometheus and `GET /health` for supervisors: 200 if the node is up, otherwise 503. */
+async function metricsTable({ config, clock, components, status }: AdminOptions): Promise<RouteTable> {
+  const [{ nodeMetrics }, { renderMetrics }] = await Promise.all([import('./node-metrics.ts'), import('./render.ts')])
+  const nodeId = config['node.id']
+  const health = () => {
+    const controllerId = components()?.quorum.leader.id ?? -1
+    const json = { status: status(), nodeId, roles: config['process.roles'], controllerId }
+    return jsonReply(json, json.status === 'ok' ? 200 : 503)
+  }
+  const metrics = async () => {
+    const open = components()
+    const options = { nodeId, partitions: config['odradek.metrics.partitions'], nowMs: () => clock.monotonicMs() }
+    const { contentType, text } = await renderMetrics(open ? nodeMetrics(open, options) : [])
+    return { type: contentType, body: text }
+  }
+  return {
+    routes: [
+      { method: 'GET', path: '/health', run: health },
+      { method: 'GET', path: '/metrics', run: metrics },
+    ],
+    failure: (error) => textReply(error.message, statusOf(error, 500)),
+  }
+}
+
+const notFound = (places: string): RouteTable => ({
+  routes: [],
+  hasAllPaths: true,
+  failure: () => textReply(`Not found. This server has ${places}.`, 404),
+})
+
+async function otherTables({ hooks, config }: AdminOptions, hasControls: boolean): Promise<RouteTable[]> {
+  if (hooks === undefined || !hasControls) return [notFound('/metrics and /health')]
+  return [
+    await hooks.loadControls(config['odradek.controls.token']),
+    notFound('/metrics, /health, and the test controls that /openapi.json describes'),
+  ]
 }
 
 /**
  * Starts the server for metrics and health if `odradek.admin.listener` is set. Loads all the code it needs at once: an
  * upgrade may replace the program's files while the node runs.
  */
-export async function openAdmin(options: AdminOptions): Promise<Pick<AdminServer, 'address' | 'close'> | undefined> {
-  const { config, clock, components, status } = options
-  const listener = parseAdminListener(config['odradek.admin.listener'] ?? '')
-  if (listener === undefined) return undefined
-  const [{ nodeMetrics }, { renderMetrics }] = await Promise.all([import('./node-metrics.ts'), import('./render.ts')])
-  const pages: AdminPages = {
-    health: () => ({
-      status: status(),
-      nodeId: config['node.id'],
-      roles: config['process.roles'],
-      controllerId: components()?.quorum.leader.id ?? -1,
-    }),
-    metrics: async () => {
-      const open = components()
-      const metrics =
-        open &&
-        nodeMetrics(open, {
-          nodeId: config['node.id'],
-          partitions: config['odradek.metrics.partitions'],
-          nowMs: () => clock.monotonicMs(),
-        })
-      return renderMetrics(metrics ?? [])
-    },
+export async function openAdmin(options: AdminOptions): Promise<HttpServer | undefined> {
+  const { config, tls } = options
+  if (config['odradek.admin.listener'] === null) return undefined
+  const [{ openHttpServer }, metrics] = await Promise.all([import('../../http/server.ts'), metricsTable(options)])
+  const open = async (key: 'odradek.admin.listener' | 'odradek.metrics.listener', hasControls: boolean) => {
+    const at = parseHttpAddress(config[key] ?? '')
+    return at && openHttpServer({ at, key, tls, tables: [metrics, ...(await otherTables(options, hasControls))] })
   }
-  const admin = await AdminServer.open(listener, { ...pages, ...(await controlPages(options)) }, options.tls)
-  const second = parseAdminListener(config['odradek.metrics.listener'] ?? '')
-  if (second === undefined) return admin
+  const admin = await open('odradek.admin.listener', config['odradek.controls.enable'])
   try {
-    const metrics = await AdminServer.open(second, pages, options.tls, 'odradek.metrics.listener')
-    return { address: admin.address, close: () => admin.close().then(() => metrics.close()) }
+    const second = admin && (await open('odradek.metrics.listener', false))
+    return second ? { address: admin.address, close: () => admin.close().then(second.close) } : admin
   } catch (error) {
-    await admin.close()
+    await admin?.close()
     throw error
   }
 }

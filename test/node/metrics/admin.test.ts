@@ -5,8 +5,8 @@ import t, { type Test } from 'tap'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { createSystem } from '../../../src/base/system/create-system.ts'
+import { parseHttpAddress } from '../../../src/http/address.ts'
 import { setUp } from '../../../src/node/config/options.ts'
-import { parseAdminListener } from '../../../src/node/metrics/admin-server.ts'
 import { Node } from '../../../src/node/node.ts'
 import { batchOf, Wire } from '../../api/harness.ts'
 
@@ -39,11 +39,11 @@ async function scrape(broker: Node): Promise<Map<string, number>> {
 }
 
 t.test('odradek.admin.listener takes host:port or a port', async (t) => {
-  t.same(parseAdminListener('9404'), { host: '127.0.0.1', port: 9404 })
-  t.same(parseAdminListener('http://0.0.0.0:9404/'), { host: '0.0.0.0', port: 9404 })
-  t.same(parseAdminListener('[::1]:0'), { host: '::1', port: 0 })
+  t.same(parseHttpAddress('9404'), { host: '127.0.0.1', port: 9404 })
+  t.same(parseHttpAddress('http://0.0.0.0:9404/'), { host: '0.0.0.0', port: 9404 })
+  t.same(parseHttpAddress('[::1]:0'), { host: '::1', port: 0 })
   for (const wrong of ['', 'host', 'host:port', '70000', 'a:b:1', 'ftp://a:1'])
-    t.equal(parseAdminListener(wrong), undefined)
+    t.equal(parseHttpAddress(wrong), undefined)
   t.throws(() => setUp({ flags: { 'odradek.admin.listener': 'nowhere' } }), {
     message: /odradek\.admin\.listener=nowhere/,
   })

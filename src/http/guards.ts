@@ -1,0 +1,61 @@
+import { isLoopback } from '../base/loopback.ts'
+import { isSameSecret } from '../security/secrets.ts'
+import { type Guard, HttpError, type HttpRequest } from './routes.ts'
+
+export const allOf =
+  (...guards: readonly Guard[]): Guard =>
+  async (request) => {
+    for (const guard of guards) await guard(request)
+  }
+
+/** Refuses the requests of all web pages, which a browser on this machine would pass on. */
+export const noWebPages =
+  (message: string): Guard =>
+  ({ headers }) => {
+    if (headers.origin !== undefined) throw new HttpError(403, message)
+  }
+
+/** Refuses the requests of web pages that this server has not served. A link from such a page still opens. */
+export const sameOrigin: Guard = ({ method, headers }) => {
+  const { origin, host, 'sec-fetch-site': site = 'none' } = headers
+  const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document'
+  const isOwnOrigin = origin === undefined || origin.replace(/^https?:\/\//, '') === host
+  // A proxy may have changed Host. Browsers send Sec-Fetch-Site only over HTTPS and to loopback addresses.
+  if (site === 'same-origin' || (isOwnOrigin && (site === 'none' || isLink))) return
+  throw new HttpError(403, 'web pages of other sites may not use this server')
+}
+
+/** Refuses a URL with another host than a loopback address: a site can point its own name at this machine. */
+export const localHost =
+  (message: string): Guard =>
+  ({ headers }) => {
+    if (!isLoopback((headers.host ?? '').replace(/:\d+$/, ''))) throw new HttpError(403, message)
+  }
+
+export const bearerToken =
+  (token: string, message: string): Guard =>
+  ({ headers }) => {
+    if (!isSameSecret(headers.authorization ?? '', `Bearer ${token}`)) throw new HttpError(401, message)
+  }
+
+export interface Login {
+  readonly user: string
+  readonly password: string
+}
+
+/** Returns the login of HTTP's Basic authentication, if the request has it. */
+export function loginOf({ headers }: HttpRequest): Login | undefined {
+  const encoded = /^Basic +(\S+)$/i.exec(headers.authorization ?? '')?.[1] ?? ''
+  const [, user, password] = /^([^:]*):(.*)$/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []
+  return user === undefined ? undefined : { user, password: password! }
+}
+
+/** Asks for HTTP's Basic authentication. */
+export const basicLogin =
+  (realm: string, isValid: (login: Login) => boolean | Promise<boolean>): Guard =>
+  async (request) => {
+    const login = loginOf(request)
+    if (login !== undefined && (await isValid(login))) return
+    const message = login === undefined ? 'this needs a user and a password' : 'the user or the password is wrong'
+    throw new HttpError(401, message, { 'www-authenticate': `Basic realm="${realm}", charset="UTF-8"` })
+  }

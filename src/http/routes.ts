@@ -1,0 +1,71 @@
+import type { IncomingHttpHeaders } from 'node:http'
+import type { HostPort } from '../base/network.ts'
+
+export interface HttpRequest {
+  readonly method: string
+  /** Without the query, and not decoded. */
+  readonly pathname: string
+  readonly query: URLSearchParams
+  readonly headers: IncomingHttpHeaders
+  readonly remote: HostPort
+  /** Aborted when the client has gone or the server closes. */
+  readonly signal: AbortSignal
+  /** Reads the body, once. @throws BodyTooLarge */
+  body(maxBytes: number): Promise<Buffer>
+}
+
+export interface Reply {
+  /** Default 200. */
+  readonly status?: number
+  /** The Content-Type. */
+  readonly type: string
+  readonly headers?: Readonly<Record<string, string>>
+  /** The next part of a stream is asked for when the client has taken the last part. */
+  readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>
+}
+
+export interface Route {
+  /** A route for GET also answers HEAD. */
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
+  /** `{name}` matches one part of a path, and `{name*}` the rest of a path. */
+  readonly path: string
+  /** @param path the decoded parts of the path, by name */
+  run(request: HttpRequest, path: Readonly<Record<string, string>>): Reply | Promise<Reply>
+}
+
+/** Refuses a request by throwing an HttpError. */
+export type Guard = (request: HttpRequest) => unknown
+
+/** The routes of one feature. */
+export interface RouteTable {
+  readonly routes: readonly Route[]
+  /** Runs first, for each path of the table. */
+  readonly guard?: Guard
+  /** The table also has the paths without a route, which fail with 404. */
+  readonly hasAllPaths?: boolean
+  /** Returns the reply to whatever the guard, the router or a route has thrown. */
+  failure(error: Error): Reply
+}
+
+export class HttpError extends Error {
+  readonly status: number
+  /** Added to the reply that the table makes of this error. */
+  readonly headers: Readonly<Record<string, string>>
+
+  constructor(status: number, message: string, headers: Readonly<Record<string, string>> = {}) {
+    super(message)
+    this.status = status
+    this.headers = headers
+  }
+}
+
+export const jsonReply = (json: unknown, status = 200): Reply => ({
+  status,
+  type: 'application/json',
+  body: `${JSON.stringify(json)}\n`,
+})
+
+export const textReply = (text: string, status = 200): Reply => ({ status, type: 'text/plain', body: `${text}\n` })
+
+export const statusOf = (error: Error, otherwise: number): number =>
+  error instanceof HttpError ? error.status : otherwise

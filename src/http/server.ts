@@ -1,0 +1,91 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { NetworkError } from '../base/network.ts'
+import { formatHostPort } from '../net/listener.ts'
+import type { HttpAddress } from './address.ts'
+import { readBody } from './body.ts'
+import { router } from './router.ts'
+import type { HttpRequest, Reply, RouteTable } from './routes.ts'
+
+export interface HttpServer {
+  /** With the port that the operating system has chosen. */
+  readonly address: HttpAddress
+  /** Also closes the open connections. */
+  close(): Promise<void>
+}
+
+export interface HttpServerOptions {
+  readonly at: HttpAddress
+  /** The configuration key of the address, for the error of a port in use. */
+  readonly key: string
+  readonly tables: readonly RouteTable[]
+  /** Needed for HTTPS. `secureHttp` returns a function that ends the handshakes. */
+  readonly tls?: { secureHttp(server: Server): () => void } | undefined
+}
+
+/** Opens a server that does not keep the process alive. @throws NetworkError if it cannot listen at the address */
+export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions): Promise<HttpServer> {
+  const answer = router(tables)
+  const server = createServer(async (incoming, response) => {
+    const request = requestOf(incoming, response)
+    // A stream has failed or its client has gone: only the end of the connection can tell that.
+    await send(await answer(request), request, response).catch(() => response.destroy())
+  })
+  const endHandshakes = at.isHttps ? tls!.secureHttp(server) : undefined
+  try {
+    await once(server.listen(at.port, at.host).unref(), 'listening')
+  } catch (error) {
+    const { code = 'EIO', message } = error as NodeJS.ErrnoException
+    throw new NetworkError(code, `${key} ${formatHostPort(at)}: ${message}`)
+  }
+  // A connection that cannot be accepted (EMFILE and others) must not end the process.
+  server.on('error', () => {})
+  return {
+    address: { ...at, port: (server.address() as { port: number }).port },
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve())
+        server.closeAllConnections()
+        endHandshakes?.()
+      }),
+  }
+}
+
+function requestOf(incoming: IncomingMessage, response: ServerResponse): HttpRequest {
+  const { method = 'GET', url = '/', headers, socket } = incoming
+  const queryAt = url.includes('?') ? url.indexOf('?') : url.length
+  let signal: AbortSignal | undefined
+  return {
+    method,
+    pathname: url.slice(0, queryAt),
+    query: new URLSearchParams(url.slice(queryAt + 1)),
+    headers,
+    remote: { host: socket.remoteAddress ?? '', port: socket.remotePort ?? 0 },
+    body: (maxBytes) => readBody(incoming, maxBytes),
+    get signal() {
+      signal ??= socket.destroyed ? AbortSignal.abort() : signalOfClose(response)
+      return signal
+    },
+  }
+}
+
+function signalOfClose(response: ServerResponse): AbortSignal {
+  const closed = new AbortController()
+  response.once('close', () => closed.abort())
+  return closed.signal
+}
+
+async function send(reply: Reply, request: HttpRequest, response: ServerResponse): Promise<void> {
+  const { status = 200, type, body } = reply
+  const headers = { 'content-type': type, 'x-content-type-options': 'nosniff', ...reply.headers }
+  if (typeof body === 'string' || ArrayBuffer.isView(body)) {
+    response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) }).end(body)
+    return
+  }
+  response.writeHead(status, headers).flushHeaders()
+  if (request.method !== 'HEAD') {
+    const { signal } = request
+    for await (const part of body) if (!response.write(part)) await once(response, 'drain', { signal })
+  }
+  response.end()
+}
