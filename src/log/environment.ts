@@ -28,6 +28,8 @@ export interface LogEnvironment {
   readonly dirSyncs: DirSyncs
   /** Syncs the directory entries of new logs. */
   readonly newLogs: TaskQueue
+  /** Searches by time in batches that take several turns to decompress. */
+  readonly largeSearches: TaskQueue
 }
 
 /** Half of Node's default thread pool; the rest stays free for reads and flushes. */
@@ -49,5 +51,6 @@ export function createLogEnvironment(system: Omit<System, 'network'>, logger: Lo
     flushes: new DurationHistogram(),
     dirSyncs: new DirSyncs(disk),
     newLogs: new TaskQueue(NEW_LOGS_AT_A_TIME),
+    largeSearches: new TaskQueue(1),
   }
 }

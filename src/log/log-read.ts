@@ -120,8 +120,13 @@ export interface FoundRecord {
   leaderEpoch: number
 }
 
+/** A search that is not alone ends with `large batch` at a batch that it cannot decompress in one turn. */
+export type Search = Reading<FoundRecord | undefined | 'large batch'>
+
+const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
+
 /** Finds the first record with an offset of at least `from` and a timestamp of at least `timestamp` in one segment. */
-export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number): Reading<FoundRecord | undefined> {
+export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
   // The index has timestamps beyond 2^53 rounded, by at most 512.
   const indexed = typeof timestamp === 'number' ? timestamp : Number(timestamp - 2048n)
   const start = Math.max(segment.timeIndex.lookup(indexed).offset, from)
@@ -130,14 +135,18 @@ export function* findByTimestamp(segment: Segment, timestamp: Int64, from: numbe
   for (;;) {
     const located = yield* findBatch(position, segment.writtenBytes, mayHold)
     if (located === undefined) return undefined
-    const found = yield* firstRecord(located, (record) => timestampOf(record) >= timestamp && record.offset >= from)
+    const found = yield* firstRecord(
+      located,
+      isAlone,
+      (record) => timestampOf(record) >= timestamp && record.offset >= from,
+    )
     if (found !== undefined) return found
     position = located.position + located.batch.sizeInBytes
   }
 }
 
 /** Finds the first record with the segment's largest timestamp. */
-export function* findMaxTimestamp(segment: Segment): Reading<FoundRecord | undefined> {
+export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   const first = yield* segment.locate(segment.maxTimestamp.offset)
   if (first === undefined) return undefined
   let latest = first
@@ -149,16 +158,13 @@ export function* findMaxTimestamp(segment: Segment): Reading<FoundRecord | undef
     })
   }
   const { exactMaxTimestamp } = latest.batch
-  return yield* firstRecord(latest, (record) => timestampOf(record) === exactMaxTimestamp)
+  return yield* firstRecord(latest, isAlone, (record) => timestampOf(record) === exactMaxTimestamp)
 }
 
 const timestampOf = ({ timestamp, largeTimestamp }: RecordView): Int64 =>
   largeTimestamp === undefined ? timestamp : toInt64(largeTimestamp)
 
-function* firstRecord(
-  located: LocatedBatch,
-  matches: (record: RecordView) => boolean,
-): Reading<FoundRecord | undefined> {
+function* firstRecord(located: LocatedBatch, isAlone: boolean, matches: (record: RecordView) => boolean): Search {
   const { position } = located
   const batch = BatchView.at(yield { position, length: located.batch.sizeInBytes })
   let found: FoundRecord | undefined
@@ -167,8 +173,13 @@ function* firstRecord(
     found = { offset: record.offset, timestamp: timestampOf(record), leaderEpoch: batch.partitionLeaderEpoch }
     return false
   })
-  // An empty read lets the event loop serve other clients while a large batch is decompressed.
-  for (const _ of steps) yield { position, length: 0 }
+  let bytes = 0
+  for (const stepBytes of steps) {
+    bytes += stepBytes
+    // An empty read lets the event loop serve other clients while a large batch is decompressed.
+    if (isAlone) yield { position, length: 0 }
+    else if (bytes > SEARCHED_AT_ONCE_BYTES) return 'large batch'
+  }
   return found
 }
 

@@ -11,6 +11,7 @@ import {
   findMaxTimestamp,
   type ReadOptions,
   readBatches,
+  type Search,
   type SegmentSlice,
 } from './log-read.ts'
 import type { LogState } from './log-state.ts'
@@ -76,6 +77,16 @@ export class LogReader {
 
   #readSegment<T>(segment: Segment, reading: Reading<T>): Promise<T | undefined> {
     return this.#unlessRemoved(segment, () => segment.readAsync(reading))
+  }
+
+  /** A decoder can hold 128 MiB, so only one search at a time keeps its decoder while it serves other clients. */
+  async #search(segment: Segment, search: (isAlone: boolean) => Search): Promise<FoundRecord | undefined> {
+    const found = await this.#readSegment(segment, search(false))
+    if (found !== 'large batch') return found
+    return new Promise((resolve, reject) => {
+      const alone = () => this.#readSegment(segment, search(true)) as Promise<FoundRecord | undefined>
+      this.#log.environment.largeSearches.add(() => alone().then(resolve, reject))
+    })
   }
 
   /** Returns undefined if the segment was removed meanwhile. */
@@ -151,7 +162,7 @@ export class LogReader {
     const from = this.#log.logStartOffset
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
-      const found = await this.#readSegment(segment, findByTimestamp(segment, timestamp, from))
+      const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
       // Beyond 2^53 the largest timestamp of a segment is rounded, and may only seem large enough.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
@@ -165,7 +176,7 @@ export class LogReader {
     const candidates = all.filter((segment) => segment.maxTimestamp.timestamp === largest)
     let latest: FoundRecord | undefined
     for (const segment of Number.isSafeInteger(largest) ? candidates.slice(0, 1) : candidates) {
-      const found = await this.#readSegment(segment, findMaxTimestamp(segment))
+      const found = await this.#search(segment, (isAlone) => findMaxTimestamp(segment, isAlone))
       if (found !== undefined && found.timestamp > (latest?.timestamp ?? -1)) latest = found
     }
     return latest
