@@ -1,6 +1,18 @@
-/** Notified when request memory is available again. */
+import type { Timer, Timers } from '../base/time.ts'
+
+/** While others wait for memory, an incomplete request must grow by this part of its memory in each period. */
+const PROGRESS = { part: 0.1, periodMs: 2000 }
+
+/** A connection, as the budget sees it. */
 export interface BudgetWaiter {
+  /** Received bytes of the incomplete request. */
+  readonly arrivedBytes: number
+  /** True if the client is throttled or waits for a response, so that it may be unable to send. */
+  readonly isHeldUp: boolean
+  /** Called when request memory is available again. */
   advance(): void
+  /** Closes the connection, which frees its memory. */
+  evict(reason: string): void
 }
 
 /**
@@ -9,6 +21,7 @@ export interface BudgetWaiter {
  *
  * Unlike there, a request that is still arriving counts only with the memory that it has, and holds up only other
  * requests that are still arriving. So a client that announces a request and sends nothing delays no other client.
+ * A client that stops in the middle of a request loses its connection when others need the memory.
  */
 export class RequestBudget {
   readonly #limitBytes: number
@@ -17,9 +30,14 @@ export class RequestBudget {
   readonly #arriving = new Map<BudgetWaiter, number>()
   #arrivingBytes = 0
   #wholeBytes = 0
+  readonly #timers: Timers
+  /** The bytes that each incomplete request must have when `#progressTimer` fires. */
+  readonly #due = new Map<BudgetWaiter, number>()
+  #progressTimer: Timer | undefined
 
   /** @param limitBytes unlimited if it is not positive */
-  constructor(limitBytes: number) {
+  constructor(limitBytes: number, timers: Timers) {
+    this.#timers = timers
     this.#limitBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY
   }
 
@@ -59,16 +77,40 @@ export class RequestBudget {
   forget(waiter: BudgetWaiter): void {
     this.#waiting.delete(waiter)
     this.#dropReservation(waiter)
+    if (this.#arriving.size > 0) return
+    this.#progressTimer?.cancel()
+    this.#progressTimer = undefined
   }
 
   #wait(waiter: BudgetWaiter): false {
     this.#waiting.add(waiter)
+    this.#due.delete(waiter)
+    this.#watchProgress()
     return false
+  }
+
+  #watchProgress(): void {
+    if (this.#progressTimer !== undefined || this.#waiting.size === 0 || this.#arriving.size === 0) return
+    this.#due.clear()
+    for (const [holder, bytes] of this.#arriving) {
+      if (!this.#waiting.has(holder) && !holder.isHeldUp)
+        this.#due.set(holder, holder.arrivedBytes + bytes * PROGRESS.part)
+    }
+    this.#progressTimer = this.#timers.after(PROGRESS.periodMs, () => {
+      const stalled = [...this.#due].filter(([holder, bytes]) => holder.arrivedBytes < bytes && !holder.isHeldUp)
+      this.#progressTimer = undefined
+      for (const [holder] of stalled) {
+        if (this.#waiting.size > 0)
+          holder.evict('its request arrives too slowly, and others need the memory (queued.max.request.bytes)')
+      }
+      this.#watchProgress()
+    })
   }
 
   #dropReservation(waiter: BudgetWaiter): void {
     this.#arrivingBytes -= this.#arriving.get(waiter) ?? 0
     this.#arriving.delete(waiter)
+    this.#due.delete(waiter)
   }
 }
 

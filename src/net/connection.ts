@@ -156,6 +156,19 @@ export class Connection implements ClientConnection {
     })
   }
 
+  get isHeldUp(): boolean {
+    return this.isMuted || this.#inFlight.length > 0
+  }
+
+  get arrivedBytes(): number {
+    return this.#frames.bufferedBytes
+  }
+
+  evict(reason: string): void {
+    this.#options.onProblem(this, reason)
+    this.close()
+  }
+
   /** Memory of this connection: requests in flight and read ahead, unsent responses. */
   get bufferedBytes(): number {
     return this.#frames.bufferedBytes + this.#bytesInFlight + this.#outbox.bytes

@@ -98,7 +98,7 @@ export class NetServer {
     this.#options = options
     this.#config = options.config
     this.#overrides = parseOverrides(options.config['max.connections.per.ip.overrides']) ?? new Map()
-    this.#budget = new RequestBudget(options.config['queued.max.request.bytes'])
+    this.#budget = new RequestBudget(options.config['queued.max.request.bytes'], options.system.timers)
   }
 
   get listeners(): readonly OpenListener[] {

@@ -364,6 +364,25 @@ t.test('an incomplete request holds up only other incomplete ones, until its con
   t.same(started(), [3, 2])
 })
 
+t.test('a client that stops in the middle of a request is closed when another needs the memory', async (t) => {
+  const { connect, settle, held, time, warnings } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
+  const [slow, waits] = [await connect(), await connect()]
+  const large = smallRequest(API_KEY.PRODUCE, 2, 400_000)
+  slow.send(large.subarray(0, 100_000))
+  await time.run(60_000)
+  t.notOk(slow.closed, 'not while the memory is not needed')
+  waits.send(large.subarray(0, 100_000))
+  await settle()
+  waits.send(large.subarray(100_000))
+  slow.send(large.subarray(100_000, 150_000))
+  await time.run(2500)
+  t.same([slow.closed, held.length], [false, 0], 'not while its request grows')
+  slow.send(large.subarray(150_000, 150_010))
+  await time.run(2000)
+  t.same([slow.closed, held.length], [true, 1])
+  t.match(warnings, [/arrives too slowly.*queued\.max\.request\.bytes/])
+})
+
 t.test('the buffer of a request is reused after a successful response, if its API allows it', async (t) => {
   const slabs = new SlabPool()
   const { held, connect, settle } = await memoryServer({ slabs, reusesRequestBuffer: (key) => key === API_KEY.PRODUCE })
