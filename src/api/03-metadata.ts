@@ -43,22 +43,23 @@ export const metadata = (services: Services) =>
       if (byId && context.apiVersion < TOPICS_BY_ID_SINCE) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
       const all = request.topics === null || (context.apiVersion === 0 && request.topics.length === 0)
       const maySee = rightTo(services, context, 'DESCRIBE', 'TOPIC')
+      const named = unique(wanted ?? [])
       const mayCreate = request.allowAutoTopicCreation && services.config['auto.create.topics.enable']
-      const topics: ResponseTopic[] = []
-      if (all) {
-        for (const topic of services.image().topics.byName.values())
-          if (maySee(topic.name)) topics.push(describe(services, topic, context))
-      } else {
-        // In parallel, so that without a controller the request times out once, not once per topic.
-        const described = unique(wanted ?? []).map(({ name, topicId }) =>
-          name === null || topicId !== ZERO_UUID
-            ? describeById(services, topicId, maySee, context)
-            : maySee(name)
-              ? describeByName(services, name, mayCreate, context)
-              : forbidden(name, ZERO_UUID),
-        )
-        topics.push(...(await Promise.all(described)))
-      }
+      const missing = mayCreate ? missingNames(services, named).filter((name) => maySee(name)) : []
+      // In parallel, so that without a controller the request times out once, not once per topic.
+      const creating = missing.map(async (name) => [name, await create(services, name, context)] as const)
+      const outcomes = new Map(creating.length === 0 ? [] : await Promise.all(creating))
+      // Nothing is awaited from here on, so that topics and brokers are those of one image.
+      const topics = all
+        ? [...services.image().topics.byName.values()]
+            .filter(({ name }) => maySee(name))
+            .map((topic) => describe(services, topic, context))
+        : named.map(({ name, topicId }) => {
+            if (name === null || topicId !== ZERO_UUID) return describeById(services, topicId, maySee, context)
+            return maySee(name)
+              ? describeByName(services, name, outcomes.get(name), context)
+              : forbidden(name, ZERO_UUID)
+          })
       return {
         ...(includeClusterAuthorizedOperations
           ? { clusterAuthorizedOperations: authorizedOnCluster(services, context) }
@@ -86,22 +87,30 @@ function unique(topics: readonly RequestTopic[]): RequestTopic[] {
   return [...new Map(topics.map((topic) => [`${topic.topicId}/${topic.name}`, topic])).values()]
 }
 
-async function describeByName(
+function missingNames(services: Services, topics: readonly RequestTopic[]): string[] {
+  const { byName } = services.image().topics
+  return topics.flatMap(({ name, topicId }) => (name === null || topicId !== ZERO_UUID || byName.has(name) ? [] : name))
+}
+
+const errorOfMissing = (name: string): ErrorCode =>
+  isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
+
+function create(services: Services, name: string, context: RequestContext): ErrorCode | Promise<ErrorCode> {
+  if (!topicAccess(services, context).mayCreate(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+  if (!isLegalTopicName(name) || !isCreatable(name)) return errorOfMissing(name)
+  if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
+  return createMissingTopic(services, name)
+}
+
+/** @param outcome of the attempt to create the topic, if there was one */
+function describeByName(
   services: Services,
   name: string,
-  mayCreate: boolean,
+  outcome: ErrorCode | undefined,
   context: RequestContext,
-): Promise<ResponseTopic> {
+): ResponseTopic {
   const known = services.image().topics.byName.get(name)
-  if (known) return describe(services, known, context)
-  if (mayCreate && !topicAccess(services, context).mayCreate(name)) return forbidden(name, ZERO_UUID)
-  if (!isLegalTopicName(name)) return failed(name, ZERO_UUID, ErrorCode.INVALID_TOPIC_EXCEPTION)
-  if (!mayCreate || !isCreatable(name)) return failed(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  if (context.usage?.admitMutation(services.config['num.partitions'], true) === false)
-    return failed(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  const errorCode = await createMissingTopic(services, name)
-  const created = services.image().topics.byName.get(name)
-  return created ? describe(services, created, context) : failed(name, ZERO_UUID, errorCode)
+  return known ? describe(services, known, context) : failed(name, ZERO_UUID, outcome || errorOfMissing(name))
 }
 
 function describeById(services: Services, topicId: string, maySee: Right, context: RequestContext): ResponseTopic {
