@@ -16,6 +16,7 @@ import { WriteTxnMarkersRequest, WriteTxnMarkersResponse } from '../../protocol/
 import { ErrorCode } from '../../protocol/errors.ts'
 import { buildMarker } from '../../protocol/records/control.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { groupBy } from '../base/group-by.ts'
 import { demand, mayOnCluster } from './authorize.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
@@ -42,10 +43,8 @@ export const writeTxnMarkers = (services: Services) =>
       if (!mayOnCluster(services, context, 'ALTER')) demand(services, context, 'CLUSTER_ACTION', 'CLUSTER')
       const results = await Promise.all(markers.map((marker) => write(services, marker)))
       // Coordinators expect one element for each producer.
-      const byProducer = new Map<bigint, Result[]>()
-      for (const [index, { producerId }] of markers.entries())
-        byProducer.set(producerId, [...(byProducer.get(producerId) ?? []), ...results[index]!])
-      return { markers: [...byProducer].map(([producerId, results]) => ({ producerId, topics: topicsOf(results) })) }
+      const byProducer = groupBy(results, (_, index) => markers[index]!.producerId)
+      return { markers: [...byProducer].map(([producerId, same]) => ({ producerId, topics: topicsOf(same.flat()) })) }
     },
 
     refuse: ({ markers }, errorCode) => ({

@@ -5,6 +5,7 @@ import type {
 } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { groupBy } from '../base/group-by.ts'
 import { CORDONED_LOG_DIRS } from '../metadata/broker-values.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import { type MetadataImage, RESOURCE, resourceKey } from '../metadata/image.ts'
@@ -75,11 +76,7 @@ function decide<R extends Resource>(
   responses: (Resource & { errorCode: ErrorCode; errorMessage: string | null })[]
 }> {
   const records: MetadataRecord[] = []
-  const byKey = new Map<string, R[]>()
-  for (const resource of resources) {
-    const key = resourceKey(resource.resourceType, resource.resourceName)
-    byKey.set(key, [...(byKey.get(key) ?? []), resource])
-  }
+  const byKey = groupBy(resources, ({ resourceType, resourceName }) => resourceKey(resourceType, resourceName))
   const responses = [...byKey.values()].map((same) => {
     const resource = same[0]!
     const { resourceType, resourceName } = resource
@@ -131,9 +128,9 @@ function operate(
   if (!rules.isList(resourceType, name)) return new Refusal(ErrorCode.INVALID_CONFIG, `config ${name} is not a list`)
   // Values from a broker's properties file are not known here: lists start from the override or the built-in default.
   const before = itemsOf(overrides.get(name) ?? rules.defaultOf(resourceType, name) ?? '')
-  const given = itemsOf(value ?? '')
+  const given = new Set(itemsOf(value ?? ''))
   const append = operation === CONFIG_OPERATION.APPEND
-  return (append ? [...new Set([...before, ...given])] : before.filter((item) => !given.includes(item))).join(',')
+  return (append ? [...new Set([...before, ...given])] : before.filter((item) => !given.has(item))).join(',')
 }
 
 const itemsOf = (list: string): string[] =>

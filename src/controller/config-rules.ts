@@ -32,7 +32,7 @@ export function configRules(
         if (!known && type === RESOURCE.BROKER) continue
         if (!known) return unknownTopicKey(tableOf(type), name)
         const parsed = parseValue(tableOf(type), name, raw)
-        if (!parsed.ok) return parsed.error
+        if (!parsed.ok) return invalidValue(type, name, raw, parsed.error)
         values[name] = parsed.value
       }
       return type === RESOURCE.TOPIC ? checkTopic(tables.topic, values) : undefined
@@ -58,4 +58,10 @@ function checkTopic(table: ConfigTable, given: Readonly<Record<string, unknown>>
 function unknownTopicKey(table: ConfigTable, name: string): string {
   const near = nearestKey(table, name)
   return `Unknown topic config name: ${name}${near === undefined ? '' : `; did you mean ${near}?`}`
+}
+
+/** For a topic it begins with Apache Kafka's text too. `error` is that of `parseValue`. */
+function invalidValue(type: number, name: string, raw: string, error: string): string {
+  if (type !== RESOURCE.TOPIC) return error
+  return `Invalid value ${raw} for configuration ${name}${error.slice(`${name}=${raw}`.length)}`
 }

@@ -1,6 +1,7 @@
 import type { CreatePartitionsRequest, CreatePartitionsResponse } from '../../protocol/api/37-create-partitions.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
+import { groupBy } from '../base/group-by.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../metadata/image.ts'
 import { partitionRecord } from '../metadata/image-records.ts'
 import { invalidAssignment, newPartition, problemOfAssignment } from './new-partitions.ts'
@@ -18,10 +19,10 @@ export function createPartitions(
   context: DecisionContext,
 ): Decision<Response> {
   const records: MetadataRecord[] = []
-  const names = request.topics.map(({ name }) => name)
-  const results = [...new Map(request.topics.map((topic) => [topic.name, topic])).values()].map((topic) => {
+  const results = [...groupBy(request.topics, ({ name }) => name).values()].map((same) => {
+    const topic = same[0]!
     const added =
-      names.indexOf(topic.name) !== names.lastIndexOf(topic.name)
+      same.length > 1
         ? new Refusal(ErrorCode.INVALID_REQUEST, 'the request names this topic more than once')
         : addedPartitions(image, topic, context)
     if (added instanceof Refusal) return { name: topic.name, errorCode: added.code, errorMessage: added.message }
@@ -45,7 +46,11 @@ function addedPartitions(image: MetadataImage, wanted: Wanted, context: Decision
   const { size } = topic.partitions
   const added = wanted.count - size
   if (added <= 0) {
-    const problem = added === 0 ? `the topic already has ${size} partitions` : `the topic has more partitions: ${size}`
+    // Apache Kafka's texts, which other programs match.
+    const problem =
+      added === 0
+        ? `Topic already has ${size} partition(s).`
+        : `The topic ${topic.name} currently has ${size} partition(s); ${wanted.count} would not be an increase.`
     return new Refusal(ErrorCode.INVALID_PARTITIONS, problem)
   }
   if (added > MAX_RECORDS)
@@ -69,7 +74,7 @@ function replicasOf(
   if (assignments === null) {
     const placed = placeReplicas(image.cluster, added, factor, random)
     if (!('reason' in placed)) return placed
-    return new Refusal(ErrorCode.INVALID_REPLICATION_FACTOR, `cannot place ${factor} replicas: ${placed.reason}`)
+    return new Refusal(ErrorCode.INVALID_REPLICATION_FACTOR, placed.reason)
   }
   if (assignments.length !== added) {
     return invalidAssignment(`${added} partitions are added, but the request assigns replicas to ${assignments.length}`)

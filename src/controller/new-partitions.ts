@@ -30,7 +30,9 @@ export function automaticPartitions(
   const count = numPartitions === -1 ? config['num.partitions'] : numPartitions
   const factor = replicationFactor === -1 ? config['default.replication.factor'] : replicationFactor
   const placements = placeReplicas(image.cluster, count, factor, random)
-  if ('reason' in placements) return invalidFactor(`cannot place ${factor} replicas: ${placements.reason}`)
+  // Apache Kafka's text, which other programs match.
+  if ('reason' in placements)
+    return invalidFactor(`Unable to replicate the partition ${factor} time(s): ${placements.reason}`)
   return placements.map((replicas, index) => newPartition(image, index, replicas))
 }
 

@@ -25,9 +25,10 @@ export function placeReplicas(
 ): Placement[] | PlacementProblem {
   const usable = [...cluster.brokers.values()].filter(takesReplicas)
   const live = usable.filter(({ fenced }) => !fenced).length
-  if (live === 0) return { reason: 'all brokers are fenced or shutting down' }
+  if (live === 0) return { reason: 'All brokers are currently fenced, or have all their log directories cordoned.' }
   if (factor > usable.length) {
-    return { reason: `the replication factor is ${factor}, but only ${usable.length} brokers are available` }
+    const brokers = `${usable.length} broker(s) are registered or some brokers have all their log directories cordoned`
+    return { reason: `The target replication factor of ${factor} cannot be reached because only ${brokers}.` }
   }
   const placements: Placement[] = []
   const ordered = racksOf(usable)
