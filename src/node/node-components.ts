@@ -85,6 +85,7 @@ const connectionRatesOf = ({ system, setup, live, listeners, quorum }: NodeResou
   new ConnectionRates({
     clock: system.clock,
     config: live.values,
+    nodeId: live.values['node.id'],
     ofListeners: setup.config.ofListeners,
     protectedListener: listeners.clients.length > 1 ? listeners.interBroker : undefined,
     image: () => quorum.loader.image,

@@ -2,7 +2,7 @@ import { canonicalAddress } from '../base/ip-address.ts'
 import { RecentValues } from '../base/metrics.ts'
 import type { Clock } from '../base/time.ts'
 import { entityOfQuotaKey, QUOTA_ENTITY } from '../metadata/client-quotas.ts'
-import type { MetadataImage, SecurityImage } from '../metadata/image.ts'
+import { type MetadataImage, RESOURCE, type SecurityImage } from '../metadata/image.ts'
 import { type QuotaConfig, UNLIMITED_RATE, windowsOf } from './config.ts'
 import { MeterTable, RateMeter, type Windows } from './meters.ts'
 
@@ -11,6 +11,7 @@ const IP_QUOTA = 'connection_creation_rate'
 
 export interface ConnectionRatesOptions {
   readonly clock: Clock
+  readonly nodeId: number
   /** Current values of the broker. */
   readonly config: QuotaConfig
   /** Static keys with the prefix `listener.name.`, as text. */
@@ -81,7 +82,10 @@ export class ConnectionRates {
   }
 
   #limitOfListener(listener: string): number {
-    const limit = Number(this.#options.ofListeners.get(`listener.name.${listener.toLowerCase()}.${MAX_RATE}`))
+    const { image, nodeId, ofListeners } = this.#options
+    const key = `listener.name.${listener.toLowerCase()}.${MAX_RATE}`
+    const dynamic = (name: string) => image().configs.of(RESOURCE.BROKER, name).get(key)
+    const limit = Number.parseInt(dynamic(String(nodeId)) ?? dynamic('') ?? ofListeners.get(key) ?? '', 10)
     return limit >= 0 ? limit : UNLIMITED_RATE
   }
 

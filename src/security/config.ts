@@ -25,6 +25,10 @@ export const securityConfig = configTable({
     needsRestart: true,
     doc: 'SASL mechanism with which this broker authenticates to other brokers.',
   }),
+  'sasl.server.callback.handler.class': className({
+    default: null,
+    doc: "With the prefix listener.name.<listener>.oauthbearer: Apache Kafka's validator of signed tokens, or that of unsigned tokens.",
+  }),
   'sasl.mechanism.controller.protocol': string({
     default: 'GSSAPI',
     doc: 'SASL mechanism with which this node authenticates to controllers.',

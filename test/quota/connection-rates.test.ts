@@ -10,7 +10,7 @@ import { memoryServer, type RawClient, replyTo, smallRequest } from '../net/harn
 /** Opens twelve connections at one instant, each with a request. */
 async function twelveClients(options: Partial<ConnectionRatesOptions>) {
   const made = await memoryServer({ dispatch: (request) => replyTo(request) })
-  const defaults = { clock: made.time, config: defaultsOf(quotaConfig), image: () => EMPTY_IMAGE }
+  const defaults = { clock: made.time, nodeId: 1, config: defaultsOf(quotaConfig), image: () => EMPTY_IMAGE }
   made.server.limitAcceptRates(
     new ConnectionRates({ ...defaults, ofListeners: new Map(), protectedListener: undefined, ...options }),
   )
@@ -24,7 +24,8 @@ async function twelveClients(options: Partial<ConnectionRatesOptions>) {
 t.test('connections above the rate of the broker or listener wait, one after the other', async (t) => {
   const config = { ...defaultsOf(quotaConfig), 'max.connection.creation.rate': 1 }
   const ofListeners = new Map([['listener.name.plaintext.max.connection.creation.rate', '1']])
-  for (const options of [{ config }, { ofListeners }]) {
+  const configs = { ...EMPTY_IMAGE.configs, of: (_: number, name: string) => (name === '1' ? ofListeners : new Map()) }
+  for (const options of [{ config }, { ofListeners }, { image: () => ({ ...EMPTY_IMAGE, configs }) }]) {
     const { time, served } = await twelveClients(options)
     for (const count of [10, 11, 12]) {
       t.equal(served(), count)

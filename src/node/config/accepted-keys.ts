@@ -82,7 +82,6 @@ export function acceptedKeys(): ConfigTable {
       ...LOGINS,
     }),
     'sasl.oauthbearer.scope.claim.name': string({ default: 'scope', ...LOGINS }),
-    'sasl.server.callback.handler.class': className({ default: null, ...LOGINS }),
 
     'errors.deadletterqueue.auto.create.topics.enable': boolean({
       default: false,

@@ -1,14 +1,21 @@
+import type { ConfigTable } from '../../base/config.ts'
 import type { Logger } from '../../base/logger.ts'
 import { topicConfig } from '../../log/topic-config.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import { EffectiveConfig } from '../../metadata/effective-config.ts'
-import { type MetadataImage, RESOURCE, resourceKey } from '../../metadata/image.ts'
+import { groupKeys } from '../../metadata/group-config.ts'
+import { type MetadataImage, RESOURCE, resourceKey, resourceOf } from '../../metadata/image.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { type BrokerConfig, brokerConfig, type ResolvedConfig } from './config.ts'
 import { withDefaultsOf } from './release-defaults.ts'
-import { settingWarnings } from './setting-warnings.ts'
+import { overridesWithoutEffect, settingWarnings } from './setting-warnings.ts'
 
 const NOTHING: ReadonlyMap<string, string> = new Map()
+
+const OVERRIDABLE: Readonly<Record<number, { readonly kind: string; readonly table: ConfigTable }>> = {
+  [RESOURCE.TOPIC]: { kind: 'topic', table: topicConfig },
+  [RESOURCE.GROUP]: { kind: 'group', table: groupKeys },
+}
 
 /**
  * The current configuration of this node. `values` stays the same object, and its dynamic keys follow the metadata
@@ -20,6 +27,7 @@ export class LiveConfig {
   readonly #resources: readonly string[]
   readonly #logger: Logger
   readonly #warned = new Map<string, ReadonlyMap<string, string>>()
+  readonly #warnedOverrides = new Set<string>()
 
   constructor({ values, given }: ResolvedConfig, logger: Logger) {
     const nodeId = values['node.id']
@@ -38,6 +46,7 @@ export class LiveConfig {
 
   /** Applies the broker configs of a new image. Returns whether a value changed. */
   apply(delta: MetadataDelta, image: MetadataImage): boolean {
+    this.#warnOfOverrides(delta, image)
     const touched = this.#resources.filter((resource) => delta.configs.has(resource))
     if (touched.length === 0) return false
     for (const resource of touched) this.#warn(resource, image.configs.resources.get(resource) ?? NOTHING)
@@ -50,6 +59,19 @@ export class LiveConfig {
       this.#logger.info(`configuration key ${name} changed`)
     }
     return changed.length > 0
+  }
+
+  /** Logs each key without effect once, with the first topic or group that has it. */
+  #warnOfOverrides(delta: MetadataDelta, image: MetadataImage): void {
+    for (const resource of delta.configs) {
+      const { type, name } = resourceOf(resource)
+      const { kind, table } = OVERRIDABLE[type] ?? {}
+      for (const key of overridesWithoutEffect(table ?? {}, image.configs.of(type, name))) {
+        if (this.#warnedOverrides.has(key)) continue
+        this.#warnedOverrides.add(key)
+        this.#logger.warn(`the setting ${key} of ${kind} ${name} has no effect here`)
+      }
+    }
   }
 
   /** Logs the warnings about settings that are new or changed. */

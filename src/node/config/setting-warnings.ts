@@ -50,8 +50,7 @@ export function settingWarnings(
       if (!hasEffect) withoutEffect.push(name)
       continue
     }
-    const prefixed = name.replace(LISTENER_PREFIX, '')
-    if (ownKey(table, prefixed) !== undefined && !FOR_ONE_LISTENER.test(prefixed)) {
+    if (isIgnoredForListener(name, value, keyOf)) {
       withoutEffect.push(name)
       continue
     }
@@ -63,6 +62,23 @@ export function settingWarnings(
   if (withoutEffect.length > 0) warnings.push(`these settings have no effect here: ${withoutEffect.join(', ')}`)
   return warnings
 }
+
+/** Returns whether the setting is a known key with the prefix of a listener, and has no effect there. */
+function isIgnoredForListener(name: string, value: string, keyOf: (name: string) => ConfigKey | undefined): boolean {
+  return [LISTENER_PREFIX, OF_LISTENER].some((prefix) => {
+    const own = name.replace(prefix, '')
+    const key = keyOf(own)
+    if (key === undefined) return false
+    return key.inert ? !isDefault(key, own, value) : prefix === LISTENER_PREFIX && !FOR_ONE_LISTENER.test(own)
+  })
+}
+
+/** Returns the names of the overrides of a topic or another resource that have no effect. */
+export const overridesWithoutEffect = (table: ConfigTable, overrides: ReadonlyMap<string, string>): string[] =>
+  [...overrides].flatMap(([name, value]) => {
+    const key = ownKey(table, name)
+    return key?.inert && !isDefault(key, name, value) ? name : []
+  })
 
 /**
  * Returns the warning for an unknown key; undefined if it may belong to a plug-in or another program.

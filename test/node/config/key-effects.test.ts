@@ -1,0 +1,60 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import t from 'tap'
+import { type ConfigTable, synonymOf } from '../../../src/base/config.ts'
+import { silentLogger } from '../../../src/base/logger.ts'
+import { topicConfig } from '../../../src/log/topic-config.ts'
+import { MetadataDelta } from '../../../src/metadata/delta.ts'
+import { EMPTY_IMAGE, RESOURCE } from '../../../src/metadata/image.ts'
+import { record } from '../../../src/metadata/record.ts'
+import { acceptedKeys } from '../../../src/node/config/accepted-keys.ts'
+import { brokerConfig, resolveConfig } from '../../../src/node/config/config.ts'
+import { LiveConfig } from '../../../src/node/config/live-config.ts'
+
+/** These files check the values of keys, with or without effect. */
+const CHECKS = /(broker-values|group-config)\.ts$/
+
+/** The source without comments and without the entries of the tables. */
+const code = readdirSync('src', { recursive: true, encoding: 'utf8' })
+  .filter((file) => file.endsWith('.ts') && !CHECKS.test(file))
+  .map((file) => readFileSync(`src/${file}`, 'utf8'))
+  .join('')
+  .replace(/^ *(\/?\*|\/\/).*|^ *'[\w.]+': \w+\(.*|synonyms: \[[^\]]*\]/gm, '')
+
+/** Keys whose names the code puts together. */
+const COMPOSED = /^group\.(consumer|share|streams)\.|quota\.window\.|\.allow\.unverified\.|^ssl\.\w+store\.password$/
+
+// config.providers is read only to refuse the values that need a provider.
+const isRead = (name: string) => name !== 'config.providers' && code.includes(`'${name}'`)
+
+t.test('the reference lists a key as having an effect if and only if the code reads the key', async (t) => {
+  const topicKeys = Object.entries(topicConfig as ConfigTable)
+  const ofTopics = topicKeys.flatMap(([, { inert, synonyms }]) =>
+    inert ? [] : synonyms.map((one) => synonymOf(one).key),
+  )
+  const brokerKeys = Object.entries({ ...brokerConfig, ...acceptedKeys() } as ConfigTable)
+  const wrong = [...topicKeys, ...brokerKeys].filter(
+    ([name, { inert }]) => !COMPOSED.test(name) && inert === (isRead(name) || ofTopics.includes(name)),
+  )
+  t.strictSame(
+    wrong.map(([name, { inert }]) => `${name} is ${inert ? '' : 'not '}read`),
+    [],
+  )
+})
+
+t.test('a topic key without effect is named in one warning', async (t) => {
+  const warnings: string[] = []
+  const live = new LiveConfig(resolveConfig({}), { ...silentLogger, warn: (line) => warnings.push(line) })
+  const delta = new MetadataDelta(EMPTY_IMAGE)
+  const set = (resourceName: string, name: string, value: string) =>
+    delta.replay(record('ConfigRecord', 0, { resourceType: RESOURCE.TOPIC, resourceName, name, value }))
+  set('a', 'retention.ms', '5')
+  set('a', 'local.retention.bytes', '-2')
+  for (const topic of ['b', 'c']) set(topic, 'local.retention.ms', '5')
+  live.apply(delta, delta.apply())
+  t.strictSame(warnings, ['the setting local.retention.ms of topic b has no effect here'])
+})
+
+t.test('a key without effect is named also behind the prefix of a listener or a mechanism', async (t) => {
+  for (const key of ['listener.name.a.ssl.provider', 'listener.name.a.gssapi.sasl.kerberos.service.name'])
+    t.strictSame(resolveConfig({ file: { [key]: 'x' } }).warnings, [`these settings have no effect here: ${key}`])
+})
