@@ -18,11 +18,11 @@ import { MetadataRequest, MetadataResponse } from '../../protocol/api/03-metadat
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { PartitionImage, TopicImage } from '../metadata/image.ts'
-import { authorizedOnCluster, authorizedOperations, type Right, rightTo, topicAccess } from './authorize.ts'
-import { createMissingTopic, isCreatable } from './auto-create.ts'
+import { authorizedOnCluster, authorizedOperations, type Right, rightTo } from './authorize.ts'
+import { createMissingTopics, errorOfMissing } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
-import { brokerEndpoint, isInternalTopic, isLegalTopicName, liveBrokers, offlineReplicas } from './topics.ts'
+import { brokerEndpoint, isInternalTopic, liveBrokers, offlineReplicas } from './topics.ts'
 
 type RequestTopic = NonNullable<MetadataRequest['topics']>[number]
 type ResponseTopic = (typeof MetadataResponse.Input)['topics'][number]
@@ -45,10 +45,10 @@ export const metadata = (services: Services) =>
       const maySee = rightTo(services, context, 'DESCRIBE', 'TOPIC')
       const named = unique(wanted ?? [])
       const mayCreate = request.allowAutoTopicCreation && services.config['auto.create.topics.enable']
-      const missing = mayCreate ? missingNames(services, named).filter((name) => maySee(name)) : []
-      // In parallel, so that without a controller the request times out once, not once per topic.
-      const creating = missing.map(async (name) => [name, await create(services, name, context)] as const)
-      const outcomes = new Map(creating.length === 0 ? [] : await Promise.all(creating))
+      const names = named.flatMap(({ name, topicId }) =>
+        mayCreate && name !== null && topicId === ZERO_UUID ? name : [],
+      )
+      const outcomes = await createMissingTopics(services, names, maySee, context)
       // Nothing is awaited from here on, so that topics and brokers are those of one image.
       const topics = all
         ? [...services.image().topics.byName.values()]
@@ -85,21 +85,6 @@ export const metadata = (services: Services) =>
 /** Drops repeated topics. */
 function unique(topics: readonly RequestTopic[]): RequestTopic[] {
   return [...new Map(topics.map((topic) => [`${topic.topicId}/${topic.name}`, topic])).values()]
-}
-
-function missingNames(services: Services, topics: readonly RequestTopic[]): string[] {
-  const { byName } = services.image().topics
-  return topics.flatMap(({ name, topicId }) => (name === null || topicId !== ZERO_UUID || byName.has(name) ? [] : name))
-}
-
-const errorOfMissing = (name: string): ErrorCode =>
-  isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
-
-function create(services: Services, name: string, context: RequestContext): ErrorCode | Promise<ErrorCode> {
-  if (!topicAccess(services, context).mayCreate(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
-  if (!isLegalTopicName(name) || !isCreatable(name)) return errorOfMissing(name)
-  if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
-  return createMissingTopic(services, name)
 }
 
 /** @param outcome of the attempt to create the topic, if there was one */

@@ -1,12 +1,36 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { type Right, topicAccess } from './authorize.ts'
+import type { RequestContext } from './handler.ts'
 import { internalTopic, isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
+import { isLegalTopicName } from './topics.ts'
 
 interface NewTopic {
   name: string
   numPartitions: number
   replicationFactor: number
   configs: { name: string; value: string }[]
+}
+
+export const errorOfMissing = (name: string): ErrorCode =>
+  isLegalTopicName(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
+
+/** Creates those of the topics that are missing and that the client may describe. Returns the outcome for each. */
+export async function createMissingTopics(
+  services: Services,
+  names: readonly string[],
+  maySee: Right,
+  context: RequestContext,
+): Promise<ReadonlyMap<string, ErrorCode>> {
+  const outcomeOf = (name: string) => {
+    if (!topicAccess(services, context).mayCreate(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    if (!isLegalTopicName(name) || !isCreatable(name)) return errorOfMissing(name)
+    if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
+    return createMissingTopic(services, name)
+  }
+  const missing = names.filter((name) => !services.image().topics.byName.has(name) && maySee(name))
+  // In parallel, so that without a controller the request times out once, not once per topic.
+  return new Map(await Promise.all(missing.map(async (name) => [name, await outcomeOf(name)] as const)))
 }
 
 /**
@@ -55,5 +79,4 @@ function newTopic({ config }: Services, name: string): NewTopic {
 }
 
 /** Returns false for the internal topic of a coordinator that this broker does not have. */
-export const isCreatable = (name: string): boolean =>
-  !isInternalTopic(name) || internalTopic(name)?.served !== undefined
+const isCreatable = (name: string): boolean => !isInternalTopic(name) || internalTopic(name)?.served !== undefined
