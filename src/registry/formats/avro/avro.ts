@@ -1,0 +1,45 @@
+import type { Json } from '../json.ts'
+import { type Dependency, type Incompatibility, inReference, type Schema } from '../schema.ts'
+import { compare } from '../tasks.ts'
+import { decodeAvro } from './decode.ts'
+import { encodeAvro } from './encode.ts'
+import { AvroParser } from './parser.ts'
+import { printAvro } from './printer.ts'
+import { resolutionProblems } from './resolution.ts'
+import type { AvroType } from './types.ts'
+
+export class AvroSchema implements Schema {
+  readonly type = 'AVRO'
+  readonly text: string
+  readonly #root: AvroType
+  readonly #declared: ReadonlySet<string>
+
+  constructor(text: string, dependencies: readonly Dependency[]) {
+    const parser = new AvroParser()
+    for (const dependency of dependencies) inReference(dependency, () => parser.parse(dependency.text))
+    const { type, declared } = parser.parse(text)
+    this.#root = type
+    this.#declared = declared
+    this.text = printAvro(type, declared, false)
+  }
+
+  normalText(): string {
+    return printAvro(this.#root, this.#declared, true)
+  }
+
+  serialized(): string {
+    return this.text
+  }
+
+  incompatibilities(writer: Schema): Incompatibility[] {
+    return compare<AvroSchema>(this, writer, (other, budget) => resolutionProblems(this.#root, other.#root, budget))
+  }
+
+  decode(payload: Buffer): Json {
+    return decodeAvro(this.#root, payload)
+  }
+
+  encode(value: Json): Buffer {
+    return encodeAvro(this.#root, value)
+  }
+}

@@ -1,0 +1,46 @@
+import type { Json } from '../json.ts'
+import type { AvroType } from './types.ts'
+
+/** Larger decimals are shown as bytes: BigInt prints them in quadratic time. */
+const MAX_PRECISION = 1000
+export const MAX_DECIMAL_BYTES = 416
+
+export interface Decimal {
+  readonly precision: number
+  readonly scale: number
+}
+
+/** Returns undefined also for a decimal that is not valid, which the specification says to ignore. */
+export function decimalOf(type: AvroType): Decimal | undefined {
+  if ((type.kind !== 'bytes' && type.kind !== 'fixed') || type.properties.logicalType !== 'decimal') return undefined
+  const { precision, scale = 0 } = type.properties
+  const within = (json: Json | undefined, least: number, most: number): json is number =>
+    typeof json === 'number' && Number.isInteger(json) && json >= least && json <= most
+  return within(precision, 1, MAX_PRECISION) && within(scale, 0, precision) ? { precision, scale } : undefined
+}
+
+export function decimalText(bytes: Buffer, { scale }: Decimal): string {
+  const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x0${bytes.toString('hex')}`))
+  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0')
+  const point = digits.length - scale
+  return `${unscaled < 0n ? '-' : ''}${digits.slice(0, point)}${scale > 0 ? '.' : ''}${digits.slice(point)}`
+}
+
+/** Returns the two's complement in `size` bytes or in the fewest, or undefined if the number does not fit. */
+export function decimalBytes(text: string, { precision, scale }: Decimal, size?: number): Buffer | undefined {
+  const [, sign, whole, fraction = ''] = /^(-?)(\d{1,1000})(?:\.(\d{1,1000}))?$/.exec(text) ?? []
+  if (whole === undefined || /[^0]/.test(fraction.slice(scale))) return undefined
+  const magnitude = BigInt(whole + fraction.slice(0, scale).padEnd(scale, '0'))
+  if (String(magnitude).length > precision) return undefined
+  const unscaled = sign === '-' ? -magnitude : magnitude
+  const fewest =
+    unscaled === 0n || unscaled === -1n ? 1 : ((unscaled < 0n ? ~unscaled : unscaled).toString(2).length >> 3) + 1
+  const length = size ?? fewest
+  if (length < fewest || length > MAX_DECIMAL_BYTES) return undefined
+  return Buffer.from(
+    BigInt.asUintN(length * 8, unscaled)
+      .toString(16)
+      .padStart(length * 2, '0'),
+    'hex',
+  )
+}

@@ -1,0 +1,157 @@
+import { isUtf8 } from 'node:buffer'
+import { type Json, narrowed, shortened } from '../json.ts'
+import { ValueError } from '../schema.ts'
+import { valueBudget } from '../tasks.ts'
+import { decimalOf, decimalText, MAX_DECIMAL_BYTES } from './decimal.ts'
+import { type AvroType, nameOf, simpleName, type UnionType } from './types.ts'
+import { isAmbiguous } from './unions.ts'
+
+const MAX_VARINT_BYTES = 10
+
+/** Reads Avro's binary encoding. It interprets the schema, and compiles no code from it. */
+export function decodeAvro(type: AvroType, payload: Buffer): Json {
+  return new Decoder(payload, simpleName(nameOf(type))).whole(type)
+}
+
+class Decoder {
+  readonly #bytes: Buffer
+  readonly #budget = valueBudget()
+  readonly #path: string[]
+  #at = 0
+
+  constructor(bytes: Buffer, name: string) {
+    this.#bytes = bytes
+    this.#path = [name]
+  }
+
+  whole(type: AvroType): Json {
+    const value = this.#value(type, '')
+    const rest = this.#bytes.length - this.#at
+    if (rest > 0) throw this.#error(`${rest} ${rest === 1 ? 'byte follows' : 'bytes follow'} the end of the value`)
+    return value
+  }
+
+  #error(problem: string): ValueError {
+    return new ValueError(`${shortened(this.#path.join(''), 300)}: ${problem}`)
+  }
+
+  #value(type: AvroType, step: string): Json {
+    this.#budget.enter()
+    this.#path.push(step)
+    const value = this.#read(type)
+    this.#path.pop()
+    this.#budget.leave()
+    return value
+  }
+
+  #read(type: AvroType): Json {
+    switch (type.kind) {
+      case 'null':
+        return null
+      case 'boolean':
+        return this.#choice([false, true], this.#take(1)[0]!, 'a boolean')
+      case 'int':
+        return this.#int()
+      case 'long':
+        return this.#long()
+      case 'float':
+        return floatJson(this.#take(4).readFloatLE())
+      case 'double':
+        return doubleJson(this.#take(8).readDoubleLE())
+      case 'string':
+        return this.#string()
+      case 'bytes':
+        return this.#bytesJson(type, this.#take(this.#int()))
+      case 'fixed':
+        return this.#bytesJson(type, this.#take(type.size))
+      case 'enum':
+        return this.#choice(type.symbols, this.#int(), 'a symbol of the enum')
+      case 'array':
+        return this.#blocks((index) => this.#value(type.items, `[${index}]`))
+      case 'map':
+        return Object.fromEntries(this.#blocks(() => [this.#string(), this.#value(type.items, '{}')]))
+      case 'record':
+        return Object.fromEntries([...type.fields].map(([name, field]) => [name, this.#value(field.type, `.${name}`)]))
+      case 'union':
+        return this.#union(type)
+    }
+  }
+
+  #union(union: UnionType): Json {
+    const branch = this.#choice(union.branches, this.#int(), 'a branch of the union')
+    const value = this.#value(branch, '')
+    // A float such as "NaN" is a string in JSON, and would be taken for another branch.
+    const isWord = typeof value === 'string' && (branch.kind === 'float' || branch.kind === 'double')
+    return value !== null && (isWord || isAmbiguous(union)) ? { [nameOf(branch)]: value } : value
+  }
+
+  #choice<T>(choices: readonly T[], index: number, what: string): T {
+    if (index < 0 || index >= choices.length) throw this.#error(`${index} does not stand for ${what}`)
+    return choices[index]!
+  }
+
+  #blocks<T>(item: (index: number) => T): T[] {
+    const items: T[] = []
+    for (let count = this.#int(); count !== 0; count = this.#int()) {
+      // A negative count is followed by the size of the block in bytes.
+      if (count < 0) this.#long()
+      for (let left = Math.abs(count); left > 0; left--) items.push(item(items.length))
+    }
+    return items
+  }
+
+  #bytesJson(type: AvroType, bytes: Buffer): string {
+    const decimal = decimalOf(type)
+    if (decimal === undefined) return bytes.toString('latin1')
+    if (bytes.length > MAX_DECIMAL_BYTES) throw this.#error(`a decimal has ${bytes.length} bytes`)
+    this.#budget.spend(4 + bytes.length + (decimal.scale >> 3))
+    return decimalText(bytes, decimal)
+  }
+
+  #string(): string {
+    const bytes = this.#take(this.#int())
+    if (!isUtf8(bytes)) throw this.#error('a string is not UTF-8')
+    return bytes.toString()
+  }
+
+  #take(length: number): Buffer {
+    if (length < 0) throw this.#error(`a length is ${length}`)
+    if (length > this.#bytes.length - this.#at) throw this.#error('the value is cut short')
+    this.#at += length
+    return this.#bytes.subarray(this.#at - length, this.#at)
+  }
+
+  #int(): number {
+    const value = this.#long()
+    if (value < -(2 ** 31) || value >= 2 ** 31) throw this.#error(`${value} is too large for an int`)
+    return Number(value)
+  }
+
+  #long(): number | bigint {
+    const start = this.#at
+    let zigzag = 0
+    let byte: number | undefined
+    do {
+      byte = this.#bytes[this.#at]
+      if (byte === undefined) throw this.#error('the value is cut short')
+      zigzag += (byte & 0x7f) * 2 ** (7 * (this.#at++ - start))
+    } while (byte >= 0x80 && this.#at - start < MAX_VARINT_BYTES)
+    if (this.#at - start === MAX_VARINT_BYTES && byte > 1) throw this.#error('a number has more than 64 bits')
+    if (zigzag <= Number.MAX_SAFE_INTEGER) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2
+    const exact = this.#bytes
+      .subarray(start, this.#at)
+      .reduceRight((sum, each) => (sum << 7n) | BigInt(each & 0x7f), 0n)
+    return narrowed((exact >> 1n) ^ -(exact & 1n))
+  }
+}
+
+const doubleJson = (value: number): Json => (Number.isFinite(value) ? value : String(value))
+
+/** Returns 0.1 for the float that is nearest to 0.1, and not 0.10000000149011612. */
+function floatJson(value: number): Json {
+  for (let digits = 6; digits <= 9 && Number.isFinite(value); digits++) {
+    const short = Number(value.toPrecision(digits))
+    if (Math.fround(short) === value) return short
+  }
+  return doubleJson(value)
+}

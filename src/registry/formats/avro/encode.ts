@@ -1,0 +1,194 @@
+import { nearestName } from '../../../base/nearest-name.ts'
+import { isList, isNumber, isObject, type Json, type JsonObject, own, shortened, shown } from '../json.ts'
+import { MAX_JSON_LENGTH } from '../limits.ts'
+import { ValueError } from '../schema.ts'
+import { valueBudget } from '../tasks.ts'
+import { decimalBytes, decimalOf } from './decimal.ts'
+import { type AvroType, nameOf, type RecordType, simpleName, type UnionType } from './types.ts'
+import { isAmbiguous, jsonKindOf } from './unions.ts'
+
+const FLOAT_WORDS = ['NaN', 'Infinity', '-Infinity']
+
+/** Writes what `decodeAvro` returns. Fields with a default may be absent, and a union's value may name its branch. */
+export function encodeAvro(type: AvroType, value: Json): Buffer {
+  const encoder = new Encoder()
+  const misfit = encoder.value(type, value, false)
+  if (misfit === undefined) return encoder.bytes()
+  throw new ValueError(`${shortened(simpleName(nameOf(type)) + misfit.path, 300)}: ${misfit.problem()}`)
+}
+
+/** A value, and not an exception, since a union tries one branch after the other. */
+interface Misfit {
+  readonly path: string
+  problem(): string
+}
+
+const expected = (what: string, value: Json): Misfit => ({
+  path: '',
+  problem: () => `expected ${what}, got ${shown(value)}`,
+})
+const below = (step: string, misfit: Misfit): Misfit => ({ ...misfit, path: step + misfit.path })
+
+class Encoder {
+  readonly #budget = valueBudget()
+  #buffer = Buffer.alloc(256)
+  #length = 0
+
+  bytes(): Buffer {
+    return this.#buffer.subarray(0, this.#length)
+  }
+
+  /** @param isDefault the value is from the schema, where a decimal is written as its bytes */
+  value(type: AvroType, value: Json, isDefault: boolean): Misfit | undefined {
+    this.#budget.enter()
+    const misfit = this.#write(type, value, isDefault)
+    this.#budget.leave()
+    return misfit
+  }
+
+  #write(type: AvroType, value: Json, isDefault: boolean): Misfit | undefined {
+    switch (type.kind) {
+      case 'null':
+        return value === null ? undefined : expected('null', value)
+      case 'boolean':
+        return typeof value === 'boolean' ? this.#put([Number(value)]) : expected('true or false', value)
+      case 'int':
+        return isWhole(value, 32) ? this.#long(value) : expected('an int', value)
+      case 'long':
+        return isWhole(value, 64) ? this.#long(value) : expected('a long', value)
+      case 'float':
+      case 'double':
+        return this.#float(type.kind, value)
+      case 'string':
+        return typeof value === 'string' ? this.#sized(Buffer.from(value)) : expected('a string', value)
+      case 'bytes':
+      case 'fixed':
+        return this.#bytes(type, value, isDefault)
+      case 'enum': {
+        const index = type.indexes.get(value as string)
+        return index === undefined ? expected(`a symbol of the enum ${type.name}`, value) : this.#long(index)
+      }
+      case 'array':
+      case 'map':
+        return this.#items(type.kind, type.items, value, isDefault)
+      case 'record':
+        return isObject(value) ? this.#record(type, value, isDefault) : expected('an object', value)
+      case 'union':
+        return this.#union(type, value, isDefault)
+    }
+  }
+
+  #float(kind: 'float' | 'double', value: Json): Misfit | undefined {
+    if (!isNumber(value) && !FLOAT_WORDS.includes(value as string)) return expected(`a ${kind}`, value)
+    const bytes = Buffer.alloc(kind === 'float' ? 4 : 8)
+    if (kind === 'double') bytes.writeDoubleLE(Number(value))
+    else if (isNumber(value) && !Number.isFinite(Math.fround(Number(value)))) return expected('a float', value)
+    else bytes.writeFloatLE(Number(value))
+    return this.#put(bytes)
+  }
+
+  #bytes(type: AvroType, value: Json, isDefault: boolean): Misfit | undefined {
+    const size = type.kind === 'fixed' ? type.size : undefined
+    const decimal = isDefault ? undefined : decimalOf(type)
+    let bytes: Buffer | undefined
+    if (decimal !== undefined) {
+      this.#budget.spend(4 + (decimal.precision >> 1))
+      if (isNumber(value) || typeof value === 'string') bytes = decimalBytes(String(value), decimal, size)
+      const { precision, scale } = decimal
+      if (bytes === undefined)
+        return expected(`a decimal of up to ${precision} digits, ${scale} after the point`, value)
+    } else if (typeof value === 'string' && value.length === (size ?? value.length)) {
+      this.#budget.spend(value.length >> 6)
+      if (!/[\u0100-\uffff]/.test(value)) bytes = Buffer.from(value, 'latin1')
+    }
+    if (bytes === undefined) return expected(`a string of ${size ?? 'any number of'} characters up to \\u00ff`, value)
+    return size === undefined ? this.#sized(bytes) : this.#put(bytes)
+  }
+
+  #items(kind: 'array' | 'map', type: AvroType, value: Json, isDefault: boolean): Misfit | undefined {
+    const isMap = kind === 'map'
+    if (!(isMap ? isObject(value) : isList(value))) return expected(isMap ? 'an object' : 'an array', value)
+    const entries = Object.entries(value as JsonObject)
+    this.#budget.spend(entries.length)
+    if (entries.length > 0) this.#long(entries.length)
+    for (const [key, item] of entries) {
+      if (isMap) this.#sized(Buffer.from(key))
+      const misfit = this.value(type, item, isDefault)
+      if (misfit !== undefined) return below(isMap ? `.${key}` : `[${key}]`, misfit)
+    }
+    return this.#long(0)
+  }
+
+  #record({ fields }: RecordType, value: JsonObject, isDefault: boolean): Misfit | undefined {
+    const keys = Object.keys(value)
+    this.#budget.spend(keys.length)
+    const unknown = keys.find((key) => !fields.has(key))
+    if (unknown !== undefined) return { path: '', problem: () => unknownField(unknown, [...fields.keys()]) }
+    for (const [name, field] of fields) {
+      const given = own(value, name)
+      if (given === undefined && field.default === undefined)
+        return { path: `.${name}`, problem: () => 'the field is missing, and has no default' }
+      const misfit = this.value(
+        field.type,
+        given === undefined ? field.default! : given,
+        isDefault || given === undefined,
+      )
+      if (misfit !== undefined) return below(`.${name}`, misfit)
+    }
+    return undefined
+  }
+
+  #union(union: UnionType, value: Json, isDefault: boolean): Misfit | undefined {
+    this.#budget.spend(union.branches.length >> 2)
+    const plain = union.branches.map((type, index) => ({ type, index, value, isNamed: false }))
+    const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []
+    this.#budget.spend(others.length)
+    const named = plain
+      .filter(({ type }) => others.length === 0 && nameOf(type) === only?.[0])
+      .map((branch) => ({ ...branch, value: only![1], isNamed: true }))
+    const start = this.#length
+    let nearest: Misfit | undefined
+    for (const branch of isAmbiguous(union) ? [...named, ...plain] : [...plain, ...named]) {
+      this.#long(branch.index)
+      const misfit = this.value(branch.type, branch.value, isDefault)
+      if (misfit === undefined) return undefined
+      this.#length = start
+      if (branch.isNamed || jsonKindOf(branch.type) === kindOf(value)) nearest ??= misfit
+    }
+    const names = () => shortened(union.branches.map(nameOf).join(' or '), 200)
+    return nearest ?? { path: '', problem: () => expected(names(), value).problem() }
+  }
+
+  #sized(bytes: Buffer): undefined {
+    this.#long(bytes.length)
+    return this.#put(bytes)
+  }
+
+  #long(value: number | bigint): undefined {
+    const bytes: number[] = []
+    let zigzag = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n)
+    for (; zigzag >= 0x80n; zigzag >>= 7n) bytes.push(Number(zigzag & 0x7fn) | 0x80)
+    return this.#put([...bytes, Number(zigzag)])
+  }
+
+  #put(bytes: ArrayLike<number>): undefined {
+    this.#budget.spend(bytes.length >> 6)
+    const end = this.#length + bytes.length
+    if (end > MAX_JSON_LENGTH) throw new ValueError(`the value has more than ${MAX_JSON_LENGTH} bytes`)
+    if (end > this.#buffer.length) this.#buffer = Buffer.concat([this.bytes()], end * 2)
+    this.#buffer.set(bytes, this.#length)
+    this.#length = end
+    return undefined
+  }
+}
+
+const isWhole = (value: Json, bits: number): value is number | bigint =>
+  (typeof value === 'bigint' || Number.isSafeInteger(value)) &&
+  BigInt.asIntN(bits, BigInt(value as number)) === BigInt(value as number)
+
+const kindOf = (value: Json): string => (isList(value) ? 'array' : isNumber(value) ? 'number' : typeof value)
+
+function unknownField(name: string, known: readonly string[]): string {
+  const meant = known.length < 500 ? nearestName(known, shortened(name)) : undefined
+  return `the schema has no field ${shown(name)}${meant === undefined ? '' : `; did you mean "${meant}"?`}`
+}

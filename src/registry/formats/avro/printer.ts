@@ -1,0 +1,73 @@
+import { type Json, type JsonObject, printJson, withSortedKeys } from '../json.ts'
+import {
+  type AvroType,
+  type Field,
+  isNamed,
+  type NamedType,
+  namespaceOf,
+  type Properties,
+  simpleName,
+} from './types.ts'
+
+/**
+ * Prints a schema with its attributes in the order of Apache Avro's `Schema.toString`, which clients of other registries
+ * get. Unlike the Parsing Canonical Form it keeps defaults, documentation and properties.
+ *
+ * @param declared the names to declare; other named types come from references
+ * @param sorted sorts properties and aliases
+ */
+export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted: boolean): string {
+  const printed = new Set<string>()
+  const properties = (all: Properties) => (sorted ? (withSortedKeys(all) as JsonObject) : all)
+  const aliases = (names: readonly string[]) => (names.length === 0 ? undefined : sorted ? names.toSorted() : names)
+
+  function type(each: AvroType, namespace: string): Json {
+    if (isNamed(each)) return named(each, namespace)
+    if (each.kind === 'union') return each.branches.map((branch) => type(branch, namespace))
+    if ('items' in each) {
+      const attribute = each.kind === 'array' ? 'items' : 'values'
+      return { type: each.kind, [attribute]: type(each.items, namespace), ...properties(each.properties) }
+    }
+    return Object.keys(each.properties).length === 0 ? each.kind : { type: each.kind, ...properties(each.properties) }
+  }
+
+  function named(each: NamedType, outer: string): Json {
+    if (printed.has(each.name) || !declared.has(each.name)) return relative(each.name, outer)
+    printed.add(each.name)
+    const namespace = namespaceOf(each.name)
+    return present({
+      type: each.kind === 'record' && each.isError ? 'error' : each.kind,
+      name: simpleName(each.name),
+      namespace: namespace === outer ? undefined : namespace,
+      doc: each.doc ?? undefined,
+      ...(each.kind === 'record' && { fields: [...each.fields.values()].map((one) => field(one, namespace)) }),
+      ...(each.kind === 'enum' && { symbols: each.symbols, default: each.default }),
+      ...(each.kind === 'fixed' && { size: each.size }),
+      ...properties(each.properties),
+      aliases: aliases(each.aliases.map((alias) => relative(alias, namespace, '.'))),
+    })
+  }
+
+  function field(each: Field, namespace: string): Json {
+    return present({
+      name: each.name,
+      type: type(each.type, namespace),
+      doc: each.doc ?? undefined,
+      default: sorted && each.default !== undefined ? withSortedKeys(each.default) : each.default,
+      order: each.order,
+      aliases: aliases(each.aliases),
+      ...properties(each.properties),
+    })
+  }
+
+  return printJson(type(root, ''))
+}
+
+/** @param noNamespace precedes a name without a namespace inside of a namespace */
+function relative(name: string, namespace: string, noNamespace = ''): string {
+  if (namespaceOf(name) === namespace) return simpleName(name)
+  return name.includes('.') ? name : noNamespace + name
+}
+
+const present = (attributes: Record<string, Json | undefined>): JsonObject =>
+  Object.fromEntries(Object.entries(attributes).filter(([, value]) => value !== undefined)) as JsonObject

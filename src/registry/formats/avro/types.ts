@@ -1,0 +1,64 @@
+import type { Json } from '../json.ts'
+
+export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
+
+/** What a declaration has besides the attributes of its kind, such as `logicalType`. */
+export type Properties = Readonly<Record<string, Json>>
+
+interface Named {
+  /** The full name. */
+  readonly name: string
+  /** Full names. */
+  readonly aliases: readonly string[]
+  readonly doc: Json | undefined
+  readonly properties: Properties
+}
+
+export interface Field {
+  readonly name: string
+  readonly type: AvroType
+  readonly aliases: readonly string[]
+  readonly doc: Json | undefined
+  readonly default: Json | undefined
+  readonly order: Json | undefined
+  readonly properties: Properties
+}
+
+export interface RecordType extends Named {
+  readonly kind: 'record'
+  readonly isError: boolean
+  readonly fields: Map<string, Field>
+}
+
+export interface EnumType extends Named {
+  readonly kind: 'enum'
+  readonly symbols: readonly string[]
+  readonly indexes: ReadonlyMap<string, number>
+  readonly default: string | undefined
+}
+
+export interface FixedType extends Named {
+  readonly kind: 'fixed'
+  readonly size: number
+}
+
+export interface UnionType {
+  readonly kind: 'union'
+  readonly branches: readonly AvroType[]
+}
+
+export type NamedType = RecordType | EnumType | FixedType
+
+export type AvroType =
+  | NamedType
+  | UnionType
+  | { readonly kind: (typeof PRIMITIVES)[number]; readonly properties: Properties }
+  | { readonly kind: 'array' | 'map'; readonly items: AvroType; readonly properties: Properties }
+
+export const isNamed = (type: AvroType): type is NamedType => 'name' in type
+
+/** The name of a type as the branch of a union. */
+export const nameOf = (type: AvroType): string => (isNamed(type) ? type.name : type.kind)
+
+export const simpleName = (fullName: string): string => fullName.slice(fullName.lastIndexOf('.') + 1)
+export const namespaceOf = (fullName: string): string => fullName.slice(0, Math.max(fullName.lastIndexOf('.'), 0))

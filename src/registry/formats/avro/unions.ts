@@ -1,0 +1,25 @@
+import type { AvroType, UnionType } from './types.ts'
+
+/** What a value of each kind is in JSON. */
+const JSON_KINDS: Record<AvroType['kind'], string> = {
+  null: 'null',
+  boolean: 'boolean',
+  int: 'number',
+  long: 'number',
+  float: 'number',
+  double: 'number',
+  bytes: 'string',
+  string: 'string',
+  enum: 'string',
+  fixed: 'string',
+  array: 'array',
+  map: 'object',
+  record: 'object',
+  union: 'union',
+}
+
+export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
+
+/** True if a value in JSON does not tell its branch. It is then written as `{"branch": value}`, as in Avro's JSON. */
+export const isAmbiguous = ({ branches }: UnionType): boolean =>
+  branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length

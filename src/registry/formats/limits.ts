@@ -1,0 +1,49 @@
+// What a schema or a value may cost. docs/schema-registry.md lists the limits.
+
+/** Of a schema together with all that it refers to. A record of `_schemas` holds no more. */
+export const MAX_SCHEMA_BYTES = 1_000_000
+export const MAX_REFERENCES = 200
+/** Levels of brackets in a schema or a value. */
+export const MAX_DEPTH = 200
+/** Types, fields and constants of Avro and Protobuf; subschemas of a JSON Schema. References count too. */
+export const MAX_DECLARATIONS = 10_000
+/** Steps to compare two schemas. */
+export const MAX_COMPARISON_STEPS = 200_000
+/** Steps to read, write or validate one value. */
+export const MAX_VALUE_STEPS = 1_000_000
+/** Characters of a value as JSON. Long names in a schema could turn a small record into gigabytes. */
+export const MAX_JSON_LENGTH = 32 * 1024 * 1024
+/** A comparison reports so many reasons at most. */
+export const MAX_INCOMPATIBILITIES = 20
+
+/** Named types and `$ref` lead deeper than the text of a schema nests. */
+const MAX_RECURSION = 3 * MAX_DEPTH
+
+/** Counts the steps and the depth of one task, which ends with an error at the limit. */
+export class Budget {
+  readonly #limit: number
+  readonly #error: (excess: string) => Error
+  #steps = 0
+  #depth = 0
+
+  /** @param error gets words such as "takes more than 1000 steps" */
+  constructor(steps: number, error: (excess: string) => Error) {
+    this.#limit = steps
+    this.#error = error
+  }
+
+  spend(steps = 1): void {
+    this.#steps += steps
+    if (this.#steps > this.#limit) throw this.#error(`takes more than ${this.#limit} steps`)
+  }
+
+  /** Takes a step, one level deeper. */
+  enter(): void {
+    this.spend()
+    if (++this.#depth > MAX_RECURSION) throw this.#error(`leads more than ${MAX_RECURSION} levels deep`)
+  }
+
+  leave(): void {
+    this.#depth--
+  }
+}

@@ -1,0 +1,65 @@
+import { AvroSchema } from './avro/avro.ts'
+import { MAX_REFERENCES, MAX_SCHEMA_BYTES } from './limits.ts'
+import {
+  type Dependency,
+  type Format,
+  type Schema,
+  SchemaError,
+  type SchemaReference,
+  type SchemaSource,
+  SchemaTooLargeError,
+  type SchemaType,
+} from './schema.ts'
+
+const FORMATS: Partial<Record<SchemaType, Format>> = { AVRO: AvroSchema }
+
+/** Returns the schema that a reference names, or undefined if its subject has no such version. */
+export type FindReference = (reference: SchemaReference) => SchemaSource | undefined
+
+/**
+ * Parses a schema with all that it refers to. The libraries of a format are loaded at its first use.
+ * @throws SchemaError with the cause
+ */
+export function parseSchema(source: SchemaSource, find: FindReference = () => undefined): Schema {
+  const type = source.schemaType ?? 'AVRO'
+  const format = FORMATS[type]
+  if (format === undefined) throw new SchemaError(`schemas of type ${type} are not supported`)
+  const dependencies = dependenciesOf(source, find)
+  const bytes = dependencies.reduce((sum, { text }) => sum + Buffer.byteLength(text), Buffer.byteLength(source.schema))
+  if (bytes > MAX_SCHEMA_BYTES) {
+    const what = dependencies.length === 0 ? 'the schema has' : 'the schema and its references have'
+    throw new SchemaTooLargeError(`${what} ${bytes} bytes; the limit is ${MAX_SCHEMA_BYTES}`)
+  }
+  return new format(withoutMark(source.schema), dependencies)
+}
+
+/** A client that reads a file as UTF-8 keeps its byte-order mark. */
+const withoutMark = (text: string): string => text.replace(/^\uFEFF/, '')
+
+function dependenciesOf(root: SchemaSource, find: FindReference): Dependency[] {
+  const type = root.schemaType ?? 'AVRO'
+  const dependencies = new Map<string, Dependency>()
+  let count = 0
+  const visit = (source: SchemaSource, chain: readonly string[]) => {
+    for (const reference of source.references ?? []) {
+      const { name, subject, version } = reference
+      const place = `version ${version} of subject ${subject}`
+      if (chain.includes(place))
+        throw new SchemaError(
+          `the references form a cycle: ${[...chain.slice(chain.indexOf(place)), place].join(' -> ')}`,
+        )
+      const key = JSON.stringify([name, subject, version])
+      if (dependencies.has(key)) continue
+      if (++count > MAX_REFERENCES)
+        throw new SchemaError(`the schema refers to more than ${MAX_REFERENCES} schemas, directly or through others`)
+      const found = find(reference)
+      if (found === undefined) throw new SchemaError(`the reference ${name} names ${place}, which does not exist`)
+      if ((found.schemaType ?? 'AVRO') !== type)
+        throw new SchemaError(`the reference ${name} names ${place}, which is not of type ${type}`)
+      visit(found, [...chain, place])
+      dependencies.set(key, { name, text: withoutMark(found.schema) })
+    }
+  }
+  visit(root, [])
+  return [...dependencies.values()]
+}

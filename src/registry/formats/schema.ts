@@ -1,0 +1,90 @@
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import type { Json } from './json.ts'
+
+export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const
+export type SchemaType = (typeof SCHEMA_TYPES)[number]
+
+export interface SchemaReference {
+  /** The full name of an Avro type, the path of a Protobuf import, or the URL of a `$ref`. */
+  readonly name: string
+  readonly subject: string
+  readonly version: number
+}
+
+/** A schema as the REST API carries it. */
+export interface SchemaSource {
+  /** AVRO if absent. */
+  readonly schemaType?: SchemaType | undefined
+  /** For Protobuf either `.proto` text or a FileDescriptorProto in Base64. */
+  readonly schema: string
+  readonly references?: readonly SchemaReference[] | undefined
+}
+
+/** A parsed schema. Each method ends within the limits of `limits.ts`. */
+export interface Schema {
+  readonly type: SchemaType
+  /** The text to store and to compare. White space and Protobuf's comments do not change it. */
+  readonly text: string
+  /** Like `text`, but also independent of the order of properties, imports and options, and with full names. */
+  normalText(): string
+  /** The answer for `format=serialized`: a FileDescriptorProto in Base64 for Protobuf, otherwise `text`. */
+  serialized(): string
+  /** Returns the reasons why this schema cannot read all that `writer` can write; none if it can. */
+  incompatibilities(writer: Schema): Incompatibility[]
+  /**
+   * Reads what follows the id in a record; for Protobuf that begins with the indexes of the message.
+   * @throws ValueError if the payload does not fit the schema
+   */
+  decode(payload: Buffer): Json
+  /**
+   * The reverse of `decode`.
+   * @param message name of a Protobuf message; the first of the file by default
+   * @throws ValueError
+   */
+  encode(value: Json, message?: string): Buffer
+}
+
+export interface Incompatibility {
+  /** Such as READER_FIELD_MISSING_DEFAULT_VALUE. */
+  readonly code: string
+  /** Such as `Order.customer.name`. */
+  readonly path: string
+  readonly reason: string
+}
+
+/** A schema that another one refers to, directly or not. */
+export interface Dependency {
+  readonly name: string
+  readonly text: string
+}
+
+/** Parses one format. Each of the `dependencies` follows those that it needs itself. */
+export type Format = new (text: string, dependencies: readonly Dependency[]) => Schema
+
+/** A schema that is not valid, or exceeds a limit. */
+export class SchemaError extends ExpectedError {
+  override name = 'SchemaError'
+}
+
+export class SchemaTooLargeError extends SchemaError {
+  override name = 'SchemaTooLargeError'
+}
+
+/** A key or value that does not fit its schema, or whose schema is unknown. */
+export class ValueError extends ExpectedError {
+  override name = 'ValueError'
+}
+
+export const describeIncompatibility = ({ code, path, reason }: Incompatibility): string =>
+  `${path}: ${reason} (${code})`
+
+/** Adds the name of a reference to the errors of `parse`. */
+export function inReference<T>({ name }: Dependency, parse: () => T): T {
+  try {
+    return parse()
+  } catch (error) {
+    if (error instanceof SchemaError && !(error instanceof SchemaTooLargeError))
+      throw new SchemaError(`in the reference ${name}: ${error.message}`, { cause: error })
+    throw error
+  }
+}

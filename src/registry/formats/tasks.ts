@@ -1,0 +1,34 @@
+import { Budget, MAX_COMPARISON_STEPS, MAX_DECLARATIONS, MAX_INCOMPATIBILITIES, MAX_VALUE_STEPS } from './limits.ts'
+import { type Incompatibility, type Schema, SchemaTooLargeError, ValueError } from './schema.ts'
+
+// The budgets of the three tasks of a format: to parse a schema, to compare two, and to read or write a value.
+
+export const declarationBudget = (): Budget =>
+  new Budget(
+    MAX_DECLARATIONS,
+    () => new SchemaTooLargeError(`the schema and its references have more than ${MAX_DECLARATIONS} declarations`),
+  )
+
+export const valueBudget = (): Budget =>
+  new Budget(MAX_VALUE_STEPS, (excess) => new ValueError(`the value ${excess} with this schema`))
+
+class TooComplex extends Error {}
+
+/** Runs a comparison. Schemas of two types, and schemas that cannot be compared within the limit, are incompatible. */
+export function compare<S extends Schema>(
+  reader: S,
+  writer: Schema,
+  run: (writer: S, budget: Budget) => readonly Incompatibility[],
+): Incompatibility[] {
+  if (reader.type !== writer.type) {
+    const reason = `a schema of type ${reader.type} cannot read data of type ${writer.type}`
+    return [{ code: 'SCHEMA_TYPE_CHANGED', path: '#', reason }]
+  }
+  try {
+    const budget = new Budget(MAX_COMPARISON_STEPS, (excess) => new TooComplex(`the comparison ${excess}`))
+    return run(writer as S, budget).slice(0, MAX_INCOMPATIBILITIES)
+  } catch (error) {
+    if (error instanceof TooComplex) return [{ code: 'TOO_COMPLEX', path: '#', reason: error.message }]
+    throw error
+  }
+}

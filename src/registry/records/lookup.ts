@@ -1,0 +1,17 @@
+import type { SchemaSource } from '../formats/schema.ts'
+
+export interface RegisteredSchema extends SchemaSource {
+  readonly id: number
+}
+
+type Found<T> = T | undefined | Promise<T | undefined>
+
+/** The schemas of a registry, in this process or behind a URL. Each method returns undefined for what does not exist. */
+export interface SchemaLookup {
+  byId(id: number): Found<SchemaSource>
+  byGuid(guid: string): Found<SchemaSource>
+  /** A number also finds a version that is soft-deleted, since references may name it. */
+  byVersion(subject: string, version: number | 'latest'): Found<RegisteredSchema>
+  /** The subjects that have this schema as a version that is not deleted. */
+  subjectsOf(schema: { readonly id: number } | { readonly guid: string }): Found<readonly string[]>
+}

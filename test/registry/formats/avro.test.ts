@@ -1,0 +1,123 @@
+import t from 'tap'
+import type { Json } from '../../../src/registry/formats/json.ts'
+import { avro, hex, problems } from './helpers.ts'
+
+const record = (name: string, fields: Record<string, unknown>, more = {}) => ({
+  type: 'record',
+  name,
+  fields: Object.entries(fields).map(([field, type]) => ({ name: field, type })),
+  ...more,
+})
+
+t.test('a schema is printed as Apache Avro prints it, with defaults, properties and exact numbers', async (t) => {
+  const schema = avro(`\uFEFF{ "fields": [\r\n
+    {"type": {"type": "long"}, "x": 1, "name": "id", "default": 9223372036854775807, "order": "ascending"},
+    {"name": "next", "type": ["null", "shop.Order"], "aliases": ["b", "a"]},
+    {"name": "at", "type": {"logicalType": "timestamp-millis", "type": "long", "a": {"z": 1, "y": 2}}}
+  ], "name": "shop.Order", "doc": "An order", "type": "record" }`)
+  const printed = (aliases: string, properties: string) =>
+    '{"type":"record","name":"Order","namespace":"shop","doc":"An order","fields":[' +
+    '{"name":"id","type":"long","default":9223372036854775807,"x":1},' +
+    `{"name":"next","type":["null","Order"],"aliases":[${aliases}]},{"name":"at","type":{"type":"long",${properties}}}]}`
+  t.equal(schema.text, printed('"b","a"', '"logicalType":"timestamp-millis","a":{"z":1,"y":2}'))
+  t.equal(schema.normalText(), printed('"a","b"', '"a":{"y":2,"z":1},"logicalType":"timestamp-millis"'))
+  t.equal(avro(schema.text).text, schema.text)
+})
+
+t.test('a type of a reference stays a name in the text', async (t) => {
+  const schema = avro(record('Order', { by: 'shop.Customer' }), {
+    'shop.Customer': record('shop.Customer', { id: 'int' }),
+  })
+  t.equal(schema.text, '{"type":"record","name":"Order","fields":[{"name":"by","type":"shop.Customer"}]}')
+  t.same(schema.decode(hex('02')), { by: { id: 1 } })
+})
+
+t.test('a schema that is not valid is refused with the place and the cause', async (t) => {
+  const cases: [unknown, RegExp][] = [
+    ['{"type":', /the schema is not JSON/],
+    ['7', /a type is a name, an object or an array, got 7/],
+    [record('A', { b: record('B', { c: 'strnig' }) }), /^A\.b\.c: the type "strnig" is unknown/],
+    [record('A', { b: record('A', {}) }), /A\.b: the type A is declared twice/],
+    [record('A', { 'a-b': 'int' }), /"a-b" is not a name/],
+    [record('A', { u: ['int', 'int'] }), /A\.u: a union has two branches of type int/],
+    [['int', ['long']], /a union has a union/],
+    [{ type: 'record', name: 'A' }, /no array "fields"/],
+    [{ type: 'enum', name: 'E', symbols: ['A'], default: 'B' }, /the default "B" is not a symbol/],
+    [{ type: 'fixed', name: 'F', size: -1 }, /"size" of F/],
+    [{ type: 'map' }, /the map has no "values"/],
+  ]
+  for (const [schema, message] of cases) t.throws(() => avro(schema), { name: 'SchemaError', message })
+})
+
+t.test('an incompatible change names the path of the field and the reason', async (t) => {
+  const order = (item: Record<string, unknown>) =>
+    avro(record('Order', { items: { type: 'array', items: record('Item', item) } }))
+  t.same(order({ n: 'long', sku: 'string' }).incompatibilities(order({ n: 'int' })), [
+    {
+      code: 'READER_FIELD_MISSING_DEFAULT_VALUE',
+      path: 'Order.items[].sku',
+      reason: "the reader's field has no default, and the writer does not have the field",
+    },
+  ])
+  t.same(problems(order({ n: 'int' }), order({ n: 'long' })), ['TYPE_MISMATCH Order.items[].n'])
+  t.same(problems(order({ n: ['null', 'int'] }), order({ n: ['null', 'string'] })), [
+    'MISSING_UNION_BRANCH Order.items[].n',
+  ])
+  t.same(problems(avro(record('a.A', {})), avro(record('b.A', {}))), [], 'names match without their namespace')
+  t.same(problems(avro(record('B', {})), avro(record('A', {}))), ['NAME_MISMATCH B'])
+  t.same(problems(avro(record('B', {}, { aliases: ['A'] })), avro(record('A', {}))), [])
+  const colour = (symbols: string[], more = {}) => avro({ type: 'enum', name: 'Colour', symbols, ...more })
+  t.same(problems(colour(['A']), colour(['A', 'B'])), ['MISSING_ENUM_SYMBOLS Colour'])
+  t.same(problems(colour(['A'], { default: 'A' }), colour(['A', 'B'])), [])
+  const list = avro(record('List', { next: ['null', 'List'] }))
+  t.same(problems(list, list), [])
+})
+
+t.test('values have the bytes of the specification', async (t) => {
+  const decimal = { logicalType: 'decimal', precision: 5, scale: 2 }
+  const cases: [unknown, Json, string][] = [
+    ['"long"', -64, '7f'],
+    ['"long"', 64, '80 01'],
+    ['"long"', 2n ** 63n - 1n, 'fe ff ff ff ff ff ff ff ff 01'],
+    ['"long"', -(2n ** 63n), 'ff ff ff ff ff ff ff ff ff 01'],
+    ['"float"', 0.1, 'cd cc cc 3d'],
+    ['"double"', '-Infinity', '00 00 00 00 00 00 f0 ff'],
+    ['"bytes"', '\u00ff\u0000', '04 ff 00'],
+    [record('R', { a: 'long', b: 'string' }), { a: 27, b: 'foo' }, '36 06 66 6f 6f'],
+    [{ type: 'array', items: 'long' }, [3, 27], '04 06 36 00'],
+    [{ type: 'map', values: 'boolean' }, JSON.parse('{"__proto__":true}'), '02 12 5f5f70726f746f5f5f 01 00'],
+    [['null', 'string'], 'a', '02 02 61'],
+    [['null', 'int', 'long'], { long: 1 }, '04 02'],
+    [['string', 'float'], { float: 'Infinity' }, '02 00 00 80 7f'],
+    [{ type: 'bytes', ...decimal }, '-1.29', '04 ff 7f'],
+    [{ type: 'bytes', ...decimal }, '1.28', '04 00 80'],
+    [{ type: 'fixed', name: 'F', size: 3, ...decimal }, '0.05', '00 00 05'],
+  ]
+  for (const [schema, value, bytes] of cases) {
+    t.strictSame(avro(schema).encode(value), hex(bytes), bytes)
+    t.strictSame(avro(schema).decode(hex(bytes)), value, bytes)
+  }
+  t.same(avro({ type: 'array', items: 'int' }).decode(hex('03 04 02 04 00')), [1, 2], 'a block with its size')
+  t.same(avro(['null', 'string']).encode({ string: 'a' }), hex('02 02 61'), "Avro's own JSON for a union")
+  const withDefault = avro({ type: 'record', name: 'R', fields: [{ name: 'constructor', type: 'int', default: 1 }] })
+  t.same(withDefault.encode({}), hex('02'))
+})
+
+t.test('a value that does not fit is refused with its path', async (t) => {
+  const order = avro(record('Order', { id: 'int', by: ['null', record('Customer', { name: 'string' })] }))
+  const refuses = (run: () => unknown, message: string) => t.throws(run, { name: 'ValueError', message })
+  refuses(() => order.encode({ id: 2 ** 31, by: null }), 'Order.id: expected an int, got 2147483648')
+  refuses(() => order.encode({ id: 1 }), 'Order.by: the field is missing, and has no default')
+  refuses(() => order.encode({ id: 1, by: { name: 5 } }), 'Order.by.name: expected a string, got 5')
+  refuses(() => order.encode({ id: 1, by: { nmae: '' } }), 'the schema has no field "nmae"; did you mean "name"?')
+  refuses(() => order.encode({ id: 1, by: 3 }), 'Order.by: expected null or Customer, got 3')
+  refuses(() => order.decode(hex('02 02 08 61')), 'Order.by.name: the value is cut short')
+  refuses(() => order.decode(hex('02 04')), 'Order.by: 2 does not stand for a branch of the union')
+  refuses(() => order.decode(hex('02 00 00')), 'Order: 1 byte follows the end of the value')
+})
+
+t.test('a few bytes cannot stand for endless work', async (t) => {
+  const nulls = avro({ type: 'array', items: 'null' })
+  t.throws(() => nulls.decode(hex('fe ff ff ff 0f 00')), /takes more than 1000000 steps/)
+  t.throws(() => avro(record('Loop', { next: 'Loop' })).decode(hex('')), /leads more than 600 levels deep/)
+})

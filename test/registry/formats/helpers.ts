@@ -1,0 +1,27 @@
+import { parseSchema } from '../../../src/registry/formats/parse.ts'
+import type { Schema, SchemaType } from '../../../src/registry/formats/schema.ts'
+
+const textOf = (schema: unknown) => (typeof schema === 'string' ? schema : JSON.stringify(schema))
+
+/** Returns a function that parses a schema, given as text or as JSON, with the schemas that it refers to by name. */
+const parser =
+  (schemaType: SchemaType) =>
+  (schema: unknown, referred: Record<string, unknown> = {}): Schema =>
+    parseSchema(
+      {
+        schemaType,
+        schema: textOf(schema),
+        references: Object.keys(referred).map((name) => ({ name, subject: name, version: 1 })),
+      },
+      ({ subject }) => ({ schemaType, schema: textOf(referred[subject]) }),
+    )
+
+export const avro = parser('AVRO')
+export const protobuf = parser('PROTOBUF')
+export const jsonSchema = parser('JSON')
+
+/** Returns code and path of each reason why `reader` cannot read `writer`. */
+export const problems = (reader: Schema, writer: Schema): string[] =>
+  reader.incompatibilities(writer).map(({ code, path }) => `${code} ${path}`)
+
+export const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex')
