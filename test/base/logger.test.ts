@@ -71,9 +71,13 @@ t.test('an error line includes the stack, a warning only the message', async (t)
 t.test('the json format is one object per line', async (t) => {
   const sink = lines()
   const logger = createLogger({ sink, format: 'json' }).child({ topic: 'orders' })
-  logger.info('rolled', { partition: 3, bytes: 7 })
-  logger.error('failed', { error: new Error('broken') })
+  logger.info('rolled', { partition: 3, bytes: 7n })
+  logger.error('failed', { error: new RangeError('broken', { cause: new Error('deeper') }) })
   const [first, second] = sink.written.map((line) => JSON.parse(line))
   t.match(first, { level: 'info', msg: 'rolled', topic: 'orders', partition: 3, bytes: 7, time: /T.*Z/ })
-  t.match(second, { level: 'error', msg: 'failed', err: { message: 'broken', stack: /Error: broken/ } })
+  t.match(second, {
+    level: 'error',
+    msg: 'failed',
+    err: { type: 'RangeError', message: 'broken', stack: /^RangeError: broken.*caused by Error: deeper/s },
+  })
 })

@@ -1,5 +1,3 @@
-import { createRequire } from 'node:module'
-import type { LoggerOptions, Logger as PinoLogger } from 'pino'
 import { LogLevels, ROOT } from '../log-levels.ts'
 import type { LogFields, Logger, LogLevel } from '../logger.ts'
 import { type WriteLine, withoutRepeats } from '../repeated-lines.ts'
@@ -8,35 +6,21 @@ import { systemTimers } from './time.ts'
 
 export interface LoggerSettings {
   level?: LogLevel
-  /** `text`: readable lines. `json`: one object per line, as pino writes it. */
+  /** `text`: readable lines. `json`: one object per line, with the keys of pino. */
   format?: 'text' | 'json'
   /** Receives each line with its newline. Default: standard error. */
   sink?: { write(line: string): unknown }
 }
 
-/**
- * Returns a logger that writes one line per event and counts repetitions instead of writing them. Pino, which writes
- * the JSON form, takes 20 ms to load and so is loaded with the first line.
- */
+/** Returns a logger that writes one line per event and counts repetitions instead of writing them. */
 export function createLogger({
   level = 'info',
   format = 'text',
   sink = ignoreWriteErrors(process.stderr),
 }: LoggerSettings = {}): Logger {
-  const levels = new LogLevels(level)
-  const writeText: WriteLine = (at, message, fields) => sink.write(line(at, message, fields))
-  let pino: PinoLogger | undefined
-  const writeJson: WriteLine = (at, message, fields) => {
-    pino ??= loadPino({ level: 'trace', base: null, formatters: { level: (label) => ({ level: label }) } }, sink)
-    const { error, ...others } = fields
-    pino[at](error === undefined ? others : { ...others, err: error }, message)
-  }
-  return new LineLogger(levels, ROOT, {}, withoutRepeats(systemTimers, format === 'text' ? writeText : writeJson))
-}
-
-function loadPino(options: LoggerOptions, sink: { write(line: string): unknown }): PinoLogger {
-  const { pino } = createRequire(import.meta.url)('pino') as typeof import('pino')
-  return pino({ ...options, timestamp: pino.stdTimeFunctions.isoTime }, { write: (text) => void sink.write(text) })
+  const lineOf = format === 'text' ? textLine : jsonLine
+  const write: WriteLine = (at, message, fields) => sink.write(lineOf(at, message, fields))
+  return new LineLogger(new LogLevels(level), ROOT, {}, withoutRepeats(systemTimers, write))
 }
 
 class LineLogger implements Logger {
@@ -78,17 +62,29 @@ class LineLogger implements Logger {
   }
 }
 
+const now = (): string => new Date(Date.now()).toISOString()
+
+function jsonLine(level: LogLevel, message: string, { error, ...fields }: LogFields): string {
+  return `${JSON.stringify({ level, time: now(), ...fields, err: error, msg: message }, jsonValue)}\n`
+}
+
+function jsonValue(_: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return Number(value)
+  if (!(value instanceof Error)) return value
+  const { code } = value as NodeJS.ErrnoException
+  return { type: value.constructor.name, message: value.message, stack: traceOf(value).trim(), code }
+}
+
 /**
  * Formats `2026-12-17T17:30:01.123Z warn  message (topic=orders partition=3)`; an error line is followed by stack
  * traces.
  */
-function line(level: LogLevel, message: string, fields: LogFields): string {
-  const time = new Date(Date.now()).toISOString()
+function textLine(level: LogLevel, message: string, fields: LogFields): string {
   const shown = Object.entries(fields).filter(([, value]) => value !== undefined)
   const notes = shown.map(([name, value]) => `${name}=${text(value)}`).join(' ')
   const trace =
     level === 'error' ? shown.map(([, value]) => (value instanceof Error ? traceOf(value) : '')).join('') : ''
-  return `${time} ${level.padEnd(5)} ${oneLine(message)}${notes === '' ? '' : ` (${notes})`}\n${trace}`
+  return `${now()} ${level.padEnd(5)} ${oneLine(message)}${notes === '' ? '' : ` (${notes})`}\n${trace}`
 }
 
 function text(value: unknown): string {
