@@ -1,57 +1,25 @@
 import yargs, { type Argv } from 'yargs'
 import { VERSION } from '../node/version.ts'
-import { aclsCommand } from './acls.ts'
 import { checkValues, prepareWords } from './arguments.ts'
-import { clusterCommand } from './cluster.ts'
-import { configsCommand } from './configs.ts'
-import { consumeCommand } from './consume.ts'
-import { controlCommand } from './control.ts'
-import { dumpLogCommand } from './dump-log.ts'
-import { electCommand } from './elect.ts'
-import { featuresCommand } from './features.ts'
-import { groupsCommand } from './groups.ts'
-import { healthcheckCommand } from './healthcheck.ts'
 import { readBootstrap } from './options.ts'
-import { produceCommand } from './produce.ts'
-import { quorumCommand } from './quorum.ts'
-import { quotasCommand } from './quotas.ts'
-import { reassignCommand } from './reassign.ts'
 import { startCommand } from './start.ts'
-import { storageCommand } from './storage.ts'
-import { topicsCommand } from './topics.ts'
-import { transactionsCommand } from './transactions.ts'
 import { usageError } from './usage-error.ts'
-import { usersCommand } from './users.ts'
 
 const NAME = 'odradek'
 
 /**
- * Returns all commands with their options. `parseAsync` runs the command in `args`, and throws CommandError for wrong
+ * Returns the commands with their options. `parseAsync` runs the command in `args`, and throws CommandError for wrong
  * usage.
+ *
+ * @param addTools adds the commands after `start`
  */
-export function createProgram(args: readonly string[]): Argv {
+export function createProgram(args: readonly string[], addTools?: (program: Argv) => void): Argv {
   const program = yargs(prepareWords(args))
     .scriptName(NAME)
     .usage('$0 <command>: a Kafka-wire-compatible broker and its tools')
     .command(startCommand)
-    .command(topicsCommand)
-    .command(groupsCommand)
-    .command(transactionsCommand)
-    .command(configsCommand)
-    .command(aclsCommand)
-    .command(usersCommand)
-    .command(quotasCommand)
-    .command(produceCommand)
-    .command(consumeCommand)
-    .command(clusterCommand)
-    .command(quorumCommand)
-    .command(featuresCommand)
-    .command(reassignCommand)
-    .command(electCommand)
-    .command(storageCommand)
-    .command(dumpLogCommand)
-    .command(controlCommand)
-    .command(healthcheckCommand)
+  addTools?.(program)
+  program
     .completion('completion', 'print a script that makes bash or zsh complete commands and options')
     .alias('help', 'h')
     .version(VERSION)

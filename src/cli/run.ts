@@ -4,7 +4,9 @@ import { createProgram } from './program.ts'
 /** Runs the command in `args`. Resolves to false, with the error on standard error, if it failed. */
 export async function runProgram(args: readonly string[]): Promise<boolean> {
   try {
-    await createProgram(args).parseAsync()
+    // A broker is ready sooner, and smaller, without the other commands.
+    const tools = args.length === 0 || args[0] === 'start' ? undefined : await import('./tools.ts')
+    await createProgram(args, tools?.addTools).parseAsync()
     return true
   } catch (thrown) {
     const error = thrown as Error

@@ -1,4 +1,5 @@
 import { createProgram } from '../../src/cli/program.ts'
+import { addTools } from '../../src/cli/tools.ts'
 
 /** Thrown instead of running the command. */
 class Accepted extends Error {
@@ -12,7 +13,7 @@ class Accepted extends Error {
 /** Returns what yargs makes of a command line, without running the command. */
 export async function parsed(line: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
   try {
-    await createProgram(line)
+    await createProgram(line, addTools)
       .middleware((args) => {
         throw new Accepted({ ...args })
       })

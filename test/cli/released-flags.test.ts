@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { createProgram } from '../../src/cli/program.ts'
+import { addTools } from '../../src/cli/tools.ts'
 import { RELEASES, readReleaseFile } from '../releases.ts'
 import { parsed } from './parsed.ts'
 
@@ -90,7 +91,7 @@ const ONLY_MENTIONED = /^(?:control.*: --controls|reassign plan: --file)$/
 /** Returns the output of `--help` and `--version`, which end the parsing. */
 const printed = (line: readonly string[]): Promise<string> =>
   new Promise((resolve, reject) => {
-    void createProgram(line)
+    void createProgram(line, addTools)
       .exitProcess(false)
       .parse([...line], (error: Error | undefined, _: unknown, output: string) =>
         error ? reject(error) : resolve(output),

@@ -1,10 +1,14 @@
 import t from 'tap'
 import { createProgram } from '../../src/cli/program.ts'
+import { addTools } from '../../src/cli/tools.ts'
 
 /** Returns the error for a wrong command line. If one is accepted, its command has no server to connect to. */
 const refusal = async (line: string): Promise<string[]> => {
   try {
-    await createProgram(line.split(' ').filter((word) => word !== ''))
+    await createProgram(
+      line.split(' ').filter((word) => word !== ''),
+      addTools,
+    )
       .middleware((args) => {
         args.bootstrapServer = { servers: 'none', security: {}, timeoutMs: undefined }
       })

@@ -1,0 +1,42 @@
+import type { Argv } from 'yargs'
+import { aclsCommand } from './acls.ts'
+import { clusterCommand } from './cluster.ts'
+import { configsCommand } from './configs.ts'
+import { consumeCommand } from './consume.ts'
+import { controlCommand } from './control.ts'
+import { dumpLogCommand } from './dump-log.ts'
+import { electCommand } from './elect.ts'
+import { featuresCommand } from './features.ts'
+import { groupsCommand } from './groups.ts'
+import { healthcheckCommand } from './healthcheck.ts'
+import { produceCommand } from './produce.ts'
+import { quorumCommand } from './quorum.ts'
+import { quotasCommand } from './quotas.ts'
+import { reassignCommand } from './reassign.ts'
+import { storageCommand } from './storage.ts'
+import { topicsCommand } from './topics.ts'
+import { transactionsCommand } from './transactions.ts'
+import { usersCommand } from './users.ts'
+
+/** Adds all commands but `start`. */
+export function addTools(program: Argv): void {
+  program
+    .command(topicsCommand)
+    .command(groupsCommand)
+    .command(transactionsCommand)
+    .command(configsCommand)
+    .command(aclsCommand)
+    .command(usersCommand)
+    .command(quotasCommand)
+    .command(produceCommand)
+    .command(consumeCommand)
+    .command(clusterCommand)
+    .command(quorumCommand)
+    .command(featuresCommand)
+    .command(reassignCommand)
+    .command(electCommand)
+    .command(storageCommand)
+    .command(dumpLogCommand)
+    .command(controlCommand)
+    .command(healthcheckCommand)
+}
