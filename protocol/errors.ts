@@ -177,6 +177,9 @@ const TABLE = {
   STREAMS_INVALID_TOPOLOGY_EPOCH: [131, 'The streams topology epoch is not valid.'],
   STREAMS_TOPOLOGY_FENCED: [132, "The streams topology epoch is older than the group's."],
   SHARE_SESSION_LIMIT_REACHED: [133, 'The broker has reached its maximum number of share sessions.', RETRIABLE],
+  GROUP_DELETION_FAILED: [134, 'The group could not be deleted.'],
+  STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: [135, 'The description of the streams topology could not be stored.'],
+  CONTROLLER_ID_NOT_REGISTERED: [136, 'No controller with this id is registered.'],
 } as const satisfies Record<string, readonly [code: number, message: string, retriable?: true]>
 
 type Table = typeof TABLE

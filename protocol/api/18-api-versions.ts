@@ -4,24 +4,26 @@ import { array, boolean, int16, int32, int64, string } from '../schema/types.ts'
 /**
  * ApiVersions: which versions of which APIs a node serves (KIP-35).
  * v1 throttle time; v3 flexible, the client's name and version (KIP-511), features (KIP-584); v4 allows 0 as the
- * minimum version of a feature.
+ * minimum version of a feature; v5 names the cluster and the node that the client expects (KIP-1242).
  * The response header always has version 0, so that a client can read it before it knows the broker's versions. A
  * request of an unknown version gets a response of version 0.
  */
 
 export const ApiVersionsRequest = message(
   'ApiVersionsRequest',
-  { key: 18, versions: [0, 4], flexible: 3 },
+  { key: 18, versions: [0, 5], flexible: 3 },
   {
     clientSoftwareName: string.since(3).ignorable(),
     clientSoftwareVersion: string.since(3).ignorable(),
+    clusterId: string.since(5).nullable().default(null).ignorable(),
+    nodeId: int32.since(5).default(-1).ignorable(),
   },
 )
 export type ApiVersionsRequest = typeof ApiVersionsRequest.T
 
 export const ApiVersionsResponse = message(
   'ApiVersionsResponse',
-  { key: 18, versions: [0, 4], flexible: 3 },
+  { key: 18, versions: [0, 5], flexible: 3 },
   {
     errorCode: int16,
     apiKeys: array({ apiKey: int16, minVersion: int16, maxVersion: int16 }),

@@ -112,6 +112,7 @@ import {
 } from './90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse } from './91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse } from './92-delete-share-group-offsets.ts'
+import { UnregisterControllerRequest, UnregisterControllerResponse } from './94-unregister-controller.ts'
 
 /**
  * Every API of Kafka 4.3 for clients, brokers and controllers: keys 0 to 92 without 4 to 7, which 4.0 removed. All
@@ -224,6 +225,7 @@ export const API_KEY = {
   DESCRIBE_SHARE_GROUP_OFFSETS: 90,
   ALTER_SHARE_GROUP_OFFSETS: 91,
   DELETE_SHARE_GROUP_OFFSETS: 92,
+  UNREGISTER_CONTROLLER: 94,
 } as const
 
 // biome-ignore format: one line per API
@@ -317,6 +319,7 @@ export const API_TABLE = [
   { key: API_KEY.DESCRIBE_SHARE_GROUP_OFFSETS, name: 'DescribeShareGroupOffsets', request: DescribeShareGroupOffsetsRequest, response: DescribeShareGroupOffsetsResponse, listeners: BROKER },
   { key: API_KEY.ALTER_SHARE_GROUP_OFFSETS, name: 'AlterShareGroupOffsets', request: AlterShareGroupOffsetsRequest, response: AlterShareGroupOffsetsResponse, listeners: BROKER },
   { key: API_KEY.DELETE_SHARE_GROUP_OFFSETS, name: 'DeleteShareGroupOffsets', request: DeleteShareGroupOffsetsRequest, response: DeleteShareGroupOffsetsResponse, listeners: BROKER },
+  { key: API_KEY.UNREGISTER_CONTROLLER, name: 'UnregisterController', request: UnregisterControllerRequest, response: UnregisterControllerResponse, listeners: BOTH },
 ] as const satisfies readonly Api[]
 
 export type ApiKey = (typeof API_TABLE)[number]['key']

@@ -1,5 +1,5 @@
 /**
- * ApiVersions: v0-4
+ * ApiVersions: v0-5
  *
  * Behavior
  * - Returns the versions of the handler table, the features this software supports, and the finalized feature levels.
@@ -7,10 +7,12 @@
  * - For an unknown version the dispatcher responds with UNSUPPORTED_VERSION in the v0 format, with the range of this
  *   API only, so that the client can retry. The body of such a request cannot be decoded.
  * - v3 and later carry the client's software name and version; a malformed one is INVALID_REQUEST.
+ * - v5 may carry the cluster id and the node id that the client expects. A broker with other ids responds with
+ *   REBOOTSTRAP_REQUIRED, and a controller does not compare them. One id without the other is INVALID_REQUEST.
  *
  * Version notes
  * - v3 has a flexible request, but its response header is v0 (KIP-511). v4 includes features with minimum level 0
- *   (KIP-584).
+ *   (KIP-584). v5 detects misrouted connections (KIP-1242).
  */
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
@@ -30,17 +32,20 @@ const MAX_SOFTWARE_NAME = 256
 
 export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =>
   handlerFor(ApiVersionsRequest, ApiVersionsResponse, {
-    versions: [0, 4],
+    versions: [0, 5],
     requiredClusterAccess: 'none',
     listeners: ['broker', 'controller'],
 
-    handle({ clientSoftwareName, clientSoftwareVersion }, { apiVersion, connection }) {
+    handle({ clientSoftwareName, clientSoftwareVersion, clusterId = null, nodeId = -1 }, { apiVersion, connection }) {
       if (apiVersion >= 3) {
         if (!isSoftwareName(clientSoftwareName) || !isSoftwareName(clientSoftwareVersion))
           throw new ProtocolError(ErrorCode.INVALID_REQUEST)
         connection.softwareName = clientSoftwareName
         connection.softwareVersion = clientSoftwareVersion
       }
+      if ((clusterId === null) !== (nodeId === -1)) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
+      const isMisrouted = clusterId !== null && (clusterId !== services.clusterId || nodeId !== services.nodeId)
+      if (isMisrouted && dispatcher.kind === 'broker') throw new ProtocolError(ErrorCode.REBOOTSTRAP_REQUIRED)
       const { features, offset } = services.image()
       const answer = {
         errorCode: ErrorCode.NONE,

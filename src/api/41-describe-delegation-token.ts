@@ -25,6 +25,7 @@ export const describeDelegationToken = (services: Services) =>
   handlerFor(DescribeDelegationTokenRequest, DescribeDelegationTokenResponse, {
     versions: [0, 3],
     requiredClusterAccess: 'none',
+    listeners: ['broker', 'controller'],
 
     handle({ owners }, context) {
       requireOwnCredentials(context)

@@ -1,9 +1,12 @@
 /**
- * DeleteGroups: v0-2
+ * DeleteGroups: v0-3
  *
  * Behavior
  * - Requires DELETE on each group.
  * - Deletes groups without members, and their offsets.
+ *
+ * Version notes
+ * - v3 has an error message for each group. Apache Kafka sets it only if a topology plugin fails, so it is null here.
  */
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../protocol/api/42-delete-groups.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -13,7 +16,7 @@ import type { Services } from './services.ts'
 
 export const deleteGroups = (services: Services) =>
   handlerFor(DeleteGroupsRequest, DeleteGroupsResponse, {
-    versions: [0, 2],
+    versions: [0, 3],
     requiredClusterAccess: 'per resource',
     async handle(request, context) {
       const mayDelete = rightTo(services, context, 'DELETE', 'GROUP')

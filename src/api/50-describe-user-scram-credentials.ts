@@ -22,6 +22,7 @@ export const describeUserScramCredentials = (services: Services) =>
   handlerFor(DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, {
     versions: [0, 0],
     requiredClusterAccess: 'DESCRIBE',
+    listeners: ['broker', 'controller'],
 
     handle({ users }) {
       const byUser = credentialsOf(services.image())

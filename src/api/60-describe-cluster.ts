@@ -2,35 +2,36 @@
  * DescribeCluster: v0-2
  *
  * Behavior
- * - Returns brokers from the metadata image, with the addresses of the request's listener.
- * - Authorized operations require DESCRIBE on the cluster; the rest of the response requires nothing.
- * - Serves endpoint type 1, brokers. Returns MISMATCHED_ENDPOINT_TYPE for type 2, controllers, and
- *   UNSUPPORTED_ENDPOINT_TYPE for others.
+ * - Returns the nodes of the listener's kind from the metadata image, with the addresses of the request's listener:
+ *   brokers (endpoint type 1) or controllers (type 2). A request for the other kind is MISMATCHED_ENDPOINT_TYPE, and
+ *   one for an unknown type UNSUPPORTED_ENDPOINT_TYPE.
+ * - On a broker, authorized operations require DESCRIBE on the cluster, and the rest of the response requires nothing.
+ * - A controller requires ALTER on the cluster, and a metadata.version with which controllers register.
  *
  * Version notes
  * - v1 endpoint type (KIP-919); v2 can include fenced brokers (KIP-1073).
  */
 import { DescribeClusterRequest, DescribeClusterResponse } from '../../protocol/api/60-describe-cluster.ts'
-import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
+import { METADATA_VERSION } from '../metadata/features.ts'
 import { authorizedOnCluster } from './authorize.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type ListenerKind } from './handler.ts'
 import type { Services } from './services.ts'
 import { hostFor } from './topics.ts'
 
-const ENDPOINT_TYPE = { BROKER: 1, CONTROLLER: 2 } as const
+const ENDPOINT_TYPE = { broker: 1, controller: 2 } as const
 
-export const describeCluster = (services: Services) =>
+export const describeCluster = (services: Services, kind: ListenerKind) =>
   handlerFor(DescribeClusterRequest, DescribeClusterResponse, {
     versions: [0, 2],
-    requiredClusterAccess: 'per resource',
+    requiredClusterAccess: kind === 'broker' ? 'per resource' : 'ALTER',
+    listeners: ['broker', 'controller'],
 
-    handle(request, context) {
-      if (request.endpointType !== ENDPOINT_TYPE.BROKER) {
-        const controllers = request.endpointType === ENDPOINT_TYPE.CONTROLLER
-        throw new ProtocolError(controllers ? ErrorCode.MISMATCHED_ENDPOINT_TYPE : ErrorCode.UNSUPPORTED_ENDPOINT_TYPE)
-      }
-      const brokers = [...services.image().cluster.brokers.values()]
-        .filter(({ fenced }) => request.includeFencedBrokers || !fenced)
+    handle({ endpointType, includeFencedBrokers, includeClusterAuthorizedOperations }, context) {
+      if (endpointType !== ENDPOINT_TYPE[kind]) throw new ProtocolError(errorOfType(endpointType, context.apiVersion))
+      const { nodes, controllerId } = kind === 'broker' ? brokersOf(services) : controllersOf(services)
+      const brokers = nodes
+        .filter(({ fenced }) => includeFencedBrokers || !fenced)
         .flatMap(({ id, rack, fenced, endpoints }) => {
           const endpoint = endpoints.find(({ name }) => name === context.connection.listener)
           if (endpoint === undefined) return []
@@ -40,11 +41,11 @@ export const describeCluster = (services: Services) =>
       return {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
-        endpointType: request.endpointType,
+        endpointType,
         clusterId: services.clusterId,
-        controllerId: services.controllerId(),
+        controllerId,
         brokers,
-        ...(request.includeClusterAuthorizedOperations
+        ...(includeClusterAuthorizedOperations
           ? { clusterAuthorizedOperations: authorizedOnCluster(services, context) }
           : {}),
       }
@@ -53,9 +54,33 @@ export const describeCluster = (services: Services) =>
     refuse: (request, errorCode) => ({
       throttleTimeMs: 0,
       errorCode,
+      errorMessage: errorMessage(errorCode),
       endpointType: request.endpointType,
       clusterId: '',
       controllerId: -1,
       brokers: [],
     }),
   })
+
+/** Clients of v0 know neither of the errors about endpoint types. */
+function errorOfType(endpointType: number, apiVersion: number): ErrorCode {
+  if (apiVersion === 0) return ErrorCode.INVALID_REQUEST
+  const isKnown = Object.values<number>(ENDPOINT_TYPE).includes(endpointType)
+  return isKnown ? ErrorCode.MISMATCHED_ENDPOINT_TYPE : ErrorCode.UNSUPPORTED_ENDPOINT_TYPE
+}
+
+const brokersOf = (services: Services) => ({
+  nodes: [...services.image().cluster.brokers.values()],
+  controllerId: services.controllerId(),
+})
+
+function controllersOf({ image, quorum }: Services) {
+  const { features, cluster } = image()
+  if (features.metadataVersion < METADATA_VERSION.CONTROLLER_REGISTRATION)
+    throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
+  return {
+    nodes: [...cluster.controllers.values()].map(({ id, endpoints }) => ({ id, endpoints, rack: null, fenced: false })),
+    // A client could not reach a leader that has not registered yet.
+    controllerId: cluster.controllers.has(quorum.leader.id) ? quorum.leader.id : -1,
+  }
+}

@@ -34,6 +34,7 @@ import { contextOf, throttled } from './throttling.ts'
 
 /** Finds the handler of a request, runs it, and encodes its response or error. */
 export class Dispatcher {
+  readonly kind: ListenerKind
   /** APIs and versions for ApiVersions. */
   readonly served: readonly ServedApi[]
   readonly #handlers: ReadonlyMap<number, Handler>
@@ -46,11 +47,12 @@ export class Dispatcher {
 
   /** @param release limits clients to this release of Apache Kafka, but not other nodes */
   constructor(services: Services, kind: ListenerKind, release: KafkaRelease | null = null) {
+    this.kind = kind
     this.#services = services
     this.#limits = release === null ? undefined : new ReleaseLimits(release)
     this.#forwarding = kind === 'broker' ? new ForwardingToController(services, this.#run) : undefined
     this.#respond = this.#stages()
-    const handlers = createHandlers(services, kind, this)
+    const handlers = createHandlers(services, this)
     this.#handlers = new Map(handlers.map((handler) => [handler.key, handler]))
     this.served = handlers
       .map(({ key, versions: [minVersion, maxVersion] }) => ({ apiKey: key, minVersion, maxVersion }))

@@ -73,13 +73,15 @@ import { describeTopicPartitions } from './75-describe-topic-partitions.ts'
 import { addRaftVoter } from './80-add-raft-voter.ts'
 import { removeRaftVoter } from './81-remove-raft-voter.ts'
 import { updateRaftVoter } from './82-update-raft-voter.ts'
+import { unregisterController } from './94-unregister-controller.ts'
 import type { Handler, ListenerKind } from './handler.ts'
 import { fetchMetadata } from './metadata-fetch.ts'
 import type { ReleaseLimits } from './release-limits.ts'
 import type { Services } from './services.ts'
 
-/** Methods of the dispatcher that the handlers of ApiVersions and Envelope call. */
+/** What handlers need of their dispatcher. */
 export interface HandlerDispatcher {
+  readonly kind: ListenerKind
   readonly served: readonly ServedApi[]
   limitsOf(connection: ClientConnection): ReleaseLimits | undefined
   handleForwarded(frame: Buffer, connection: ClientConnection): Promise<Buffer>
@@ -106,12 +108,12 @@ const NOT_SERVED = [
 ] as const
 type ServedKey = Exclude<ApiKey, (typeof NOT_SERVED)[number]>
 
-/** Creates the handlers for a kind of listener. */
-export function createHandlers(services: Services, kind: ListenerKind, dispatcher: HandlerDispatcher): Handler[] {
+/** Creates the handlers for the dispatcher's kind of listener. */
+export function createHandlers(services: Services, dispatcher: HandlerDispatcher): Handler[] {
   const handlers: Handler[] = Object.values(handlersByKey(services, dispatcher))
   // Fetch is the only API with different handlers on broker and controller listeners.
   handlers.push(fetchMetadata(services))
-  return handlers.filter(({ listeners }) => listeners.includes(kind))
+  return handlers.filter(({ listeners }) => listeners.includes(dispatcher.kind))
 }
 
 /** An API that is missing both here and in NOT_SERVED is a compile error. */
@@ -176,11 +178,12 @@ function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Recor
     [API_KEY.REMOVE_RAFT_VOTER]: removeRaftVoter(services),
     [API_KEY.UPDATE_RAFT_VOTER]: updateRaftVoter(services),
     [API_KEY.ENVELOPE]: envelope(services, (frame, connection) => dispatcher.handleForwarded(frame, connection)),
-    [API_KEY.DESCRIBE_CLUSTER]: describeCluster(services),
+    [API_KEY.DESCRIBE_CLUSTER]: describeCluster(services, dispatcher.kind),
     [API_KEY.DESCRIBE_PRODUCERS]: describeProducers(services),
     [API_KEY.BROKER_REGISTRATION]: brokerRegistration(services),
     [API_KEY.BROKER_HEARTBEAT]: brokerHeartbeat(services),
     [API_KEY.UNREGISTER_BROKER]: unregisterBroker(services),
+    [API_KEY.UNREGISTER_CONTROLLER]: unregisterController(services),
     [API_KEY.DESCRIBE_TRANSACTIONS]: describeTransactions(services),
     [API_KEY.LIST_TRANSACTIONS]: listTransactions(services),
     [API_KEY.ALLOCATE_PRODUCER_IDS]: allocateProducerIds(services),

@@ -79,6 +79,8 @@ export interface Services {
   isActiveController(): boolean
   /** Handles requests between nodes of the metadata quorum. */
   readonly quorum: {
+    /** The id is -1 if the leader is unknown. */
+    readonly leader: { readonly id: number }
     handle(key: ApiKey, version: number, body: unknown, context: { listener: string }): Promise<unknown>
   }
   /**

@@ -2,6 +2,7 @@ import type {
   ControllerRegistrationRequest,
   ControllerRegistrationResponse,
 } from '../../protocol/api/70-controller-registration.ts'
+import type { UnregisterControllerResponse } from '../../protocol/api/94-unregister-controller.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { METADATA_VERSION } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -22,6 +23,29 @@ export function registerController(
   const value = { controllerId, incarnationId, zkMigrationReady, endPoints: listeners, features }
   return {
     records: [record('RegisterControllerRecord', 0, value)],
+    response: { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null },
+  }
+}
+
+/** Removes the registration of a controller, so that its supported features no longer limit upgrades (KIP-1312). */
+export function unregisterController(
+  { features, cluster }: MetadataImage,
+  controllerId: number,
+  activeId: number,
+): Decision<typeof UnregisterControllerResponse.Input> {
+  const refused = (errorCode: ErrorCode, errorMessage: string) => ({
+    records: [],
+    response: { throttleTimeMs: 0, errorCode, errorMessage },
+  })
+  if (controllerId === activeId)
+    return refused(ErrorCode.INVALID_REQUEST, `controller ${controllerId} is the active controller`)
+  const needed = METADATA_VERSION.CONTROLLER_UNREGISTRATION
+  if (features.metadataVersion < needed)
+    return refused(ErrorCode.UNSUPPORTED_VERSION, `unregistering a controller requires metadata.version ${needed}`)
+  if (!cluster.controllers.has(controllerId))
+    return refused(ErrorCode.CONTROLLER_ID_NOT_REGISTERED, `controller ${controllerId} is not registered`)
+  return {
+    records: [record('UnregisterControllerRecord', 0, { controllerId })],
     response: { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null },
   }
 }

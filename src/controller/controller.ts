@@ -34,6 +34,7 @@ import type {
   AssignReplicasToDirsRequest,
   AssignReplicasToDirsResponse,
 } from '../../protocol/api/73-assign-replicas-to-dirs.ts'
+import type { UnregisterControllerResponse } from '../../protocol/api/94-unregister-controller.ts'
 import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
 import type { KafkaRelease } from '../../protocol/kafka-releases.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
@@ -50,7 +51,7 @@ import { brokerHeartbeat, fenceBroker } from './broker-heartbeat.ts'
 import { registerBroker } from './broker-registration.ts'
 import { BrokerSessions } from './broker-sessions.ts'
 import { ClusterSettings, type QuorumFeatures } from './cluster-settings.ts'
-import { registerController } from './controller-registration.ts'
+import { registerController, unregisterController } from './controller-registration.ts'
 import { createPartitions } from './create-partitions.ts'
 import { createTopics } from './create-topics.ts'
 import { DecisionLog } from './decision-log.ts'
@@ -275,6 +276,10 @@ export class Controller {
 
   registerController(request: ControllerRegistrationRequest): Promise<Input<typeof ControllerRegistrationResponse>> {
     return this.#decisions.run(() => registerController(this.image, request))
+  }
+
+  unregisterController(controllerId: number): Promise<Input<typeof UnregisterControllerResponse>> {
+    return this.#decisions.run(() => unregisterController(this.image, controllerId, this.#options.nodeId))
   }
 
   /**

@@ -10,7 +10,7 @@ import { MIN_ISR } from './topic-configs.ts'
  * serve stay at 0, so that brokers of Apache Kafka in the same cluster do not use them.
  */
 const FRESH_LEVELS = new Map<string, number>([
-  [FEATURE.METADATA_VERSION, METADATA_VERSION.CORDONED_DIRS],
+  [FEATURE.METADATA_VERSION, METADATA_VERSION.LATEST],
   [FEATURE.ELR_VERSION, 1],
   [FEATURE.GROUP_VERSION, 1],
   [FEATURE.TRANSACTION_VERSION, 2],

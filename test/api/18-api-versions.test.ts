@@ -21,7 +21,7 @@ t.test('ApiVersions', async (t) => {
     t.strictSame(
       Object.fromEntries(levels),
       {
-        'metadata.version': 30,
+        'metadata.version': 33,
         'eligible.leader.replicas.version': 1,
         'group.version': 1,
         'transaction.version': 2,
@@ -45,8 +45,20 @@ t.test('ApiVersions', async (t) => {
     }
   })
 
+  t.test('a client that expects another cluster or node must bootstrap again (KIP-1242)', async (t) => {
+    const { clusterId, nodeId } = broker.broker
+    const ask = (ids: object) => broker.send(API_KEY.API_VERSIONS, 5, { ...SOFTWARE, ...ids })
+    const refusal = (errorCode: number) => ({ errorCode, apiKeys: { length: 0 }, supportedFeatures: { length: 0 } })
+    t.match(await ask({ clusterId: 'other', nodeId }), refusal(ErrorCode.REBOOTSTRAP_REQUIRED))
+    t.match(await ask({ clusterId, nodeId: nodeId + 1 }), refusal(ErrorCode.REBOOTSTRAP_REQUIRED))
+    t.match(await ask({ clusterId, nodeId: -2 }), refusal(ErrorCode.REBOOTSTRAP_REQUIRED))
+    t.match(await ask({ clusterId }), refusal(ErrorCode.INVALID_REQUEST), 'a cluster id alone')
+    t.match(await ask({ nodeId }), refusal(ErrorCode.INVALID_REQUEST), 'a node id alone')
+    t.equal((await ask({ clusterId, nodeId })).errorCode, ErrorCode.NONE, 'on the same connection')
+  })
+
   t.test('an unknown version gets a v0 response, and the connection stays open', async (t) => {
-    for (const version of [5, 99, 32767]) {
+    for (const version of [6, 99, 32767]) {
       const wire = await broker.connect()
       wire.write(rawRequest(API_KEY.API_VERSIONS, version, 77, Buffer.from([0, 1, 2, 3])))
       const frame = await wire.frame()
@@ -56,7 +68,7 @@ t.test('ApiVersions', async (t) => {
       wanted.writeInt32BE(1, 6)
       wanted.writeInt16BE(API_KEY.API_VERSIONS, 10)
       wanted.writeInt16BE(0, 12)
-      wanted.writeInt16BE(4, 14)
+      wanted.writeInt16BE(5, 14)
       t.strictSame(frame, wanted, `v${version}`)
       t.equal((await wire.send(API_KEY.API_VERSIONS, 4, SOFTWARE)).errorCode, 0)
     }

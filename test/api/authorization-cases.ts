@@ -311,6 +311,9 @@ export const CASES: readonly Case[] = [
     ),
     of(API_KEY.UPDATE_FEATURES, 2, { featureUpdates: [], validateOnly: true }, cluster('ALTER', on)),
     of(API_KEY.UNREGISTER_BROKER, 0, { brokerId: 99 }, cluster('ALTER', on)),
+    of(API_KEY.UNREGISTER_CONTROLLER, 0, { controllerId: 99 }, cluster('ALTER', on)),
+    of(API_KEY.DESCRIBE_DELEGATION_TOKEN, 3, { owners: null }, { on }),
+    of(API_KEY.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, { users: null }, cluster('DESCRIBE', on)),
     of(API_KEY.ADD_RAFT_VOTER, 1, { ...ELSEWHERE, ...voter, timeoutMs: 1000 }, cluster('ALTER', on)),
     of(API_KEY.REMOVE_RAFT_VOTER, 0, { ...ELSEWHERE, ...voter }, cluster('ALTER', on)),
   ]),
@@ -365,7 +368,6 @@ export const CASES: readonly Case[] = [
     of(API_KEY.RENEW_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), renewPeriodMs: -1 }, { on }),
     of(API_KEY.EXPIRE_DELEGATION_TOKEN, 2, { hmac: Buffer.alloc(0), expiryTimePeriodMs: -1 }, { on }),
   ]),
-  of(API_KEY.DESCRIBE_DELEGATION_TOKEN, 3, { owners: null }),
   // Must come before DeleteGroups: topics are not checked for a group that does not exist.
   of(
     API_KEY.OFFSET_DELETE,
@@ -375,7 +377,6 @@ export const CASES: readonly Case[] = [
   ),
   of(API_KEY.DELETE_GROUPS, 2, { groupsNames: ['g'] }, { refusal: GROUP, grants: [[onGroup('DELETE', 'g')]] }),
   of(API_KEY.DESCRIBE_CLIENT_QUOTAS, 1, { components: [], strict: false }, cluster('DESCRIBE_CONFIGS')),
-  of(API_KEY.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, { users: null }, cluster('DESCRIBE')),
   of(API_KEY.VOTE, 2, { ...ELSEWHERE, topics: [] }, byController),
   of(API_KEY.BEGIN_QUORUM_EPOCH, 1, { ...ELSEWHERE, topics: [], leaderEndpoints: [] }, byController),
   of(API_KEY.END_QUORUM_EPOCH, 1, { ...ELSEWHERE, topics: [], leaderEndpoints: [] }, byController),
@@ -392,6 +393,7 @@ export const CASES: readonly Case[] = [
   ),
   of(API_KEY.FETCH_SNAPSHOT, 1, { ...ELSEWHERE, topics: [] }, byController),
   of(API_KEY.DESCRIBE_CLUSTER, 2, { includeClusterAuthorizedOperations: true }),
+  of(API_KEY.DESCRIBE_CLUSTER, 2, { includeClusterAuthorizedOperations: true, endpointType: 2 }, cluster('ALTER', 'controller')),
   of(
     API_KEY.BROKER_REGISTRATION,
     4,

@@ -34,7 +34,7 @@ t.test('a new cluster gets its feature levels in one transaction', async (t) => 
     log.records.map(({ type, value }) => [type, ...Object.values(value)]),
     [
       ['BeginTransactionRecord', 'Bootstrap records'],
-      ['FeatureLevelRecord', 'metadata.version', 30],
+      ['FeatureLevelRecord', 'metadata.version', 33],
       ['FeatureLevelRecord', 'eligible.leader.replicas.version', 1],
       ['FeatureLevelRecord', 'group.version', 1],
       ['FeatureLevelRecord', 'transaction.version', 2],

@@ -40,7 +40,7 @@ interface Fact {
 const SOURCES = ['messages', 'messages-4.x', 'messages-4.x/4.3', 'messages-4.x/4.4'] as const
 
 /** Requests with versions that are new in 4.4 and served. */
-const SERVED_AS_IN_4_4 = /^TxnOffsetCommit/
+const SERVED_AS_IN_4_4 = /^(TxnOffsetCommit|ApiVersions|DeleteGroups|UnregisterController)/
 /** Other requests are served as in 4.3, but records are those of 4.4. */
 const isServed = (source: string, folder: string, file: string) =>
   !(source.endsWith('/4.4') && folder === 'clients') || SERVED_AS_IN_4_4.test(file)
@@ -281,7 +281,7 @@ tap.test('the API table agrees with that of Apache Kafka', { skip }, (t) => {
     '4.4'?: Versions | null
   }
   const rows = JSON.parse(readFileSync(join(FACTS, 'messages-4.x/api-versions.json'), 'utf8')) as Row[]
-  const served = rows.filter((row) => row['4.3'])
+  const served = rows.filter((row) => row['4.3'] || SERVED_AS_IN_4_4.test(row.message))
   t.strictSame(
     API_TABLE.map(({ key, name, listeners, request, response }) => ({
       key,

@@ -19,24 +19,27 @@ t.test(
   },
 )
 
-t.test('error codes 129 to 133 are known', (t) => {
-  t.strictSame([129, 130, 131, 132, 133].map(errorName), [
+t.test('error codes 129 to 136 are known', (t) => {
+  t.strictSame([129, 130, 131, 132, 133, 134, 135, 136].map(errorName), [
     'REBOOTSTRAP_REQUIRED',
     'STREAMS_INVALID_TOPOLOGY',
     'STREAMS_INVALID_TOPOLOGY_EPOCH',
     'STREAMS_TOPOLOGY_FENCED',
     'SHARE_SESSION_LIMIT_REACHED',
+    'GROUP_DELETION_FAILED',
+    'STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED',
+    'CONTROLLER_ID_NOT_REGISTERED',
   ])
   t.equal(isRetriable(129), false)
   t.equal(isRetriable(133), true)
   t.end()
 })
 
-t.test('every code from -1 to 133 has a name and its own message', (t) => {
+t.test('every code from -1 to 136 has a name and its own message', (t) => {
   const codes = Object.values(ErrorCode).sort((a, b) => a - b)
   t.strictSame(
     codes,
-    Array.from({ length: 135 }, (_, i) => i - 1),
+    Array.from({ length: 138 }, (_, i) => i - 1),
   )
   t.equal(new Set(codes.map(errorMessage)).size, codes.length)
   t.equal(errorMessage(0), null)
