@@ -20,7 +20,11 @@ export const DeleteGroupsResponse = message(
   { key: 42, versions: [0, 3], flexible: 2 },
   {
     throttleTimeMs: int32,
-    results: array({ groupId: string, errorCode: int16, errorMessage: string.since(3).nullable().default(null).ignorable() }),
+    results: array({
+      groupId: string,
+      errorCode: int16,
+      errorMessage: string.since(3).nullable().default(null).ignorable(),
+    }),
   },
 )
 export type DeleteGroupsResponse = typeof DeleteGroupsResponse.T

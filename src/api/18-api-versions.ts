@@ -3,6 +3,8 @@
  *
  * Behavior
  * - Returns the versions of the handler table, the features this software supports, and the finalized feature levels.
+ * - The APIs of client telemetry are listed only while a subscription exists, so that clients do not ask in vain.
+ *   Apache Kafka lists them only if a plugin receives the metrics.
  * - With `odradek.as.version`, clients get only what that release of Apache Kafka has.
  * - For an unknown version the dispatcher responds with UNSUPPORTED_VERSION in the v0 format, with the range of this
  *   API only, so that the client can retry. The body of such a request cannot be decoded.
@@ -15,11 +17,13 @@
  *   (KIP-584). v5 detects misrouted connections (KIP-1242).
  */
 import { ApiVersionsRequest, ApiVersionsResponse } from '../../protocol/api/18-api-versions.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { FEATURE } from '../metadata/features.ts'
 import { handlerFor } from './handler.ts'
 import type { HandlerDispatcher } from './handlers.ts'
 import type { Services } from './services.ts'
+import { hasSubscriptions } from './telemetry/subscriptions.ts'
 
 export interface ServedApi {
   apiKey: number
@@ -29,6 +33,7 @@ export interface ServedApi {
 
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/
 const MAX_SOFTWARE_NAME = 256
+const TELEMETRY: readonly number[] = [API_KEY.GET_TELEMETRY_SUBSCRIPTIONS, API_KEY.PUSH_TELEMETRY]
 
 export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =>
   handlerFor(ApiVersionsRequest, ApiVersionsResponse, {
@@ -46,10 +51,10 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
       if ((clusterId === null) !== (nodeId === -1)) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
       const isMisrouted = clusterId !== null && (clusterId !== services.clusterId || nodeId !== services.nodeId)
       if (isMisrouted && dispatcher.kind === 'broker') throw new ProtocolError(ErrorCode.REBOOTSTRAP_REQUIRED)
-      const { features, offset } = services.image()
+      const { features, offset, configs } = services.image()
       const answer = {
         errorCode: ErrorCode.NONE,
-        apiKeys: [...dispatcher.served],
+        apiKeys: dispatcher.served.filter(({ apiKey }) => !TELEMETRY.includes(apiKey) || hasSubscriptions(configs)),
         supportedFeatures: services.supportedFeatures.filter(({ minVersion }) => apiVersion >= 4 || minVersion > 0),
         finalizedFeaturesEpoch: BigInt(offset),
         // The quorum keeps kraft.version, not the metadata image.

@@ -11,4 +11,9 @@ export const apiConfig = configTable({
     min: 1,
     doc: 'Maximum number of partitions in one DescribeTopicPartitions response.',
   }),
+  'telemetry.max.bytes': int({
+    default: 1_048_576,
+    min: 1,
+    doc: 'Maximum size of the metrics that a client reports at once, compressed and decompressed.',
+  }),
 })

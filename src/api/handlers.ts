@@ -67,6 +67,8 @@ import { allocateProducerIds } from './67-allocate-producer-ids.ts'
 import { consumerGroupHeartbeat } from './68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribe } from './69-consumer-group-describe.ts'
 import { controllerRegistration } from './70-controller-registration.ts'
+import { getTelemetrySubscriptions } from './71-get-telemetry-subscriptions.ts'
+import { pushTelemetry } from './72-push-telemetry.ts'
 import { assignReplicasToDirs } from './73-assign-replicas-to-dirs.ts'
 import { listConfigResources } from './74-list-config-resources.ts'
 import { describeTopicPartitions } from './75-describe-topic-partitions.ts'
@@ -89,8 +91,6 @@ export interface HandlerDispatcher {
 
 /** APIs of Apache Kafka that this node does not serve. They are not advertised; a request closes the connection. */
 const NOT_SERVED = [
-  API_KEY.GET_TELEMETRY_SUBSCRIPTIONS,
-  API_KEY.PUSH_TELEMETRY,
   API_KEY.SHARE_GROUP_HEARTBEAT,
   API_KEY.SHARE_GROUP_DESCRIBE,
   API_KEY.SHARE_FETCH,
@@ -190,6 +190,8 @@ function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Recor
     [API_KEY.CONSUMER_GROUP_HEARTBEAT]: consumerGroupHeartbeat(services),
     [API_KEY.CONSUMER_GROUP_DESCRIBE]: consumerGroupDescribe(services),
     [API_KEY.CONTROLLER_REGISTRATION]: controllerRegistration(services),
+    [API_KEY.GET_TELEMETRY_SUBSCRIPTIONS]: getTelemetrySubscriptions(services),
+    [API_KEY.PUSH_TELEMETRY]: pushTelemetry(services),
     [API_KEY.ASSIGN_REPLICAS_TO_DIRS]: assignReplicasToDirs(services),
     [API_KEY.LIST_CONFIG_RESOURCES]: listConfigResources(services),
     [API_KEY.DESCRIBE_TOPIC_PARTITIONS]: describeTopicPartitions(services),

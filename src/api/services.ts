@@ -20,6 +20,7 @@ import type { Authorizer } from '../security/authorizer.ts'
 import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
 import type { InjectedFaults } from './faults/faults.ts'
+import type { ClientTelemetry } from './telemetry/client-telemetry.ts'
 
 export interface LogDirUsage {
   readonly path: string
@@ -63,6 +64,7 @@ export interface Services {
   readonly authorizer?: Authorizer | undefined
   /** Undefined if no client is throttled. */
   readonly quotas?: ClientQuotas | undefined
+  readonly telemetry: ClientTelemetry
   /** Current metadata image of this node. Do not keep it across an await. */
   image(): MetadataImage
   readonly replicas: ReplicaManager

@@ -8,26 +8,25 @@ const SELECTORS = [
   'client_software_version',
   'client_source_address',
   'client_source_port',
-]
+] as const
+/** What a subscription can select clients by. */
+export type Selector = (typeof SELECTORS)[number]
 
-/** Configs of a client metrics subscription (KIP-714). The broker does not receive client telemetry yet. */
+/** Configs of a client metrics subscription (KIP-714). */
 export const clientMetricsKeys = configTable({
   'interval.ms': int({
     default: 300_000,
     update: 'cluster-wide',
-    inert: true,
     doc: 'Milliseconds between two reports of a client.',
   }),
   match: list({
     default: [],
     update: 'cluster-wide',
-    inert: true,
     doc: 'Clients that report metrics, as selector=regular expression; all clients if empty.',
   }),
   metrics: list({
     default: [],
     update: 'cluster-wide',
-    inert: true,
     doc: 'Prefixes of the names of the metrics to report.',
   }),
 })
@@ -49,20 +48,21 @@ export function problemOfClientMetrics(overrides: ReadonlyMap<string, string>): 
   for (const [name, raw] of overrides) {
     const parsed = parseValue(clientMetricsKeys as ConfigTable, name, raw)
     if (!parsed.ok) return parsed.error
-    const wrong = name === 'match' && (parsed.value as readonly string[]).find((pattern) => !isPattern(pattern))
+    const wrong = name === 'match' && (parsed.value as readonly string[]).find((pattern) => !splitMatch(pattern))
     if (wrong)
       return `match: ${wrong} is invalid: expected selector=regular expression, where selector is one of ${SELECTORS.join(', ')}`
   }
   return undefined
 }
 
-function isPattern(pattern: string): boolean {
-  const [, selector = '', expression = ''] = /^([^=]*)=(.+)$/.exec(pattern) ?? []
-  if (!SELECTORS.includes(selector.trim())) return false
+/** Returns the parts of an element of `match`; undefined if it is invalid. */
+export function splitMatch(match: string): { selector: Selector; expression: string } | undefined {
+  const [, name = '', expression = ''] = /^([^=]*)=(.+)$/.exec(match) ?? []
+  const selector = SELECTORS.find((known) => known === name.trim())
   try {
     new RegExp(expression)
-    return true
   } catch {
-    return false
+    return undefined
   }
+  return selector && { selector, expression: expression.trim() }
 }

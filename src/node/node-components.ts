@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { Services } from '../api/services.ts'
+import { ClientTelemetry } from '../api/telemetry/client-telemetry.ts'
 import { assert } from '../base/assert.ts'
 import { SUPPORTED_FEATURES } from '../metadata/features.ts'
 import { RESOURCE, resourceKey } from '../metadata/image.ts'
@@ -29,6 +30,7 @@ export interface NodeComponents {
   readonly measurements: Measurements
   readonly events: ClusterEvents
   readonly quotas: ClientQuotas
+  readonly telemetry: ClientTelemetry
   readonly connectionRates: ConnectionRates
   readonly client: ControllerClient
   readonly controller: ControllerPart | undefined
@@ -67,7 +69,15 @@ export function createComponents(resources: NodeResources): NodeComponents {
     return controller.call(key, body)
   })
   const quotas = new ClientQuotas({ clock: system.clock, config: live.values, image: () => loader.image })
-  const parts = { quotas, isCaughtUp: () => isCaughtUp, client, controller: () => controller, broker: () => broker }
+  const telemetry = new ClientTelemetry({ ...system, config: live.values, image: () => loader.image })
+  const parts = {
+    quotas,
+    telemetry,
+    isCaughtUp: () => isCaughtUp,
+    client,
+    controller: () => controller,
+    broker: () => broker,
+  }
   const options = { resources, services: servicesOf(resources, parts), client, measurements }
   const controller: ControllerPart | undefined = isController(live.values) ? new ControllerPart(options) : undefined
   const broker: BrokerPart | undefined = isBroker(live.values) ? new BrokerPart(options) : undefined
@@ -78,7 +88,20 @@ export function createComponents(resources: NodeResources): NodeComponents {
       resources.tls.apply(image.configs.of(RESOURCE.BROKER, nodeName), !isCaughtUp)
     if (live.apply(delta, image)) broker?.reconfigured()
   })
-  return { logs, quorum, loader, watch, measurements, events, quotas, connectionRates, client, controller, broker }
+  return {
+    logs,
+    quorum,
+    loader,
+    watch,
+    measurements,
+    events,
+    quotas,
+    telemetry,
+    connectionRates,
+    client,
+    controller,
+    broker,
+  }
 }
 
 const connectionRatesOf = ({ system, setup, live, listeners, quorum }: NodeResources) =>
@@ -92,6 +115,7 @@ const connectionRatesOf = ({ system, setup, live, listeners, quorum }: NodeResou
   })
 
 interface Parts {
+  readonly telemetry: ClientTelemetry
   readonly quotas: ClientQuotas
   readonly client: ControllerClient
   isCaughtUp(): boolean
@@ -126,6 +150,7 @@ function servicesOf({ system, setup, live, logger, logs, quorum, tls }: NodeReso
     // Until the image has caught up only super users are served: a partial log may lack a DENY entry.
     authorizer: authorizerOf(values, () => (parts.isCaughtUp() ? image().security.acls : undefined)),
     quotas: parts.quotas,
+    telemetry: parts.telemetry,
     image,
     quorum,
     controllerId: () => nodeId,

@@ -14,7 +14,7 @@ import { includes, voterOf } from './voters.ts'
 /** AddRaftVoter: an observer that has caught up and supports the current kraft.version becomes a voter (KIP-853). */
 
 /** Client name and version in the ApiVersions request. */
-const SOFTWARE = { clientSoftwareName: 'odradek', clientSoftwareVersion: 'raft' }
+const SOFTWARE = { clientSoftwareName: 'odradek', clientSoftwareVersion: 'raft', clusterId: null, nodeId: -1 }
 const FEATURE = 'kraft.version'
 
 export function handleAddRaftVoterRequest(

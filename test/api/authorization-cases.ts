@@ -230,6 +230,14 @@ export const CASES: readonly Case[] = [
     { refusal: TOPIC, grants: [[onTopic('READ', 't')]] },
   ),
   of(API_KEY.LIST_GROUPS, 5, {}),
+  of(API_KEY.GET_TELEMETRY_SUBSCRIPTIONS, 0, { clientInstanceId: ZERO_UUID }),
+  of(API_KEY.PUSH_TELEMETRY, 0, {
+    clientInstanceId: ZERO_UUID,
+    subscriptionId: 0,
+    terminating: false,
+    compressionType: 0,
+    metrics: Buffer.alloc(0),
+  }),
   of(API_KEY.API_VERSIONS, 3, SOFTWARE),
   of(API_KEY.API_VERSIONS, 3, SOFTWARE, { on: 'controller' }),
   of(API_KEY.SASL_HANDSHAKE, 1, { mechanism: 'PLAIN' }),
@@ -393,7 +401,12 @@ export const CASES: readonly Case[] = [
   ),
   of(API_KEY.FETCH_SNAPSHOT, 1, { ...ELSEWHERE, topics: [] }, byController),
   of(API_KEY.DESCRIBE_CLUSTER, 2, { includeClusterAuthorizedOperations: true }),
-  of(API_KEY.DESCRIBE_CLUSTER, 2, { includeClusterAuthorizedOperations: true, endpointType: 2 }, cluster('ALTER', 'controller')),
+  of(
+    API_KEY.DESCRIBE_CLUSTER,
+    2,
+    { includeClusterAuthorizedOperations: true, endpointType: 2 },
+    cluster('ALTER', 'controller'),
+  ),
   of(
     API_KEY.BROKER_REGISTRATION,
     4,

@@ -216,7 +216,7 @@ t.test('a fault puts its error where Apache Kafka has it', async (t) => {
     const ask = () => broker.send(API_KEY.API_VERSIONS, 0, {})
     t.match(await during('ApiVersions', 'UNSUPPORTED_VERSION', ask), {
       errorCode: ErrorCode.UNSUPPORTED_VERSION,
-      apiKeys: [{ apiKey: API_KEY.API_VERSIONS, minVersion: 0, maxVersion: 4 }],
+      apiKeys: [{ apiKey: API_KEY.API_VERSIONS, minVersion: 0, maxVersion: 5 }],
     })
   })
 

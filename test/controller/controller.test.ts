@@ -44,7 +44,7 @@ t.test('a new cluster gets its feature levels in one transaction', async (t) => 
   )
   log.commit()
   await active
-  t.equal(controller.image.features.metadataVersion, 30)
+  t.equal(controller.image.features.metadataVersion, 33)
 })
 
 t.test(

@@ -94,7 +94,7 @@ t.test('ApiVersions is repeated in a version that the server supports', async (t
   const connecting = Peer.connect({ system, address: { host: 'localhost', port: 9092 }, clientId: 'test' })
   await time.run(0)
   t.same((await connecting).versions.get(API_KEY.METADATA), [0, 9])
-  t.same(asked, [4, 2])
+  t.same(asked, [5, 2])
 })
 
 t.test('a request times out, and its late response is not taken for that of the next request', async (t) => {

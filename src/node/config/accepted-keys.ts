@@ -259,7 +259,6 @@ export function acceptedKeys(): ConfigTable {
     'server.max.startup.time.ms': long({ default: LONG_MAX, min: 0, internal: true, ...OTHERS }),
     'socket.connection.setup.timeout.max.ms': long({ default: 30000, ...OTHERS }),
     'socket.connection.setup.timeout.ms': long({ default: 10000, ...OTHERS }),
-    'telemetry.max.bytes': int({ default: 1048576, min: 1, ...OTHERS }),
     'unstable.api.versions.enable': boolean({ default: false, internal: true, ...OTHERS }),
     'unstable.feature.versions.enable': boolean({ default: false, internal: true, ...OTHERS }),
   })

@@ -50,6 +50,7 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
     ...measurements.loop.metrics(),
     ...connectionMetrics(server),
     ...connectionRateMetrics(components.connectionRates, server, nowMs),
+    ...components.telemetry.metrics(),
     ...(options.partitions ? partitionMetrics(options.nodeId, replicas) : []),
   ]
 }

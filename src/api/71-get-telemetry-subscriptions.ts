@@ -1,0 +1,34 @@
+/**
+ * GetTelemetrySubscriptions: v0
+ *
+ * Behavior
+ * - Returns the metrics that the client metrics subscriptions ask of this client, and their shortest interval
+ *   (KIP-714). A client without an instance id gets one.
+ * - THROTTLING_QUOTA_EXCEEDED within the interval, unless the subscriptions have changed or the last report needs it.
+ * - ApiVersions lists this API and PushTelemetry only while a subscription exists.
+ */
+import {
+  GetTelemetrySubscriptionsRequest,
+  GetTelemetrySubscriptionsResponse,
+} from '../../protocol/api/71-get-telemetry-subscriptions.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { handlerFor } from './handler.ts'
+import type { Services } from './services.ts'
+
+export const getTelemetrySubscriptions = (services: Services) =>
+  handlerFor(GetTelemetrySubscriptionsRequest, GetTelemetrySubscriptionsResponse, {
+    versions: [0, 0],
+    requiredClusterAccess: 'none',
+    handle: ({ clientInstanceId }, context) => services.telemetry.subscribe(clientInstanceId, context),
+    refuse: (_request, errorCode) => ({
+      throttleTimeMs: 0,
+      errorCode,
+      clientInstanceId: ZERO_UUID,
+      subscriptionId: 0,
+      acceptedCompressionTypes: [],
+      pushIntervalMs: 0,
+      telemetryMaxBytes: 0,
+      deltaTemporality: false,
+      requestedMetrics: [],
+    }),
+  })

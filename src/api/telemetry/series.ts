@@ -1,0 +1,44 @@
+import type { DataPoint } from '../../../protocol/otlp-metrics.ts'
+import type { Metric, Sample } from '../../base/metrics.ts'
+
+/** Limits the labels of a metric over all clients: the time to render a series grows with their number. */
+const MAX_LABELS = 32
+/** Estimated memory of a series besides its texts. */
+const SERIES_BYTES = 200
+
+/** A data point of a client, under a name and with labels that Prometheus accepts. */
+export interface Series extends Required<Sample> {
+  readonly name: string
+  readonly type: Metric['type']
+  readonly bytes: number
+}
+
+/** Returns undefined for a data point that Prometheus cannot show. */
+export function seriesOf(point: DataPoint, ofClient: Readonly<Record<string, string>>): Series | undefined {
+  const { ofResource, attributes, value, isCounter } = point
+  if (!Number.isFinite(value) || (isCounter && value < 0)) return undefined
+  if (ofResource.length + attributes.length > MAX_LABELS) return undefined
+  const own = [...ofResource, ...attributes].map(([key, text]) => [sanitized(key), text] as const)
+  const labels = { ...Object.fromEntries(own.filter(([key]) => /^[a-zA-Z]/.test(key))), ...ofClient }
+  // The prefix keeps a client from reporting under the name of a metric of the node.
+  const name = sanitized(point.name.startsWith('org.apache.kafka.') ? point.name : `client.${point.name}`)
+  const texts = [name, ...Object.entries(labels).flat()]
+  const bytes = texts.reduce((sum, text) => sum + text.length, SERIES_BYTES)
+  return { name, type: isCounter ? 'counter' : 'gauge', labels, value, bytes }
+}
+
+const sanitized = (name: string): string => name.replace(/\W/g, '_')
+
+/** Joins series by name. Where clients disagree about the type of a metric, the first series decides. */
+export function metricsOf(all: Iterable<Series>): Metric[] {
+  const byName = new Map<string, { type: Metric['type']; labelNames: Set<string>; samples: Sample[] }>()
+  for (const series of all) {
+    const metric = byName.get(series.name) ?? { type: series.type, labelNames: new Set(), samples: [] }
+    const added = Object.keys(series.labels).filter((name) => !metric.labelNames.has(name))
+    if (metric.type !== series.type || metric.labelNames.size + added.length > MAX_LABELS) continue
+    for (const name of added) metric.labelNames.add(name)
+    metric.samples.push(series)
+    byName.set(series.name, metric)
+  }
+  return [...byName].map(([name, { type, samples }]) => ({ name, help: 'Reported by clients.', type, samples }))
+}

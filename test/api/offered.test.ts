@@ -1,0 +1,73 @@
+import t from 'tap'
+import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { GuardedNode } from './authorization.ts'
+import { extremeRequest, KNOWN } from './extreme-requests.ts'
+import { SOFTWARE } from './harness.ts'
+import { APIS, FEATURES } from './kafka-4.4-apis.ts'
+
+const LISTENERS = ['broker', 'controller'] as const
+
+/** APIs that brokers serve from v0 on, for the clients that Apache Kafka 4 has dropped (KIP-896). */
+const FROM_V0 = new RegExp(
+  '^(Fetch|ListOffsets|Offset(Commit|Fetch|ForLeaderEpoch)|(Create|Delete)Topics|WriteTxnMarkers|\\w+Acls|' +
+    'DescribeConfigs|AlterReplicaLogDirs|DescribeLogDirs|\\w+DelegationToken)$',
+)
+/** Names of APIs and features that are not built yet. */
+const NOT_YET = /share|streams/i
+
+t.test('ApiVersions lists what Apache Kafka 4.4 lists, and older versions', async (t) => {
+  const node = await GuardedNode.start(t)
+  const rows = APIS.trim()
+    .split('\n')
+    .map((line) => line.split(' ') as [string, string, string, string])
+  for (const [column, listener] of LISTENERS.entries()) {
+    const answer = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
+    const expected = rows.flatMap(([key, name, ...ranges]) => {
+      // On a controller listener Fetch reads the metadata log, which no old client does.
+      const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
+      const range = ranges[column]!
+      return range === '-' ? [] : `${key} ${name} ${isOlder ? range.replace(/^\d+/, '0') : range}`
+    })
+    const listed = answer.apiKeys.map(
+      ({ apiKey, minVersion, maxVersion }) => `${apiKey} ${apiByKey(apiKey)!.name} ${minVersion}-${maxVersion}`,
+    )
+    const isBuilt = (text: string) => !NOT_YET.test(text)
+    t.strictSame(listed.filter(isBuilt), expected.filter(isBuilt), `APIs of the ${listener}`)
+
+    const finalized = new Map(answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
+    const features = answer.supportedFeatures.map(({ name, minVersion, maxVersion }) => [
+      name,
+      [minVersion, maxVersion, isBuilt(name) ? finalized.get(name) : maxVersion],
+    ])
+    t.strictSame(Object.fromEntries(features), FEATURES, `features of the ${listener}`)
+  }
+})
+
+/** Returns the error codes in a response, at any depth. */
+const errorCodesIn = (value: unknown): unknown[] =>
+  value === null || typeof value !== 'object' || Buffer.isBuffer(value)
+    ? []
+    : Object.entries(value).flatMap(([key, part]) => (/errorCode$/i.test(key) ? [part] : errorCodesIn(part)))
+
+t.test('each offered version is answered in its own format, and not as an unexpected error', async (t) => {
+  const node = await GuardedNode.start(t, {
+    'allow.everyone.if.no.acl.found': 'true',
+    'group.initial.rebalance.delay.ms': '0',
+    'transaction.state.log.num.partitions': '1',
+  })
+  await node.createTopic(KNOWN)
+  const subscription = { resourceType: 16, resourceName: 'all', configs: [{ name: 'metrics', value: '*' }] }
+  await node.ask(API_KEY.ALTER_CONFIGS, 2, { resources: [subscription], validateOnly: false })
+  for (const listener of LISTENERS) {
+    const { apiKeys } = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
+    for (const { apiKey, minVersion, maxVersion } of apiKeys) {
+      const { name, request } = apiByKey(apiKey)!
+      for (let version = minVersion; version <= maxVersion; version++) {
+        const body = extremeRequest(request, version, {})
+        const codes = errorCodesIn(await node.ask(apiKey as ApiKey, version, body as never, listener))
+        t.notOk(codes.includes(ErrorCode.UNKNOWN_SERVER_ERROR), `${name} v${version} on the ${listener}`)
+      }
+    }
+  }
+})
