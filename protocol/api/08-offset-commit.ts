@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, int16, int32, int53, string, uuid } from '../schema/types.ts'
+import { array, exactInt53, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
  * OffsetCommit: commits offsets of a group.
@@ -22,7 +22,7 @@ export const OffsetCommitRequest = message(
       topicId: uuid.since(10).ignorable(),
       partitions: array({
         partitionIndex: int32,
-        committedOffset: int53,
+        committedOffset: exactInt53,
         committedLeaderEpoch: int32.since(6).default(-1).ignorable(),
         commitTimestamp: int53.versions(1, 1).default(-1),
         committedMetadata: string.nullable(),

@@ -1,5 +1,6 @@
+import type { Int64 } from '../records/integers.ts'
 import { message } from '../schema/message.ts'
-import { array, boolean, int16, int32, int53, string, uuid } from '../schema/types.ts'
+import { array, boolean, type Field, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
  * OffsetFetch: offsets that a group has committed.
@@ -31,6 +32,9 @@ export const OffsetFetchRequest = message(
 )
 export type OffsetFetchRequest = typeof OffsetFetchRequest.T
 
+/** Written exactly as it was committed, and read as a number. */
+const committedOffset: Field<number, Int64> = int53
+
 export const OffsetFetchResponse = message(
   'OffsetFetchResponse',
   { key: 9, versions: [0, 10], flexible: 6 },
@@ -40,7 +44,7 @@ export const OffsetFetchResponse = message(
       name: string,
       partitions: array({
         partitionIndex: int32,
-        committedOffset: int53,
+        committedOffset,
         committedLeaderEpoch: int32.since(5).default(-1).ignorable(),
         metadata: string.nullable(),
         errorCode: int16,
@@ -54,7 +58,7 @@ export const OffsetFetchResponse = message(
         topicId: uuid.since(10).ignorable(),
         partitions: array({
           partitionIndex: int32,
-          committedOffset: int53,
+          committedOffset,
           committedLeaderEpoch: int32.default(-1),
           metadata: string.nullable(),
           errorCode: int16,

@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, int16, int32, int53, int64, string, uuid } from '../schema/types.ts'
+import { array, exactInt53, int16, int32, int64, string, uuid } from '../schema/types.ts'
 
 /**
  * TxnOffsetCommit: commits offsets of a group as part of a transaction (KIP-98).
@@ -24,7 +24,7 @@ export const TxnOffsetCommitRequest = message(
       topicId: uuid.since(6).ignorable(),
       partitions: array({
         partitionIndex: int32,
-        committedOffset: int53,
+        committedOffset: exactInt53,
         committedLeaderEpoch: int32.since(2).default(-1).ignorable(),
         committedMetadata: string.nullable(),
       }),

@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { int32, int53, string, uuid } from '../schema/types.ts'
+import { exactInt53, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
  * A committed offset. Only v1 has an expire timestamp; v3 adds the leader epoch (KIP-320); v4 is flexible and may have
@@ -22,7 +22,7 @@ export const LegacyOffsetCommitValue = message(
   'LegacyOffsetCommitValue',
   { key: 0, versions: [0, 0], flexible: 'never' },
   {
-    offset: int53,
+    offset: exactInt53,
     metadata: string,
     commitTimestamp: int53,
   },
@@ -44,7 +44,7 @@ export const OffsetCommitValue = message(
   'OffsetCommitValue',
   { key: 1, versions: [0, 4], flexible: 4 },
   {
-    offset: int53,
+    offset: exactInt53,
     leaderEpoch: int32.since(3).default(-1).ignorable(),
     metadata: string,
     commitTimestamp: int53,

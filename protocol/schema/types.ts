@@ -1,3 +1,4 @@
+import type { Int64 } from '../records/integers.ts'
 import { ZERO_UUID } from '../wire/uuid.ts'
 
 /**
@@ -13,6 +14,7 @@ type Scalar =
   | 'uint32'
   | 'int64'
   | 'int53'
+  | 'exactInt53'
   | 'float64'
   | 'boolean'
   | 'string'
@@ -134,8 +136,10 @@ export const int32 = field<number>({ kind: 'int32' })
 export const uint32 = field<number>({ kind: 'uint32' })
 /** int64 as a bigint, for values that may exceed 2^53: ids, epochs, counters. */
 export const int64 = field<bigint>({ kind: 'int64' })
-/** int64 as a number, for values below 2^53: offsets, timestamps, durations. */
+/** int64 as a number, for offsets, timestamps and durations. Rounded beyond 2^53. */
 export const int53 = field<number>({ kind: 'int53' })
+/** Like int53, but a bigint beyond 2^53: for values that a client stores and expects back. */
+export const exactInt53 = field<Int64>({ kind: 'exactInt53' })
 export const float64 = field<number>({ kind: 'float64' })
 export const boolean = field<boolean>({ kind: 'boolean' })
 export const string = field<string>({ kind: 'string' })
@@ -178,6 +182,7 @@ const SCALAR_BYTES: Record<Scalar, number> = {
   uint32: 4,
   int64: 8,
   int53: 8,
+  exactInt53: 8,
   float64: 8,
   boolean: 1,
   string: 2,

@@ -1,4 +1,5 @@
 import { DecodeError } from '../errors.ts'
+import type { Int64 } from '../records/integers.ts'
 import { uuidFromBytes } from './uuid.ts'
 
 /** Limit for arrays whose elements take no bytes: the remaining bytes say nothing about their number. */
@@ -10,14 +11,17 @@ const MAX_STRING_BYTES = 0x7fff
 const TWO_POW_32 = 4294967296
 /** Joins the halves of a bigint, without arithmetic that allocates. */
 const INT64 = new DataView(new ArrayBuffer(8))
-/** Long.MAX_VALUE, which Java programs send for "no limit", is read as this: greater than any offset or timestamp. */
-export const INT53_UNBOUNDED = 2 ** 63
 
 export interface ElementLimits {
   readonly elements: number
+  /** Elements since `Reader.pieceStart`. */
+  readonly pieceElements: number
   /** Elements times the bytes of the longest string. */
   readonly elementTextBytes: number
 }
+
+export const tooManyInOnePiece = ({ pieceElements }: ElementLimits): DecodeError =>
+  new DecodeError(`more than ${pieceElements} elements in arrays that are handled in one piece`)
 
 /**
  * Reads Kafka's primitive types (protocol guide, "Protocol Primitive Types") from a range of a buffer.
@@ -33,6 +37,8 @@ export class Reader {
   elements = 0
   /** Checked before the elements of an array are read. */
   limits: ElementLimits | undefined
+  /** `elements` at the start of what is decoded and handled in one piece; Infinity for no such limit. */
+  pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0
 
   constructor(buffer: Buffer, position = 0, end = buffer.length) {
@@ -81,16 +87,17 @@ export class Reader {
   }
 
   /**
-   * Reads an int64 whose domain is below 2^53 in magnitude (offset, timestamp, duration) as a number. The two ends of
-   * the int64 range are accepted as well, as -(2^63) and 2^63; any other value beyond 2^53 is a DecodeError.
+   * Reads an int64 that is below 2^53 in real use (offset, timestamp, duration) as a number. A client may send any
+   * value, which is rounded beyond 2^53, and so still compares as it should with every real one.
    */
   int53(): number {
-    const high = this.int32()
-    const low = this.uint32()
-    if (high >= -0x200000 && high < 0x200000) return high * TWO_POW_32 + low
-    if (high === 0x7fffffff && low === 0xffffffff) return INT53_UNBOUNDED
-    if (high === -0x80000000 && low === 0) return -INT53_UNBOUNDED
-    throw new DecodeError(`int64 out of range: ${(BigInt(high) << 32n) | BigInt(low)}`)
+    return this.int32() * TWO_POW_32 + this.uint32()
+  }
+
+  /** Reads an int64 without rounding: as a number where that is exact. */
+  exactInt53(): Int64 {
+    const value = this.int53()
+    return Number.isSafeInteger(value) ? value : this.buffer.readBigInt64BE(this.position - 8)
   }
 
   float64(): number {
@@ -260,6 +267,7 @@ export class Reader {
     const { limits } = this
     if (limits === undefined) return
     if (this.elements > limits.elements) throw new DecodeError(`more than ${limits.elements} elements in arrays`)
+    if (this.elements - this.pieceStart > limits.pieceElements) throw tooManyInOnePiece(limits)
     if (this.elements * this.#longestText > limits.elementTextBytes) {
       const found = `${this.elements} elements in arrays and a string of ${this.#longestText} bytes`
       throw new DecodeError(`${found}; the limit for their product is ${limits.elementTextBytes}`)

@@ -1,5 +1,5 @@
 import { EncodeError } from '../errors.ts'
-import { INT53_UNBOUNDED } from './reader.ts'
+import type { Int64 } from '../records/integers.ts'
 import { writeUuid } from './uuid.ts'
 
 /** Byte values of at least this size become chunks of their own, without a copy. Copying smaller ones is faster. */
@@ -82,15 +82,20 @@ export class Writer {
     this.#put32(INT64.getInt32(4))
   }
 
-  /** Writes a number as int64; the counterpart of Reader.int53. */
-  int53(value: number): void {
-    if (Number.isSafeInteger(value)) {
+  /** The counterpart of Reader.int53, which rounds Long.MAX_VALUE up to 2^63. */
+  int53(value: Int64): void {
+    if (typeof value === 'bigint') this.int64(value)
+    else if (Number.isSafeInteger(value)) {
       const high = Math.floor(value / TWO_POW_32)
       this.#put32(high)
       this.#put32(value - high * TWO_POW_32)
-    } else if (value === INT53_UNBOUNDED) this.int64(0x7fffffffffffffffn)
-    else if (value === -INT53_UNBOUNDED) this.int64(-0x8000000000000000n)
+    } else if (value === 2 ** 63) this.int64(0x7fffffffffffffffn)
+    else if (Number.isInteger(value)) this.int64(BigInt(value))
     else outOfRange('int53', value)
+  }
+
+  exactInt53(value: Int64): void {
+    this.int53(value)
   }
 
   float64(value: number): void {

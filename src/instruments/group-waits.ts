@@ -62,7 +62,11 @@ async function offsetsOrLag(
   const offsets = committed
     .filter(({ topic }) => topics.has(topic))
     .flatMap(({ topic, partitions }) =>
-      partitions.map(({ partitionIndex: partition, committedOffset: offset }) => ({ topic, partition, offset })),
+      partitions.map(({ partitionIndex: partition, committedOffset }) => ({
+        topic,
+        partition,
+        offset: Number(committedOffset),
+      })),
     )
   for (const topic of topics) {
     const lag = await lagIn(view, topic, offsets)

@@ -1,8 +1,8 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { DecodeError, ErrorCode } from '../../protocol/errors.ts'
 import { ConsumerProtocolSubscription } from '../../protocol/group/consumer-protocol-subscription.ts'
+import type { Int64 } from '../../protocol/records/integers.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
-import type { Offset } from '../base/brand.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import type { GroupState } from './controls.ts'
@@ -19,7 +19,7 @@ export interface TopicOffsets {
   readonly topic: string
   readonly partitions: readonly {
     readonly partitionIndex: number
-    readonly committedOffset: Offset
+    readonly committedOffset: Int64
     readonly metadata: string | null
   }[]
 }

@@ -184,7 +184,7 @@ export class ProducerState {
       lastSequence: batch.lastSequence,
       lastOffset: batch.lastOffset,
       offsetDelta: batch.lastOffset - batch.baseOffset,
-      timestamp: timeOf(batch),
+      timestamp: batch.maxTimestamp,
     })
     if (!batch.isTransactional) return undefined
     this.verifications.finish(batch.producerId)
@@ -202,7 +202,7 @@ export class ProducerState {
     this.verifications.finish(batch.producerId)
     entry.moveToEpoch(batch.producerEpoch)
     entry.coordinatorEpoch = marker.coordinatorEpoch
-    entry.lastTimestamp = timeOf(batch)
+    entry.lastTimestamp = batch.maxTimestamp
     const firstOffset = entry.txnFirstOffset
     if (firstOffset === undefined) return undefined
     entry.txnFirstOffset = undefined
@@ -343,9 +343,6 @@ export class ProducerState {
     assert(this.#endOffset === offset, 'the restored producer state does not end at its snapshot')
   }
 }
-
-/** Returns the time from which a producer counts as idle, within the range that snapshots and responses hold. */
-const timeOf = ({ maxTimestamp }: BatchView): number => Math.min(maxTimestamp, Number.MAX_SAFE_INTEGER)
 
 /** Accepts the next sequence, or 0 after a new epoch or the largest sequence. */
 function checkSequence(entry: ProducerEntry, batch: BatchView): void {

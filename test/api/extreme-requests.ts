@@ -14,7 +14,8 @@ const EXTREMES: Partial<Record<Type['kind'], readonly unknown[]>> = {
   uint16: [0, 65535],
   int32: [-(2 ** 31), -1, 0, 2 ** 31 - 1],
   uint32: [0, 2 ** 32 - 1],
-  int53: [-(2 ** 63), -1, 0, Number.MAX_SAFE_INTEGER, 2 ** 63],
+  int53: [-(2 ** 63), -1, 0, Number.MAX_SAFE_INTEGER, 2 ** 60, 2 ** 63],
+  exactInt53: [-(2n ** 63n), -1, 0, 2n ** 60n + 1n],
   int64: [-(2n ** 63n), -1n, 0n, 2n ** 63n - 1n],
   float64: [Number.NaN, Number.NEGATIVE_INFINITY, 0, Number.MAX_VALUE],
 }
@@ -27,6 +28,8 @@ export interface Shape {
   readonly length?: number
   /** False: the elements of the long array are equal. */
   readonly isDistinct?: boolean
+  /** The value of every int64. */
+  readonly int64?: bigint
   /** Returns a whole number below the argument. With it, half of the numbers are extreme. */
   readonly choose?: (count: number) => number
 }
@@ -47,7 +50,7 @@ const BATCHES = [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD].map((codec) =>
 )
 
 export function extremeRequest(message: AnyMessage, version: number, shape: Shape): unknown {
-  const { longArray, length = 1, isDistinct = false, choose } = shape
+  const { longArray, length = 1, isDistinct = false, choose, int64 } = shape
 
   const structOf = ({ fields }: StructType, path: string, index: number): unknown =>
     Object.fromEntries(
@@ -76,6 +79,7 @@ export function extremeRequest(message: AnyMessage, version: number, shape: Shap
   }
 
   function scalarOf(type: Type, index: number): unknown {
+    if (int64 !== undefined && /int(53|64)/i.test(type.kind)) return int64
     const extremes = EXTREMES[type.kind]
     if (extremes !== undefined && choose?.(2) === 1) return extremes[choose(extremes.length)]
     if (type.kind === 'int32') return index

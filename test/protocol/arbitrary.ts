@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import type { Layout } from '../../protocol/schema/message.ts'
 import { defaultOf, type FieldSpec, isPresent, type StructType, type Type } from '../../protocol/schema/types.ts'
-import { INT53_UNBOUNDED } from '../../protocol/wire/reader.ts'
 import { uuidFromBytes } from '../../protocol/wire/uuid.ts'
 
 /**
@@ -46,7 +45,9 @@ function arbitraryType(type: Type, version: number): fc.Arbitrary<unknown> {
     case 'int64':
       return fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })
     case 'int53':
-      return fc.oneof(fc.maxSafeInteger(), fc.constantFrom(-1, INT53_UNBOUNDED, -INT53_UNBOUNDED))
+      return fc.oneof(fc.maxSafeInteger(), fc.constantFrom(-1, 2 ** 60, 2 ** 63, -(2 ** 63)))
+    case 'exactInt53':
+      return fc.oneof(fc.maxSafeInteger(), fc.bigInt({ min: 2n ** 53n, max: 2n ** 63n - 1n }))
     case 'float64':
       return fc.double()
     case 'boolean':

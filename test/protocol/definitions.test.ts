@@ -130,7 +130,7 @@ function factLayout(fact: Fact, fields: FactField[], version: number): LayoutFie
   )
 }
 
-const KAFKA_TYPES: Record<string, string> = { boolean: 'bool', int53: 'int64' }
+const KAFKA_TYPES: Record<string, string> = { boolean: 'bool', int53: 'int64', exactInt53: 'int64' }
 const kafkaType = (type: Type): string =>
   type.kind === 'array' ? `[]${kafkaType(type.element)}` : (KAFKA_TYPES[type.kind] ?? type.kind)
 

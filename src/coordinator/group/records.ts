@@ -1,3 +1,4 @@
+import type { Int64 } from '../../../protocol/records/integers.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
 
 /** Value of a GroupMetadata record. */
@@ -24,7 +25,7 @@ export interface StoredGroup {
 
 /** Value of an OffsetCommit record. */
 export interface StoredOffset {
-  readonly offset: number
+  readonly offset: Int64
   /** -1 if unknown. */
   readonly leaderEpoch: number
   readonly metadata: string

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { DecodeError, EncodeError } from '../../../protocol/errors.ts'
-import { INT53_UNBOUNDED, MAX_EMPTY_ELEMENTS, Reader } from '../../../protocol/wire/reader.ts'
+import { MAX_EMPTY_ELEMENTS, Reader } from '../../../protocol/wire/reader.ts'
 import { BY_REFERENCE_BYTES, Writer } from '../../../protocol/wire/writer.ts'
 
 const hex = (write: (writer: Writer) => void, firstChunk?: number): string => {
@@ -120,16 +120,18 @@ t.test('varints and varlongs survive a round trip', (t) => {
   t.end()
 })
 
-t.test('int53 takes safe integers and the limits of int64', (t) => {
-  for (const value of [0, -1, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, INT53_UNBOUNDED, -INT53_UNBOUNDED]) {
+t.test('int53 rounds beyond 2^53, and exactInt53 does not', (t) => {
+  for (const value of [0, -1, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 2 ** 63, -(2 ** 63)]) {
     t.equal(read(hex((w) => w.int53(value))).int53(), value)
   }
   t.equal(
-    hex((w) => w.int53(INT53_UNBOUNDED)),
+    hex((w) => w.int53(2 ** 63)),
     '7fffffffffffffff',
   )
-  t.throws(() => read('0020000000000000').int53(), { message: 'int64 out of range: 9007199254740992' })
-  t.throws(() => read('7ffffffffffffffe').int53(), DecodeError)
+  t.equal(read('1000000000000001').int53(), 2 ** 60)
+  for (const value of [5, 2n ** 53n + 1n, -(2n ** 63n)])
+    t.equal(read(hex((w) => w.exactInt53(value))).exactInt53(), value)
+  t.throws(() => hex((w) => w.int53(2 ** 64)), EncodeError)
   t.throws(() => hex((w) => w.int53(1.5)), EncodeError)
   t.end()
 })

@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Int64 } from '../../../../protocol/records/integers.ts'
 import type { Outcome } from '../../runtime/ports.ts'
 import { prolongSession } from '../classic/rebalance.ts'
 import type { GroupShard } from '../group-shard.ts'
@@ -26,7 +27,7 @@ export interface OffsetToCommit {
   readonly topic: string
   readonly topicId: string
   readonly partition: number
-  readonly offset: number
+  readonly offset: Int64
   /** -1 if unknown. */
   readonly leaderEpoch: number
   readonly metadata: string | null

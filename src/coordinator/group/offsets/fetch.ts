@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Int64 } from '../../../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../../../protocol/wire/uuid.ts'
 import type { GroupShard } from '../group-shard.ts'
 import type { CommittedOffset } from './committed-offset.ts'
@@ -29,7 +30,7 @@ export interface FetchedTopic {
 
 export interface FetchedOffset {
   readonly partitionIndex: number
-  readonly committedOffset: number
+  readonly committedOffset: Int64
   readonly committedLeaderEpoch: number
   readonly metadata: string
   readonly errorCode: ErrorCode
