@@ -8,6 +8,7 @@ import { errorName } from '../protocol/errors.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
 import { buildBatch } from '../protocol/records/build.ts'
 import { buildMessageSet } from '../protocol/records/legacy.ts'
+import { REQUEST_LIMITS } from '../protocol/request-limits.ts'
 import { startBroker } from './child.ts'
 import { Connection } from './connection.ts'
 
@@ -85,6 +86,16 @@ function unknownTopics(count: number): Input {
   return request(API_KEY.METADATA, 9, { topics, allowAutoTopicCreation: false }, ({ topics }) => topics[0]!.errorCode)
 }
 
+/** The most that is handled in one piece. */
+function listOffsets(): Input {
+  const partitions = Array.from({ length: REQUEST_LIMITS.pieceElements - 1 }, (_, partitionIndex) => ({
+    partitionIndex,
+    timestamp: -1n,
+  }))
+  const body = { replicaId: -1, topics: [{ name: 'wide', partitions }] }
+  return request(API_KEY.LIST_OFFSETS, 7, body, ({ topics }) => topics[0]!.partitions[0]!.errorCode)
+}
+
 const announcements: Input = async (address) => {
   const silent = await Connection.openMany(address, 3)
   for (const connection of silent) connection.write(Buffer.from([0x06, 0, 0, 0]))
@@ -105,6 +116,7 @@ const INPUTS: Record<string, () => Input> = {
   "the broker's configs 15,000 times": () => brokerConfigs(15_000),
   'Metadata of 1 million names': () => unknownTopics(1_000_000),
   'Metadata of 2 million names': () => unknownTopics(2_000_000),
+  'ListOffsets of 100,000 partitions': listOffsets,
   '3 announced requests of 100 MB': () => announcements,
 }
 

@@ -4,6 +4,8 @@ const MIB = 1024 * 1024
 export const REQUEST_LIMITS = {
   /** Elements of all arrays, and tagged fields. */
   elements: 1_000_000,
+  /** Elements of a client's request that is handled in one piece, or of one part of a divided request. */
+  pieceElements: 100_000,
   /** Elements times the bytes of the longest string, since the work for a partition may include its topic's name. */
   elementTextBytes: 1024 * MIB,
   /** Bytes of a response that is built in parts, one for each element of the request. */

@@ -38,7 +38,8 @@ export const interpretEncoder = ({ name, struct, version, flexible }: Layout): E
   }
 }
 
-function structReader(struct: StructType, version: number, flexible: boolean): Read {
+/** Returns the readers of the fields that a version has. */
+export function fieldReaders(struct: StructType, version: number, flexible: boolean) {
   const ordered: [name: string, read: Read][] = []
   const tagged = new Map<number, [name: string, read: Read]>()
   for (const [name, spec] of struct.fields) {
@@ -47,6 +48,11 @@ function structReader(struct: StructType, version: number, flexible: boolean): R
     if (spec.tag === undefined) ordered.push([name, read])
     else tagged.set(spec.tag, [name, read])
   }
+  return { ordered, tagged }
+}
+
+function structReader(struct: StructType, version: number, flexible: boolean): Read {
+  const { ordered, tagged } = fieldReaders(struct, version, flexible)
   return (reader) => {
     const value: Struct = {}
     for (const [name, spec] of struct.fields) value[name] = defaultOf(spec)
@@ -56,7 +62,7 @@ function structReader(struct: StructType, version: number, flexible: boolean): R
   }
 }
 
-function readTags(reader: Reader, tagged: Map<number, [name: string, read: Read]>, value: Struct): void {
+export function readTags(reader: Reader, tagged: Map<number, [name: string, read: Read]>, value: Struct): void {
   for (let count = reader.uvarint(); count > 0; count--) {
     const known = tagged.get(reader.uvarint())
     const end = reader.beginTag()
@@ -70,7 +76,7 @@ function fieldReader(spec: FieldSpec, version: number, flexible: boolean): Read 
   return typeReader(spec.type, version, flexible && !spec.neverCompact, spec.nullableSince <= version)
 }
 
-function typeReader(type: Type, version: number, flexible: boolean, nullable: boolean): Read {
+export function typeReader(type: Type, version: number, flexible: boolean, nullable: boolean): Read {
   switch (type.kind) {
     case 'struct': {
       const read = structReader(type, version, flexible)

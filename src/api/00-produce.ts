@@ -44,7 +44,8 @@ export const produce = (services: Services) =>
       const { apiVersion } = context
       const transactionalId = isTransactional(topicData) ? authorizedId(services, request, context) : undefined
       const { entries, refused } = checkTopics(services, topicData, context)
-      const append = { acks, timeoutMs, origin: 'client', apiVersion, transactionalId, entries } as const
+      const onLaterWork = context.usage?.worked
+      const append = { acks, timeoutMs, origin: 'client', apiVersion, transactionalId, entries, onLaterWork } as const
       const appended = await services.replicas.append(append)
       const results = refused.length === 0 ? appended : [...refused, ...appended]
       if (acks !== 0) return response(services, results, context)

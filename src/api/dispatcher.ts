@@ -28,6 +28,7 @@ import { createHandlers } from './handlers.ts'
 import { inParts } from './in-parts.ts'
 import { withElementBudget } from './large-requests.ts'
 import { ReleaseLimits } from './release-limits.ts'
+import { mayExceedPiece, RequestDecoder } from './request-decoder.ts'
 import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
 import { contextOf, throttled } from './throttling.ts'
@@ -39,6 +40,7 @@ export class Dispatcher {
   readonly served: readonly ServedApi[]
   readonly #handlers: ReadonlyMap<number, Handler>
   readonly #services: Services
+  readonly #decoder: RequestDecoder
   /** Undefined on controller listeners. */
   readonly #forwarding: ForwardingToController | undefined
   readonly #limits: ReleaseLimits | undefined
@@ -49,6 +51,7 @@ export class Dispatcher {
   constructor(services: Services, kind: ListenerKind, release: KafkaRelease | null = null) {
     this.kind = kind
     this.#services = services
+    this.#decoder = new RequestDecoder(services, kind)
     this.#limits = release === null ? undefined : new ReleaseLimits(release)
     this.#forwarding = kind === 'broker' ? new ForwardingToController(services, this.#run) : undefined
     this.#respond = this.#stages()
@@ -73,14 +76,14 @@ export class Dispatcher {
         : this.#run(handler, request, context)
     respond = inParts(respond, this.#services)
     if (faults !== undefined) respond = withFaults(respond, faults, this.#services, (...args) => this.call(...args))
-    respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services))
+    respond = throttled(withElementBudget(withErrorResponses(respond, logger), this.#services, this.kind))
     return requests === undefined ? respond : recorded(respond, requests, clock)
   }
 
-  /** Whether a test wants to see or change requests, which must be decoded then. */
-  #isWatched(): boolean {
+  /** Whether a request for the controller must be decoded here: for a quota, for its limits, or for a test. */
+  #needsDecoding({ body }: IncomingRequest, { usage }: RequestContext): boolean {
     const { requests, faults } = this.#services
-    return requests !== undefined || faults?.isEmpty === false
+    return usage !== undefined || mayExceedPiece(body) || requests !== undefined || faults?.isEmpty === false
   }
 
   readonly dispatch = async (incoming: IncomingRequest): Promise<Reply> => {
@@ -92,12 +95,13 @@ export class Dispatcher {
       return apiKey === ApiVersionsResponse.key
         ? this.#unsupportedApiVersions(correlationId, versions!)
         : notServed(header, versions)
-    const context = contextOf(this.#services, handler, incoming)
-    if (this.#forwarding?.isDirect(handler) && context.usage === undefined && !this.#isWatched())
+    const context = contextOf(this.#services, handler, incoming, this.kind)
+    if (this.#forwarding?.isDirect(handler) && !this.#needsDecoding(incoming, context))
       return (await this.#forwarding.forward(handler, incoming, context)) ?? notServed(header, versions)
     let request: unknown
     try {
-      request = handler.request.decode(body, apiVersion)
+      request = this.#decoder.decode(handler, body, context)
+      if (request instanceof Promise) request = await request
     } catch (error) {
       if (error instanceof DecodeError)
         return { kind: 'close', reason: `${handler.request.name} v${apiVersion}: ${error.message}` }

@@ -2,7 +2,9 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { BROKER_LIMITS, REQUEST_LIMITS } from '../../protocol/request-limits.ts'
 import { EncodedArray } from '../../protocol/schema/encoded-array.ts'
 import { Slices } from '../base/slices.ts'
-import { CloseConnection } from './handler.ts'
+import { asWorkOf } from '../quota/request-usage.ts'
+import { distinct } from './distinct.ts'
+import { CloseConnection, type Handler } from './handler.ts'
 import type { DecodedRequest, Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
@@ -54,13 +56,27 @@ interface Building {
 export function inParts(respond: Respond, services: Services): Respond {
   const building: Building = { bytes: 0 }
   return (decoded) => {
-    const division = DIVISIONS[decoded.handler.request.name]
-    const asked = division && ((decoded.request as Struct)[division[0]] as unknown[] | null)
+    const { handler, request, incoming } = decoded
+    const asked = dividedArray(handler, request)
+    if (!asked?.length) return respond(decoded)
+    const division = DIVISIONS[handler.request.name]!
+    const isSmall =
+      asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
     // A fault joins its own answers with the handler's, and needs them as objects.
-    if (!asked || asked.length <= Math.max(division[2], MAX_UNDIVIDED) || services.faults?.isEmpty === false)
-      return respond(decoded)
-    return new DividedResponse(services, decoded, division, building).build(respond, asked)
+    if (isSmall || services.faults?.isEmpty === false) return respond(decoded)
+    const build = (answer: Respond) => new DividedResponse(services, decoded, division, building).build(answer, asked)
+    return build(respond).catch((error) => {
+      if (!(error instanceof ProtocolError)) throw error
+      // A refusal has an answer for each element too.
+      return build((part) => handler.refuse(part.request, error.code, part.context))
+    })
   }
+}
+
+/** Returns the array by which a request can be divided, if it has one. */
+export function dividedArray({ request: { name } }: Handler, request: unknown): readonly unknown[] | null | undefined {
+  const division = DIVISIONS[name]
+  return division && ((request as Struct)[division[0]] as unknown[] | null)
 }
 
 class DividedResponse {
@@ -82,6 +98,7 @@ class DividedResponse {
 
   async build(respond: Respond, asked: readonly unknown[]): Promise<unknown> {
     const { handler, request, context } = this.#decoded
+    const { apiVersion, usage } = context
     const [askedField, answeredField, size] = this.#division
     const slices = new Slices(this.#services)
     const reused = new Map<string | undefined, Part>()
@@ -94,15 +111,11 @@ class DividedResponse {
         const key = size === 1 ? JSON.stringify(elements) : undefined
         let part = reused.get(key)
         if (part === undefined) {
-          response = (await respond({
-            ...this.#decoded,
-            request: { ...(request as Struct), [askedField]: elements },
-          })) as Struct
+          const ofPart = { ...this.#decoded, request: { ...(request as Struct), [askedField]: elements } }
+          response = withBrokersOf(response, (await asWorkOf(usage, () => respond(ofPart))) as Struct)
           const answers = response[answeredField] as readonly unknown[]
-          part = {
-            count: answers.length,
-            bytes: handler.response.encodeElements(answeredField, context.apiVersion, answers),
-          }
+          const bytes = asWorkOf(usage, () => handler.response.encodeElements(answeredField, apiVersion, answers))
+          part = { count: answers.length, bytes }
           if (key !== undefined && part.bytes.length >= MIN_REUSED_BYTES) reused.set(key, part)
         }
         this.#add(part)
@@ -144,4 +157,11 @@ class DividedResponse {
     this.#services.logger.warn(`${handler.request.name} of client ${context.clientId} refused: ${reason}`)
     throw new ProtocolError(code, reason)
   }
+}
+
+/** A leader in an earlier part of a Metadata response must stay among its brokers, also if it was fenced meanwhile. */
+function withBrokersOf(earlier: Struct, response: Struct): Struct {
+  if (earlier.brokers === undefined) return response
+  const brokers = [earlier.brokers, response.brokers].flat() as { nodeId: number }[]
+  return { ...response, brokers: distinct(brokers, ({ nodeId }) => nodeId) }
 }

@@ -1,24 +1,25 @@
 import { API_KEY } from '../../protocol/api/index.ts'
-import { type IncomingRequest, isFromNode } from '../base/request.ts'
+import type { IncomingRequest } from '../base/request.ts'
 import { type RequestUsage, withThrottleTime } from '../quota/request-usage.ts'
-import { mayOnCluster } from './authorize.ts'
-import { CloseConnection, type Handler, type RequestContext } from './handler.ts'
+import { CloseConnection, type Handler, type ListenerKind, type RequestContext } from './handler.ts'
+import { isOfCluster } from './of-cluster.ts'
 import type { DecodedRequest, Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
 /** Returns the context of a request, with its `usage` if a quota applies to it. */
-export function contextOf(services: Services, handler: Handler, incoming: IncomingRequest): RequestContext {
+export function contextOf(
+  services: Services,
+  handler: Handler,
+  incoming: IncomingRequest,
+  kind: ListenerKind,
+): RequestContext {
   const { header, connection } = incoming
   const clientId = header.clientId ?? ''
   const context = { apiVersion: header.apiVersion, clientId, connection }
   const usage = services.quotas?.usageOf(connection, clientId)
   if (usage === undefined) return context
   // A default quota must not slow down the cluster itself.
-  const isOfCluster =
-    isFromNode(connection) ||
-    handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
-    handler.key === API_KEY.WRITE_TXN_MARKERS
-  return isOfCluster && mayOnCluster(services, context, 'CLUSTER_ACTION') ? context : { ...context, usage }
+  return isOfCluster(services, handler, context, kind) ? context : { ...context, usage }
 }
 
 /**

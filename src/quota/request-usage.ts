@@ -21,8 +21,8 @@ export class RequestUsage {
   readonly #meters: ClientMeters
   readonly #clock: Clock
   #throttleMs = 0
-  /** When the event loop last began to work for the request, and how long it has worked before. */
-  #workBeganMs: number
+  /** Since when the event loop works for the request, undefined while it does not; and how long it has worked before. */
+  #workBeganMs: number | undefined
   #workedMs = 0
   /** Bytes that `admitFetch` has charged. */
   #fetchedBytes: number | undefined
@@ -95,7 +95,28 @@ export class RequestUsage {
 
   /** Stops counting time: the request waits for replicas, records or other members. */
   waits(): void {
-    this.#workedMs = this.#clock.monotonicMs() - this.#workBeganMs
+    this.worked(this.#currentWorkMs)
+    this.#workBeganMs = undefined
+  }
+
+  get #currentWorkMs(): number {
+    return this.#workBeganMs === undefined ? 0 : this.#clock.monotonicMs() - this.#workBeganMs
+  }
+
+  /** Counts work for the request that was done after `waits`. */
+  readonly worked = (durationMs: number): void => {
+    this.#workedMs += durationMs
+  }
+
+  /** Runs `work`, and counts its time if that is not being counted anyway. */
+  during<T>(work: () => T): T {
+    if (this.#workBeganMs !== undefined) return work()
+    this.#workBeganMs = this.#clock.monotonicMs()
+    try {
+      return work()
+    } finally {
+      this.waits()
+    }
   }
 
   /** Charges the time in which the request was decoded and handled (KIP-124). Throttles for one window at most. */
@@ -113,7 +134,7 @@ export class RequestUsage {
     if (fetch !== undefined && this.#fetchedBytes !== undefined)
       this.#meters.fetch.use(fetch.meter, nowMs).record(Math.max(0, sizeOf(chunks) - this.#fetchedBytes), nowMs)
     if (request !== undefined)
-      this.#meters.request.use(request.meter, nowMs).record(asPercent(nowMs - this.#workBeganMs), nowMs)
+      this.#meters.request.use(request.meter, nowMs).record(asPercent(this.#currentWorkMs), nowMs)
   }
 
   #charge(table: MeterTable<RateMeter>, limit: Limit, value: number, maxThrottleMs = MAX_THROTTLE_MS): void {
@@ -129,6 +150,8 @@ export class RequestUsage {
     this.#throttleMs = Math.min(Math.max(this.#throttleMs, throttleMs), MAX_THROTTLE_MS)
   }
 }
+
+export const asWorkOf = <T>(usage: RequestUsage | undefined, work: () => T): T => (usage ? usage.during(work) : work())
 
 /** Returns the response with the longer of two throttle times: that of `usage`, and that of a controller in it. */
 export function withThrottleTime(response: unknown, usage: RequestUsage): { readonly throttleTimeMs?: number } {

@@ -32,6 +32,8 @@ export interface AppendRequest {
   /** Transaction version of markers (KIP-1228). */
   transactionVersion?: number | undefined
   entries: readonly ProduceEntry[]
+  /** Is told the time spent on batches that are decompressed in later turns of the event loop. */
+  onLaterWork?: ((durationMs: number) => void) | undefined
 }
 
 export interface ProduceEntry extends PartitionName {

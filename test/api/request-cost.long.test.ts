@@ -1,4 +1,5 @@
 import { Session } from 'node:inspector/promises'
+import { GCProfiler, getHeapStatistics } from 'node:v8'
 import fc from 'fast-check'
 import t from 'tap'
 import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
@@ -12,6 +13,9 @@ const MAX_GROWTH = 25
 /** Calls of work in the background that may fall into a measurement. */
 const NOISE_CALLS = 30_000
 
+/** The same for allocated heap, which varies less. Work in the background allocates up to `noiseBytes`. */
+const HEAP = { growth: 15, noiseBytes: 1_500_000 }
+
 const served = Object.entries(SERVED).map(([key, versions]) => ({ api: apiByKey(Number(key) as ApiKey), versions }))
 
 /** Returns the size of the response; 0 if the broker has closed the connection. */
@@ -22,6 +26,14 @@ async function send(broker: TestBroker, key: ApiKey, version: number, shape: Sha
   wire.close()
   return frame?.length ?? 0
 }
+
+const collectedBytes = (heap: GCProfiler): number =>
+  heap
+    .stop()
+    .statistics.reduce(
+      (sum, { beforeGC, afterGC }) => sum + beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize,
+      0,
+    )
 
 const ensureTopic = (broker: TestBroker) =>
   broker.send(API_KEY.CREATE_TOPICS, 7, {
@@ -48,7 +60,7 @@ t.test('extreme numbers in any request leave the broker serving', async (t) => {
   t.equal((await broker.produce('afterwards', 0, batchOf(['value']))).errorCode, 0)
 })
 
-t.test('work and response grow linearly with each array of each request', async (t) => {
+t.test('work, heap and response grow linearly with each array of each request', async (t) => {
   const broker = await TestBroker.start(t, { config: CONFIG })
   for (const keyType of [0, 1]) await broker.send(API_KEY.FIND_COORDINATOR, 4, { keyType, coordinatorKeys: [KNOWN] })
   const session = new Session()
@@ -56,6 +68,18 @@ t.test('work and response grow linearly with each array of each request', async 
   t.teardown(() => session.disconnect())
   await session.post('Profiler.enable')
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
+
+  // A search in an array is one call, whatever its length.
+  let searched = 0
+  for (const name of ['includes', 'indexOf', 'lastIndexOf'] as const) {
+    const search = Array.prototype[name] as (...args: unknown[]) => unknown
+    function counting(this: unknown[], ...args: unknown[]) {
+      searched += this.length
+      return search.apply(this, args)
+    }
+    Object.defineProperty(Array.prototype, name, { value: counting })
+    t.teardown(() => void Object.defineProperty(Array.prototype, name, { value: search }))
+  }
 
   /** Returns the function calls in the broker's code since the last call. */
   async function calls(): Promise<number> {
@@ -69,13 +93,22 @@ t.test('work and response grow linearly with each array of each request', async 
       for (const isDistinct of [false, true]) {
         await ensureTopic(broker)
         await calls()
-        const measure = async (length: number) => ({
-          bytes: await send(broker, api.key, versions[1], { longArray, length, isDistinct }),
-          calls: await calls(),
-        })
+        const measure = async (length: number) => {
+          const shape = { longArray, length, isDistinct }
+          const [heap, searches] = [new GCProfiler(), searched]
+          heap.start()
+          const usedBytes = getHeapStatistics().used_heap_size
+          const bytes = await send(broker, api.key, versions[1], shape)
+          const heapBytes = getHeapStatistics().used_heap_size - usedBytes + collectedBytes(heap)
+          return { bytes, heapBytes, searched: searched - searches, calls: await calls() }
+        }
         const short = await measure(SHORT)
         const long = await measure(LONG)
-        const isLinear = long.calls <= short.calls * MAX_GROWTH + NOISE_CALLS && long.bytes <= short.bytes * MAX_GROWTH
+        const isLinear =
+          long.calls <= short.calls * MAX_GROWTH + NOISE_CALLS &&
+          long.searched <= short.searched * MAX_GROWTH + NOISE_CALLS &&
+          long.bytes <= short.bytes * MAX_GROWTH &&
+          long.heapBytes <= short.heapBytes * HEAP.growth + HEAP.noiseBytes
         t.ok(
           short.calls > 0 && isLinear,
           `${api.name} ${longArray}, distinct ${isDistinct}: ${JSON.stringify([short, long])}`,

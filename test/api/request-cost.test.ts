@@ -1,14 +1,19 @@
+import { readFileSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { API_KEY, apiByKey } from '../../protocol/api/index.ts'
+import { API_KEY, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { decodeRequestHeader } from '../../protocol/frame.ts'
 import { BROKER_LIMITS, REQUEST_LIMITS } from '../../protocol/request-limits.ts'
+import { decodeInSteps } from '../../protocol/schema/decode-in-steps.ts'
+import { runSteps } from '../../protocol/steps.ts'
 import { CloseConnection } from '../../src/api/handler.ts'
 import { DIVISIONS, inParts } from '../../src/api/in-parts.ts'
 import { withElementBudget } from '../../src/api/large-requests.ts'
 import type { DecodedRequest } from '../../src/api/respond.ts'
 import type { Services } from '../../src/api/services.ts'
-import { NODE_SOFTWARE_NAME } from '../../src/base/request.ts'
+import type { RequestUsage } from '../../src/quota/request-usage.ts'
+import { arraysOf, extremeRequest } from './extreme-requests.ts'
 import { rawRequest, requestBytes, SERVED, TestBroker } from './harness.ts'
 
 function decode(bytes: Buffer): unknown {
@@ -32,6 +37,50 @@ t.test('a request with too many elements is refused, and the message names the l
   wire.write(metadataOf(REQUEST_LIMITS.elements + 1))
   await wire.closed
   t.ok(await broker.isResponding())
+})
+
+t.test('only a request that can be divided, and the Fetch of a follower, may exceed one piece', async (t) => {
+  const broker = await TestBroker.start(t)
+  const numbers = (count: number) => Array.from({ length: count }, (_, index) => index)
+  const half = REQUEST_LIMITS.pieceElements / 2
+  const producers = async (...counts: number[]) => {
+    const topics = counts.map((count) => ({ name: 'a', partitionIndexes: numbers(count) }))
+    return (await broker.connect()).send(API_KEY.DESCRIBE_PRODUCERS, 0, { topics })
+  }
+  t.same(
+    (await producers(half, half + 1)).topics.map(({ partitions }) => partitions.length),
+    [half, half + 1],
+  )
+  await t.rejects(producers(2 * half + 1), /closed/)
+  const fetch = async (replicaId: number) => {
+    const forgottenTopicsData = ['a', 'b'].map((topic) => ({ topic, partitions: numbers(half) }))
+    const body = { replicaId, maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData }
+    return (await broker.connect()).send(API_KEY.FETCH, 12, body)
+  }
+  await t.resolves(fetch(2))
+  await t.rejects(fetch(-1), /closed/)
+  const groupsNames = Array(2 * half + 1).fill('')
+  await t.rejects((await broker.connect()).send(API_KEY.DELETE_GROUPS, 2, { groupsNames }), /closed/)
+})
+
+t.test('decoding in steps gives the result of decoding at once, for each request', async (t) => {
+  for (const [key, versions] of Object.entries(SERVED)) {
+    const { request } = apiByKey(Number(key) as ApiKey)
+    for (const version of versions) {
+      const [longArray = ''] = arraysOf(request.struct, version)
+      const body = extremeRequest(request, version, { longArray, length: 3, isDistinct: true })
+      const bytes = requestBytes(request.key as ApiKey, version, body as never)
+      const stepwise = runSteps(decodeInSteps(request.layout(version), decodeRequestHeader(bytes.subarray(4)).body))
+      t.ok(isDeepStrictEqual(stepwise, decode(bytes)), `${request.name} v${version}`)
+    }
+  }
+})
+
+t.test('docs/limits.md states each limit', async (t) => {
+  const page = readFileSync('docs/limits.md', 'utf8')
+  const units = (bytes: number) => (bytes >= 2 ** 30 ? `${bytes / 2 ** 30} GiB` : `${bytes / 2 ** 20} MiB`)
+  for (const [name, value] of [...Object.entries(REQUEST_LIMITS), ...Object.entries(BROKER_LIMITS)])
+    t.ok(page.includes(` ${name.endsWith('Bytes') ? units(value) : value.toLocaleString('en-US')} `), name)
 })
 
 t.test('each division names arrays of its request and response', async (t) => {
@@ -72,6 +121,8 @@ const services = {
   timers: { after: (_: number, task: () => void) => task() },
 } as unknown as Services
 
+const incoming = { body: { elements: 10 } }
+
 t.test('a connection that closes while its request is answered in parts gets no partial response', async (t) => {
   const connection = { isOpen: true }
   const respond = inParts(() => {
@@ -79,24 +130,42 @@ t.test('a connection that closes while its request is answered in parts gets no 
     return { groups: [] }
   }, services)
   const request = { groups: [...'abcdefghij'] }
-  const decoded = { handler: apiByKey(API_KEY.DESCRIBE_GROUPS), request, context: { apiVersion: 5, connection } }
+  const decoded = {
+    handler: apiByKey(API_KEY.DESCRIBE_GROUPS),
+    request,
+    incoming,
+    context: { apiVersion: 5, connection },
+  }
   await t.rejects(async () => respond(decoded as unknown as DecodedRequest), CloseConnection)
 })
 
-t.test('clients whose large requests wait do not use up the elements of other nodes', async (t) => {
+t.test('Metadata in parts lists the brokers of every part, and each part counts as request time', async (t) => {
+  let parts = 0
+  const respond = inParts(() => ({ topics: [], brokers: [{ nodeId: 1 }, { nodeId: 10 + parts++ }] }), services)
+  const during = t.captureFn((work: () => unknown) => work())
+  const context = { apiVersion: 9, connection: {}, usage: { during } as unknown as RequestUsage }
+  const decoded = { handler: apiByKey(API_KEY.METADATA), request: { topics: Array(3000).fill({}) }, incoming, context }
+  t.match(await respond(decoded as unknown as DecodedRequest), {
+    brokers: [{ nodeId: 1 }, { nodeId: 10 }, { nodeId: 11 }],
+  })
+  t.equal(during.calls.length, 4, 'handling and encoding of two parts')
+})
+
+t.test('clients whose large requests wait do not use up the elements of followers', async (t) => {
   let answer!: (response: string) => void
   const answered = new Promise<string>((resolve) => {
     answer = resolve
   })
-  const respond = withElementBudget(() => answered, services)
-  const send = (softwareName: string, elements: number) => {
-    const decoded = { handler: {}, incoming: { body: { elements } }, context: { connection: { softwareName } } }
-    return respond(decoded as DecodedRequest)
+  const respond = withElementBudget(() => answered, services, 'broker')
+  const send = (replicaId: number, elements: number) => {
+    const request = { replicaId: -1, replicaState: { replicaId } }
+    const decoded = { handler: { key: API_KEY.FETCH }, request, incoming: { body: { elements } } }
+    return respond({ ...decoded, context: { connection: {} } } as DecodedRequest)
   }
-  const waiting = send('kafkajs', BROKER_LIMITS.elements)
-  t.type(await send('kafkajs', 20_000), CloseConnection)
-  const ofNode = send(NODE_SOFTWARE_NAME, 20_000)
+  const waiting = send(-1, BROKER_LIMITS.elements)
+  t.type(await send(-1, 20_000), CloseConnection)
+  const ofFollower = send(2, 20_000)
   answer('response')
-  t.same(await Promise.all([waiting, ofNode]), ['response', 'response'])
-  t.equal(await send('kafkajs', 20_000), 'response')
+  t.same(await Promise.all([waiting, ofFollower]), ['response', 'response'])
+  t.equal(await send(-1, 20_000), 'response')
 })

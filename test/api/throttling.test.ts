@@ -1,6 +1,7 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { NODE_SOFTWARE_NAME } from '../../src/base/request.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { memoryServer, replyTo, smallRequest } from '../net/harness.ts'
 import { batchOf, TestBroker, versionsOf, Wire } from './harness.ts'
@@ -25,6 +26,13 @@ t.test('clients above their quotas get throttle times', async (t) => {
       t.equal(answer.responses[0]!.partitionResponses[0]!.errorCode, 0)
       t.ok(answer.throttleTimeMs > 50_000 && answer.throttleTimeMs < 53_000, `v${version}: ${answer.throttleTimeMs}`)
     }
+  })
+
+  t.test('the software name of a node exempts no producer', async (t) => {
+    const wire = await broker.connect()
+    await wire.send(API_KEY.API_VERSIONS, 3, { clientSoftwareName: NODE_SOFTWARE_NAME, clientSoftwareVersion: '1' })
+    const body = { acks: 1, timeoutMs: 5000, topicData: [{ name: 'orders', partitionData: [{ index: 0, records }] }] }
+    t.ok((await wire.send(API_KEY.PRODUCE, 9, body, { clientId: 'impostor' })).throttleTimeMs > 50_000)
   })
 
   t.test('Fetch returns no records', async (t) => {

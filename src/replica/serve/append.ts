@@ -85,6 +85,7 @@ export class ProduceOperation implements WriteWaiter {
   constructor(manager: ReplicaManager, request: AppendRequest) {
     this.#manager = manager
     this.#request = request
+    this.#work.onLaterWork = request.onLaterWork
   }
 
   append(entry: ProduceEntry, position: number): void {

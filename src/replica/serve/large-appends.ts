@@ -17,6 +17,8 @@ const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 102
 /** What the batches of one Produce request have cost. */
 export class RequestWork {
   bytes = 0
+  /** Is told the time of work in later turns of the event loop. */
+  onLaterWork: ((durationMs: number) => void) | undefined
 }
 
 /** Thrown for a check that has to go on in a later turn of the event loop. */
@@ -95,7 +97,16 @@ export class LargeAppends {
   /** Waits for one turn at most, so that a waiting batch is not passed by new requests for ever. */
   async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
     if (this.#isTurnOver()) await this.#nextTurn()
-    return this.#attempt(start, request)
+    return this.#later(request, () => this.#attempt(start, request))
+  }
+
+  #later<T>(request: RequestWork, work: () => T): T {
+    const startMs = this.#clock.monotonicMs()
+    try {
+      return work()
+    } finally {
+      request.onLaterWork?.(this.#clock.monotonicMs() - startMs)
+    }
   }
 
   /** Returns undefined if the check takes longer than a turn. */
@@ -123,7 +134,7 @@ export class LargeAppends {
       for (;;) {
         ensureWithinLimit(request)
         await this.#nextTurn()
-        const checked = this.#advance(check, request, SLICE)
+        const checked = this.#later(request, () => this.#advance(check, request, SLICE))
         if (checked !== undefined) return checked
       }
     } finally {

@@ -6,6 +6,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchField, BatchView, writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
+import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
 import { checkRecords } from '../../../src/log/record-checks.ts'
 import { LargeAppends, RequestWork } from '../../../src/replica/serve/large-appends.ts'
@@ -127,6 +128,15 @@ t.test('a request that has decompressed too much is refused, and the message nam
     code: ErrorCode.MESSAGE_TOO_LARGE,
     message: /more than 4294967296 bytes/,
   })
+})
+
+t.test('the work on a batch in later turns is reported for the quota of its client', async (t) => {
+  const w = await world()
+  const onLaterWork = t.captureFn((_durationMs: number) => {})
+  const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records: large(Codec.LZ4) }]
+  const request = { acks: 1, timeoutMs: 1000, origin: 'client', apiVersion: 9, entries, onLaterWork } as const
+  t.match(await settled(w, Promise.resolve(w.replicas.append(request))), [{ errorCode: ErrorCode.NONE }])
+  t.ok(onLaterWork.calls.length > 1)
 })
 
 t.test('a missing native package is named in one warning, and its codec still works', async (t) => {

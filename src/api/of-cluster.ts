@@ -1,0 +1,39 @@
+import type { FetchRequest } from '../../protocol/api/01-fetch.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { isFromNode } from '../base/request.ts'
+import { mayOnCluster } from './authorize.ts'
+import type { Handler, ListenerKind, RequestContext } from './handler.ts'
+import type { DecodedRequest } from './respond.ts'
+import type { Services } from './services.ts'
+
+/** Requests of clients that nodes send to brokers too. None of them carries records or changes a topic. */
+const ALSO_OF_NODES: readonly number[] = [
+  API_KEY.API_VERSIONS,
+  API_KEY.LIST_OFFSETS,
+  API_KEY.ADD_PARTITIONS_TO_TXN,
+  API_KEY.DESCRIBE_LOG_DIRS,
+]
+
+type Rights = Pick<Services, 'authorizer'>
+
+/**
+ * Returns whether another node has sent the request, as far as that is known before it is decoded. Without an authorizer
+ * any client can give the software name of a node, so the name counts only for what nodes really send.
+ */
+export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
+  const isForNodes =
+    handler.requiredClusterAccess === 'CLUSTER_ACTION' ||
+    handler.key === API_KEY.WRITE_TXN_MARKERS ||
+    (isFromNode(context.connection) && (kind === 'controller' || ALSO_OF_NODES.includes(handler.key)))
+  return isForNodes && mayOnCluster(services, context, 'CLUSTER_ACTION')
+}
+
+/** Returns whether the request is the Fetch of a follower, of Odradek or of Apache Kafka. */
+export function isOfFollower(
+  services: Rights,
+  { handler, request, context }: Omit<DecodedRequest, 'incoming'>,
+): boolean {
+  if (handler.key !== API_KEY.FETCH) return false
+  const { replicaId, replicaState } = request as FetchRequest
+  return Math.max(replicaId, replicaState.replicaId) >= 0 && mayOnCluster(services, context, 'CLUSTER_ACTION')
+}
