@@ -65,8 +65,9 @@ export async function produce({
   const producer = given ?? connectProducer(bootstrap)
   try {
     return await producer.send({
-      messages: messages.map(({ key, value, headers, ...rest }) => ({
+      messages: messages.map(({ key, value, headers, timestamp, ...rest }) => ({
         ...rest,
+        ...(timestamp !== undefined && { timestamp: BigInt(timestamp) }),
         topic,
         key: toBytes(key) ?? undefined,
         value: toBytes(value) ?? undefined,
