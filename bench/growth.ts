@@ -14,6 +14,7 @@ import type { Log } from '../src/log/log.ts'
 import { logConfig } from '../src/log/log-config.ts'
 import { LogManager } from '../src/log/log-manager.ts'
 import { topicConfig } from '../src/log/topic-config.ts'
+import { deleteTopicsMs } from './delete-topics.ts'
 import type { Settings } from './main.ts'
 import { median, round } from './numbers.ts'
 import { topicBesideGroupsMs } from './topic-beside-groups.ts'
@@ -35,13 +36,15 @@ const CASES: Record<string, GrowthCase> = {
     measure: (n) => withLog(n, (_, logs) => longestStallMs(() => logs.cleaner.removeOldSegments())),
   },
   rollWithProducers: { n: 100_000, limit: { stallMs: 100 }, measure: (n) => withLog(1, (log) => rollWith(log, n)) },
+  deleteAllTopics: { n: 1000, limit: { ratio: 12 }, measure: deleteTopicsMs },
   topicBesideGroups: { n: 10_000, limit: { ratio: 2 }, measure: topicBesideGroupsMs },
 }
 
-/** Measures work whose cost must not depend on what else exists, at a size N and at 10 N. */
-export async function growth(_: Settings): Promise<object> {
+/** Measures work whose cost must not grow faster than the job, at a size N and at 10 N. */
+export async function growth({ workloads }: Settings): Promise<object> {
   const results: Record<string, object> = {}
   for (const [name, { n, limit, measure }] of Object.entries(CASES)) {
+    if (workloads.length > 0 && !workloads.includes(name)) continue
     const [small, large] = [await measure(n), await measure(10 * n)]
     const isWithin = 'ratio' in limit ? large <= limit.ratio * small : large <= limit.stallMs
     results[name] = { n, msAtN: round(small, 3), msAt10N: round(large, 3), limit, isWithin }

@@ -13,11 +13,13 @@ import { fetch, produce } from './throughput.ts'
 import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|growth|transactions|cores|tls-crowd|cost|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|tls-crowd|cost|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
                     compares this build with another commit; exits with 1 if it is slower
+       npm run bench -- growth [CASE ...]
+                    measures work at a size N and at 10 N
        npm run bench -- compare [PART OF A NAME ...] [options]
                     compares with Apache Kafka and kfake; without names, writes the table of docs/performance.md
 
@@ -48,13 +50,14 @@ export interface Settings {
   pid: number | null
   /** What to compare with; only for guard and start. */
   commit: string | null
-  /** Only for guard and compare; empty for all. */
+  /** Only for guard, compare and growth; empty for all. */
   workloads: readonly string[]
 }
 
 /** What needs nothing but this repository. */
 const OWN = { start, produce, fetch, latency, background, reset, growth }
 const VERBS = { ...OWN, transactions, cores, 'tls-crowd': tlsCrowd, cost, guard, compare }
+const TAKE_NAMES = ['guard', 'compare', 'growth']
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({
@@ -74,7 +77,7 @@ const { values, positionals } = parseArgs({
 })
 
 const [first, ...words] = positionals
-const verbs = first === 'all' ? Object.keys(OWN) : first === 'guard' || first === 'compare' ? [first] : positionals
+const verbs = first === 'all' ? Object.keys(OWN) : TAKE_NAMES.includes(first ?? '') ? [first!] : positionals
 if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
