@@ -186,6 +186,12 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
+    if (offset < endBefore && this.#isolationLevel === READ_COMMITTED && this.#options.onReset) {
+      // An open transaction whose first records were removed holds the last stable offset at the log start. As in
+      // Apache Kafka, a replica that has copied the log from there does not know that transaction.
+      const [code, start] = await this.#listOffset(leader, EARLIEST)
+      if (code !== ErrorCode.NONE || offset <= start) return code
+    }
     must(
       offset >= endBefore,
       'the end offset decreased',
