@@ -21,12 +21,17 @@ export async function deleteTopicsMs(count: number): Promise<number> {
     Array.from({ length: TOPICS_A_REQUEST }, (_, topic) => `topic-${request}-${topic}`),
   )
   const untilLogs = async (wanted: number) => {
-    while (readdirSync(dataDir).filter((name) => /^topic-[\d-]+$/.test(name)).length !== wanted)
-      await sleep(POLL_MS)
+    while (readdirSync(dataDir).filter((name) => /^topic-[\d-]+$/.test(name)).length !== wanted) await sleep(POLL_MS)
   }
   try {
     for (const names of requests) {
-      const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }))
+      const topics = names.map((name) => ({
+        name,
+        numPartitions: 1,
+        replicationFactor: 1,
+        assignments: [],
+        configs: [],
+      }))
       await admin.send(API_KEY.CREATE_TOPICS, { topics, timeoutMs: TIMEOUT_MS })
     }
     await untilLogs(count)
