@@ -146,12 +146,11 @@ export class LogTruncator {
     const { environment, config } = this.#log
     // A failure below must leave no file open that no segment of the log has.
     for (const segment of segments) segment.closeFile()
-    for (const segment of segments) {
-      segment.markDeleted()
-      environment.timers.after(config['file.delete.delay.ms'], () => {
-        if (this.#removable.push(segment) === 1) environment.timers.soon(() => void this.#removeInSlices())
-      })
-    }
+    for (const segment of segments) segment.markDeleted()
+    environment.timers.after(config['file.delete.delay.ms'], () => {
+      if (this.#removable.length === 0) environment.timers.soon(() => void this.#removeInSlices())
+      for (const segment of segments) this.#removable.push(segment)
+    })
     this.#flusher.namesChanged()
   }
 

@@ -47,11 +47,11 @@ export class Retention {
     const { segments, config } = this.#log
     const limit = config['retention.bytes']
     if (limit < 0) return 0
-    let excess = segments.all.reduce((sum, segment) => sum + segment.sizeBytes, 0) - limit
-    return this.#remove(maxSegments, (segment) => {
-      excess -= segment.sizeBytes
-      return excess >= 0
-    })
+    const { all } = segments
+    let firstKept = all.length
+    for (let kept = 0; kept < limit && firstKept > 0; ) kept += all[--firstKept]!.sizeBytes
+    const keptFrom = all[firstKept]?.baseOffset ?? Number.POSITIVE_INFINITY
+    return this.#remove(maxSegments, (segment) => segment.baseOffset < keptFrom)
   }
 
   #removeExpired(maxSegments: number): number {
