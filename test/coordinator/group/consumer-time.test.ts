@@ -59,6 +59,22 @@ t.test('a regular expression matches only topics that the member may describe', 
   t.match(await g.now(g.beat('a', 2)), { errorCode: ErrorCode.NONE, memberEpoch: 2 }, 'the group goes on')
 })
 
+t.test('the partitions of a member whose new regular expression matches nothing go to the others', async (t) => {
+  const g = await Harness.start({ config })
+  const epochs = new Map<string, number>()
+  const beat = async (memberId: string, input = {}) => {
+    const answer = await g.now(g.beat(memberId, epochs.get(memberId) ?? 0, { topicPartitions: [], ...input }))
+    epochs.set(memberId, answer!.memberEpoch)
+  }
+  await beat('a', { subscribedTopicNames: null, subscribedTopicRegex: 'orders' })
+  await beat('b')
+  await beat('a')
+  await beat('a', { subscribedTopicRegex: 'nothing' })
+  for (const memberId of ['a', 'a', 'b']) await beat(memberId)
+  const { members } = g.coordinator.consumers.describe('g')
+  t.match(members.find(({ memberId }) => memberId === 'b')?.assignment, { topicPartitions: orders(0, 1, 2) })
+})
+
 t.test('a classic group stays if its conversion cannot be written', async (t) => {
   const g = await Harness.start({ config })
   const joined = g.join(3, {})

@@ -110,8 +110,21 @@ function storeMatches(
     const old = group.regexes.get(regex)?.topics
     const isSame = topics.size === (old?.size ?? 0) && [...topics].every((name) => old?.has(name))
     if (!old || !isSame) change.setRegex(regex, { topics, ...found })
-    if (!isSame) changed.push(regex)
+    if (!isSame || (!old && hasFormerTopics(change, regex))) changed.push(regex)
   }
   if (changed.length > 0) change.rebalance(`the topics that match ${changed.join(', ')} changed`)
   return { records: change.records, response: undefined }
+}
+
+/**
+ * Returns whether a member that has changed to this regular expression still has a topic of its former one in its
+ * target. If nothing matches, Apache Kafka starts no epoch, and no member gets those partitions.
+ */
+function hasFormerTopics(change: GroupChange, regex: string): boolean {
+  const { env, group } = change
+  return [...group.members.values()].some((member) => {
+    if (member.metadata.topicRegex !== regex) return false
+    const subscribed = new Set([...change.topicsOf(member)].map((name) => env.topics.topicIdOf(name)))
+    return [...(group.targets.get(member.memberId)?.keys() ?? [])].some((topicId) => !subscribed.has(topicId))
+  })
 }
