@@ -51,3 +51,19 @@ export const ConsumerGroupDescribeResponse = message(
   },
 )
 export type ConsumerGroupDescribeResponse = typeof ConsumerGroupDescribeResponse.T
+
+/** Returns the entry for a group that is not described. */
+export const undescribedGroup = (
+  groupId: string,
+  errorCode: number,
+  errorMessage: string | null = null,
+): (typeof ConsumerGroupDescribeResponse.Input)['groups'][number] => ({
+  errorCode,
+  errorMessage,
+  groupId,
+  groupState: '',
+  groupEpoch: 0,
+  assignmentEpoch: 0,
+  assignorName: '',
+  members: [],
+})

@@ -13,6 +13,7 @@
 import {
   ConsumerGroupDescribeRequest,
   ConsumerGroupDescribeResponse,
+  undescribedGroup,
 } from '../../protocol/api/69-consumer-group-describe.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { authorizedOperations, rightTo, split } from './authorize.ts'
@@ -33,14 +34,14 @@ export const consumerGroupDescribe = (services: Services) =>
         (id) => id,
       )
       const groups = [
-        ...refused.map((groupId) => failed(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
+        ...refused.map((groupId) => undescribedGroup(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
         ...asked.map((groupId) => describe(services, context, groupId, includeAuthorizedOperations)),
       ]
       return { throttleTimeMs: 0, groups }
     },
     refuse: ({ groupIds }, errorCode) => ({
       throttleTimeMs: 0,
-      groups: groupIds.map((groupId) => failed(groupId, errorCode)),
+      groups: groupIds.map((groupId) => undescribedGroup(groupId, errorCode)),
     }),
   })
 
@@ -52,18 +53,8 @@ function describe(services: Services, context: RequestContext, groupId: string, 
     .every(({ topicName }) => mayDescribe(topicName))
   if (!isVisible) {
     const errorMessage = 'The group has described topic(s) that the client is not authorized to describe.'
-    return { ...failed(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED), errorMessage }
+    return undescribedGroup(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage)
   }
   if (!withOperations || group.errorCode !== ErrorCode.NONE) return group
   return { ...group, authorizedOperations: authorizedOperations(services, context, 'GROUP', groupId) }
 }
-
-const failed = (groupId: string, errorCode: ErrorCode) => ({
-  errorCode,
-  groupId,
-  groupState: '',
-  groupEpoch: 0,
-  assignmentEpoch: 0,
-  assignorName: '',
-  members: [],
-})

@@ -2,6 +2,7 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
 } from '../../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { undescribedGroup } from '../../../../protocol/api/69-consumer-group-describe.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
 import { storageErrorToResponse } from '../../runtime/storage-error.ts'
 import { type DescribedGroup, describeConsumerGroup } from '../consumer/describe.ts'
@@ -55,16 +56,16 @@ export class ConsumerRequests {
 
   describe(groupId: string): DescribedGroup {
     const { runtime, partitionFor } = this.#deps
-    if (groupId === '') return describeFailed(groupId, ErrorCode.INVALID_GROUP_ID)
+    if (groupId === '') return undescribedGroup(groupId, ErrorCode.INVALID_GROUP_ID)
     return runtime.read(
       partitionFor(groupId),
       (shard) => {
         const group = shard.committedConsumer(groupId)
         if (group) return describeConsumerGroup(shard.env, group)
         const { errorCode, errorMessage } = notFound('consumer', groupId, shard.committedGroup(groupId))
-        return describeFailed(groupId, errorCode, errorMessage)
+        return undescribedGroup(groupId, errorCode, shortened(errorMessage))
       },
-      (code) => describeFailed(groupId, code),
+      (code) => undescribedGroup(groupId, code),
     )
   }
 }
@@ -75,17 +76,6 @@ const heartbeatFailed = (errorCode: ErrorCode, message?: string): HeartbeatRespo
   errorMessage: shortened(message),
   memberEpoch: 0,
   heartbeatIntervalMs: 0,
-})
-
-const describeFailed = (groupId: string, errorCode: ErrorCode, message?: string): DescribedGroup => ({
-  errorCode,
-  errorMessage: shortened(message),
-  groupId,
-  groupState: '',
-  groupEpoch: 0,
-  assignmentEpoch: 0,
-  assignorName: '',
-  members: [],
 })
 
 /** In v0 the coordinator chooses the id of a member that joins; since v1 the client does (KIP-1082). */
