@@ -11,6 +11,7 @@ import { type DecodedRecord, readRecords } from '../protocol/records/record.ts'
 import { startBroker } from '../src/library/start-broker.ts'
 import { startCluster } from '../src/library/start-cluster.ts'
 import { Wire } from './api/harness.ts'
+import { runCommand } from './cli/command.ts'
 import { RELEASES, readReleaseFile } from './releases.ts'
 
 // Data directories written by earlier releases, a folder of archives for each: the current broker must serve them all.
@@ -95,12 +96,27 @@ class Reader {
     })
   }
 
-  async offsets(groupId: string, partitionIndexes: number[]): Promise<number[]> {
-    const port = await this.#until(async () => {
+  #coordinatorPort(groupId: string): Promise<number> {
+    return this.#until(async () => {
       const request = { keyType: 0, coordinatorKeys: [groupId] }
       const { coordinators } = await this.#ask(this.#port, (wire) => wire.send(API_KEY.FIND_COORDINATOR, 4, request))
       return coordinators[0]!.errorCode === ErrorCode.NONE ? coordinators[0]!.port : undefined
     })
+  }
+
+  /** Joins a group with the protocol of KIP-848 and leaves it. Returns the error code of the join. */
+  async visit(groupId: string): Promise<number> {
+    const member = { groupId, memberId: 'visitor' }
+    const join = { memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'], topicPartitions: [] }
+    return this.#ask(await this.#coordinatorPort(groupId), async (wire) => {
+      const { errorCode } = await wire.send(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, { ...member, ...join })
+      await wire.send(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, { ...member, memberEpoch: -1 })
+      return errorCode
+    })
+  }
+
+  async offsets(groupId: string, partitionIndexes: number[]): Promise<number[]> {
+    const port = await this.#coordinatorPort(groupId)
     return this.#until(async () => {
       const request = { groups: [{ groupId, topics: [{ name: 'orders', partitionIndexes }] }] }
       const { groups } = await this.#ask(port, (wire) => wire.send(API_KEY.OFFSET_FETCH, 8, request))
@@ -148,6 +164,20 @@ async function checkContents(t: Test, reader: Reader, expected: Expected, run: s
     t.match(await reader.configs(topic), configs, `configuration of ${topic}, ${run}`)
 }
 
+/** Takes the step of docs/groups.md, and turns a classic group of the release into a consumer group. */
+async function switchConsumerProtocolOn(t: Test, port: number, groupId: string): Promise<void> {
+  const reader = new Reader(port)
+  const features = (...args: string[]) => runCommand(['features', ...args, '-b', `localhost:${port}`])
+  const { stdout: levels } = await features('list')
+  t.match(levels, /^metadata\.version +30 /m, 'the cluster keeps its level')
+  if (/^group\.version +0 /m.test(levels)) t.equal(await reader.visit(groupId), ErrorCode.UNSUPPORTED_VERSION)
+  t.match(await features('set', 'group.version=1'), { code: 0, stdout: 'Feature group.version is at level 1.\n' })
+  let code = await reader.visit(groupId)
+  // In a cluster the coordinator learns of the level a moment later.
+  while (code === ErrorCode.UNSUPPORTED_VERSION) code = await reader.visit(groupId)
+  t.equal(code, ErrorCode.NONE)
+}
+
 t.ok(RELEASES.size > 0, 'there are data directories of a release')
 
 for (const [release, folder] of RELEASES) {
@@ -162,6 +192,7 @@ for (const [release, folder] of RELEASES) {
         const { port, stop } = await start(dataDir)
         t.teardown(stop)
         await checkContents(t, new Reader(port), expected, run)
+        if (run === 'first start') await switchConsumerProtocolOn(t, port, Object.keys(expected.groups)[0]!)
         await stop()
       }
     })
