@@ -21,6 +21,7 @@ const COMMANDS = {
 export class Members {
   #servers
   #all = []
+  #isKilled = false
 
   constructor(bootstrap) {
     this.#servers = bootstrap.join()
@@ -33,6 +34,14 @@ export class Members {
     return () => {
       program.child.stdin.end()
       return program.exited
+    }
+  }
+
+  /** Starts a member again whenever it exits, as a supervisor of an application does. */
+  async keepRunning(client) {
+    while (!this.#isKilled) {
+      this.start(client)
+      await this.#all.at(-1).program.exited
     }
   }
 
@@ -68,6 +77,7 @@ export class Members {
   }
 
   async kill() {
+    this.#isKilled = true
     await Promise.all(this.#all.map(({ program }) => program.kill()))
   }
 

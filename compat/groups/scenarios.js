@@ -89,8 +89,8 @@ class Group {
 function groupScenario(name, options, steps) {
   const body = async ({ note }) => {
     const size = options.roles.length
-    const config = { ...CONFIG, 'offsets.topic.replication.factor': String(size) }
-    const nodes = await Nodes.start({ random: new SeededRandom(process.pid), config, ...options })
+    const config = { ...CONFIG, ...options.config, 'offsets.topic.replication.factor': String(size) }
+    const nodes = await Nodes.start({ random: new SeededRandom(process.pid), ...options, config })
     const group = new Group(nodes)
     try {
       await group.cluster.createTopic('events', PARTITIONS, size)
@@ -127,24 +127,25 @@ groupScenario(
   },
 )
 
+/** The partitions of a member that exits without a word are free after this time. */
+const SHORT_SESSION = { 'group.consumer.session.timeout.ms': '12000', 'group.consumer.min.session.timeout.ms': '12000' }
+
 groupScenario(
-  'librdkafka and franz-go outlast their coordinator, and share with platformatic',
-  { roles: COMBINED },
+  'librdkafka and franz-go outlast their coordinator, and platformatic with a restart',
+  { roles: COMBINED, config: SHORT_SESSION },
   async (group) => {
     const stopFirst = group.members.start('librdkafka')
     group.members.start('franz-go')
-    await group.settle('consumer', 2)
-    await group.withoutCoordinator(() => group.settle('consumer', 2))
-    // @platformatic/kafka 1.35.0 ends with a TypeError when its coordinator leaves the cluster, so it joins afterwards.
-    group.members.start('platformatic')
+    void group.members.keepRunning('platformatic')
     const { members } = await group.settle('consumer', 3)
     assert(
       members.every(({ memberType }) => memberType === 1),
       'all members use the consumer protocol',
     )
+    assert.equal(group.members.readers().size, 3)
+    await group.withoutCoordinator(() => group.settle('consumer', 3))
     await stopFirst()
     await group.settle('consumer', 2)
-    assert.equal(group.members.readers().size, 3)
   },
 )
 

@@ -1,5 +1,9 @@
-// A member for the suite `groups`; see ../groups/members.js. The client has no callback for the partitions it gives up.
+// A member for the suite `groups`; see ../groups/members.js. It exits with 1 when it has lost its group, since 1.35.0
+// never looks for another coordinator.
 import { Consumer, stringDeserializers } from '@platformatic/kafka'
+
+/** Well below the session timeout, after which other members get the partitions. */
+const MAX_SILENCE_MS = 5000
 
 const consumer = new Consumer({
   clientId: 'platformatic',
@@ -11,6 +15,22 @@ const consumer = new Consumer({
   retries: 100,
   retryDelay: 200,
 })
+
+// The client has no callback for its partitions, but sets this field before it reports them to the coordinator.
+let assignments = null
+const owned = () => (assignments ?? []).flatMap(({ partitions }) => partitions)
+function assign(next) {
+  const before = owned()
+  assignments = next
+  for (const partition of before) if (!owned().includes(partition)) console.log('gave', partition, Date.now())
+  for (const partition of owned()) if (!before.includes(partition)) console.log('got', partition, Date.now())
+}
+Object.defineProperty(consumer, 'assignments', { get: () => assignments, set: assign })
+process.on('exit', () => assign(null))
+
+const startedMs = Date.now()
+setInterval(() => Date.now() - (consumer.lastHeartbeat ?? startedMs) > MAX_SILENCE_MS && process.exit(1), 200)
+process.stdin.resume().on('end', () => consumer.close(true).finally(() => process.exit(0)))
+
 const stream = await consumer.consume({ topics: ['events'], mode: 'committed', fallbackMode: 'earliest' })
 stream.on('data', ({ value }) => console.log('read', value))
-process.stdin.resume().on('end', () => consumer.close(true))
