@@ -19,6 +19,8 @@ const MAX_SETTLING_MS = 20_000
 const sum = ({ all }: Contender, figure: (pid: number) => number | null): number =>
   all.reduce((total, { pid }) => total + (figure(pid) ?? Number.NaN), 0)
 
+export const cpuSecondsOf = (contender: Contender): number => sum(contender, cpuSeconds)
+
 export const memoryOf = (contender: Contender): Figures => ({ MiB: sum(contender, residentMiB) })
 
 /** Measures the CPU time of all nodes during `work`, which transfers `bytes`. */
@@ -27,17 +29,17 @@ export async function rated(
   bytes: number,
   work: () => Promise<{ seconds: number }>,
 ): Promise<Figures> {
-  const before = sum(contender, cpuSeconds)
+  const before = cpuSecondsOf(contender)
   const { seconds } = await work()
-  return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (sum(contender, cpuSeconds) - before) / (bytes / 1e9) }
+  return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (cpuSecondsOf(contender) - before) / (bytes / 1e9) }
 }
 
 /** Waits until work in the background has ended, so that it does not count for the next measurement. */
 export async function settle(contender: Contender): Promise<void> {
   for (let waitedMs = 0; waitedMs < MAX_SETTLING_MS; waitedMs += QUIET_MS) {
-    const before = sum(contender, cpuSeconds)
+    const before = cpuSecondsOf(contender)
     await sleep(QUIET_MS)
-    if (!(sum(contender, cpuSeconds) - before > QUIET_CPU_SECONDS)) return
+    if (!(cpuSecondsOf(contender) - before > QUIET_CPU_SECONDS)) return
   }
 }
 

@@ -8,6 +8,7 @@ import { batchOf, createTopic, deleteTopic, PRODUCE_VERSION, produceRequest } fr
 import { type Contender, type Figures, rated, settle } from './contender.ts'
 import { JavaLoad } from './java-load.ts'
 import { rebalanceMs } from './rebalance.ts'
+import { settling } from './settling.ts'
 
 const RECORD_BYTES = 1000
 /** Default of batch.size. */
@@ -195,6 +196,10 @@ export const ONE_NODE: Workloads = {
   'Rebalance of 100 members': {
     partitions: 1,
     measure: async ({ contender, topic }) => ({ ms: await rebalanceMs(contender.bootstrap[0]!, topic, 100) }),
+  },
+  '1,000 members of KIP-848 settle': {
+    partitions: 1000,
+    measure: ({ contender, topic }) => settling(contender, topic, 1000),
   },
 }
 

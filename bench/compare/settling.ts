@@ -1,0 +1,80 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { until } from '../../test/soak/waiting.ts'
+import { Connection } from '../connection.ts'
+import { type Contender, cpuSecondsOf, type Figures } from './contender.ts'
+
+const TIMEOUT_MS = 60_000
+/** Members do not wait for the 5 s that brokers ask for, which would hide the time that a broker needs. */
+const HEARTBEAT_MS = 200
+
+/**
+ * Measures a consumer group (KIP-848) from the join of all members at once until each has one partition.
+ * @param topic has `count` partitions, and gives the group its name
+ */
+export async function settling(contender: Contender, topic: string, count: number): Promise<Figures> {
+  const connections = await Connection.openMany(contender.bootstrap[0]!, count)
+  const members = connections.map((connection, index) => new Member(connection, topic, `member-${index}`))
+  await until(TIMEOUT_MS, 'the group had no coordinator', () => members[0]!.hasCoordinator(), Boolean)
+  const [startedMs, cpuBefore] = [performance.now(), cpuSecondsOf(contender)]
+  let settled = 0
+  let figures: Figures | undefined
+  const run = async (member: Member) => {
+    while (figures === undefined) {
+      const before = member.partitions
+      await member.heartbeat()
+      settled += Number(member.partitions === 1) - Number(before === 1)
+      if (settled === count)
+        figures ??= { ms: performance.now() - startedMs, 'CPU s': cpuSecondsOf(contender) - cpuBefore }
+      // Clients confirm a new assignment at once.
+      if (member.partitions === before) await sleep(HEARTBEAT_MS)
+    }
+    await member.leave()
+  }
+  await Promise.all(members.map(run))
+  return figures!
+}
+
+class Member {
+  readonly #connection: Connection
+  readonly #ids: { readonly groupId: string; readonly memberId: string }
+  #epoch = 0
+  #owned: { topicId: string; partitions: number[] }[] = []
+  #isReported = false
+
+  constructor(connection: Connection, groupId: string, memberId: string) {
+    this.#connection = connection
+    this.#ids = { groupId, memberId }
+  }
+
+  get partitions(): number {
+    return this.#owned[0]?.partitions.length ?? 0
+  }
+
+  async hasCoordinator(): Promise<boolean> {
+    const { groupId } = this.#ids
+    await this.#connection.call(API_KEY.FIND_COORDINATOR, 2, { key: groupId, keyType: 0 })
+    const request = { groupIds: [groupId], includeAuthorizedOperations: false }
+    const { groups } = await this.#connection.call(API_KEY.CONSUMER_GROUP_DESCRIBE, 1, request)
+    return groups[0]!.errorCode === ErrorCode.GROUP_ID_NOT_FOUND
+  }
+
+  async heartbeat(): Promise<void> {
+    const { errorCode, memberEpoch, assignment } = await this.#connection.call(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, {
+      ...this.#ids,
+      ...(this.#epoch === 0 && { rebalanceTimeoutMs: TIMEOUT_MS, subscribedTopicNames: [this.#ids.groupId] }),
+      memberEpoch: this.#epoch,
+      topicPartitions: this.#isReported ? null : this.#owned,
+    })
+    if (errorCode !== ErrorCode.NONE) throw new Error(`a heartbeat failed: ${errorName(errorCode)}`)
+    this.#epoch = memberEpoch
+    this.#owned = assignment?.topicPartitions ?? this.#owned
+    this.#isReported = assignment === null
+  }
+
+  async leave(): Promise<void> {
+    await this.#connection.call(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, { ...this.#ids, memberEpoch: -1 })
+    this.#connection.close()
+  }
+}
