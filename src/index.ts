@@ -8,6 +8,8 @@ export type {
   ClientCertificates,
   Config,
   SaslOptions,
+  SchemaOptions,
+  SchemaRegistryOptions,
   TlsOptions,
   TopicOptions,
   Topics,

@@ -21,6 +21,7 @@ import { transactionalBatch } from '../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { AppendRequest, ProduceResult } from '../replica/types.ts'
 import { demand, type Right, rightTo } from './authorize.ts'
+import { CONDITIONAL_PRODUCER, withExpectedOffset } from './conditional-append.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { groupByTopic, isInternalTopic, nodeEndpoints } from './topics.ts'
@@ -96,7 +97,7 @@ function checkTopics(
       else refused.push(failed(topic ?? name, topicId, partition, refusal))
     }
   }
-  return { entries, refused }
+  return { entries: context.clientId === CONDITIONAL_PRODUCER ? entries.map(withExpectedOffset) : entries, refused }
 }
 
 /** Returns the error for all partitions of a topic, or undefined if the client may write to it. */

@@ -27,8 +27,10 @@ export function readBody(incoming: IncomingMessage, maxBytes: number): Promise<B
 }
 
 /** Returns the body as a JSON object, which is empty if there is no body. @throws HttpError */
-export async function jsonBody(request: HttpRequest, maxBytes: number): Promise<Record<string, unknown>> {
-  const bytes = await request.body(maxBytes)
+export const jsonBody = async (request: HttpRequest, maxBytes: number) => parseJsonBody(await request.body(maxBytes))
+
+/** @throws HttpError */
+export function parseJsonBody(bytes: Buffer): Record<string, unknown> {
   if (bytes.length === 0) return {}
   let body: unknown
   try {

@@ -10,18 +10,24 @@ export function router(tables: readonly RouteTable[]): (request: HttpRequest) =>
   }))
   return async (request) => {
     for (const { table, matchers } of mounted) {
-      const routes = matchers.filter(({ pattern }) => pattern.test(request.pathname))
-      if (routes.length > 0 || table.hasAllPaths) return answer(table, routes, request)
+      const pathname = table.ignoresExtraSlashes ? withoutExtraSlashes(request.pathname) : request.pathname
+      const routes = matchers.filter(({ pattern }) => pattern.test(pathname))
+      if (routes.length > 0 || table.hasAllPaths) return answer(table, routes, request, pathname)
     }
     return textReply('Not found.', 404)
   }
 }
 
-async function answer(table: RouteTable, routes: readonly Matcher[], request: HttpRequest): Promise<Reply> {
+async function answer(
+  table: RouteTable,
+  routes: readonly Matcher[],
+  request: HttpRequest,
+  pathname: string,
+): Promise<Reply> {
   try {
     await table.guard?.(request)
     const route = routeOf(routes, request)
-    return await route.run(request, partsOf(route, request.pathname))
+    return await route.run(request, partsOf(route, pathname))
   } catch (error) {
     const reply = table.failure(error instanceof Error ? error : new Error(String(error)))
     return error instanceof HttpError ? { ...reply, headers: { ...reply.headers, ...error.headers } } : reply
@@ -35,6 +41,8 @@ function routeOf(routes: readonly Matcher[], { method, pathname }: HttpRequest):
   const methods = [...new Set(routes.map((each) => each.method))]
   throw new HttpError(405, `${pathname} supports ${methods.join(' and ')}`, { allow: methods.join(', ') })
 }
+
+const withoutExtraSlashes = (path: string): string => `/${path.split('/').filter(Boolean).join('/')}`
 
 function patternOf(path: string): RegExp {
   const source = path

@@ -43,6 +43,8 @@ export interface RouteTable {
   readonly guard?: Guard
   /** The table also has the paths without a route, which fail with 404. */
   readonly hasAllPaths?: boolean
+  /** `//a/` is the path `/a`. */
+  readonly ignoresExtraSlashes?: boolean
   /** Returns the reply to whatever the guard, the router or a route has thrown. */
   failure(error: Error): Reply
 }

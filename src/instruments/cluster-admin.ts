@@ -4,6 +4,7 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
 import type { TopicToCreate } from '../node/config/config-sources.ts'
+import type { StartSchema } from '../registry/schema-files.ts'
 import { type ClusterView, expectNone, transactionsOf } from './cluster-view.ts'
 import { deleteGroups } from './groups.ts'
 
@@ -24,6 +25,15 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
   const isNew = (image: MetadataImage) =>
     topics.every(({ name }, i) => ![undefined, before[i]].includes(image.topics.byName.get(name)?.id))
   await applied(view, (image) => image.offset >= offset && isNew(image))
+}
+
+/** Creates the topic of the schema registry, if the nodes have one, and registers the schemas of the start. */
+export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[] = []): Promise<void> {
+  if (view.nodes().every(({ registry }) => registry === undefined)) return
+  const { registry } = await view.controller()
+  await registry!.prepare(schemas, true)
+  const { offset } = view.image
+  await applied(view, (image) => image.offset >= offset)
 }
 
 /** Makes a replica the leader, and the preferred leader from now on. */

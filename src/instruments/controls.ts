@@ -173,13 +173,13 @@ export interface TestControls {
   /** Makes the replica on a node the leader of a partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
-   * Deletes topics, groups, open transactions and faults, creates the topics of the start again with their seeds, and
-   * sets the clock to the real time.
+   * Deletes topics, schemas, groups, open transactions and faults, creates the schemas and topics of the start again
+   * with their seeds, and sets the clock to the real time.
    */
   reset(): Promise<void>
   /**
-   * Keeps topics, committed records and group offsets in memory, up to 256 MiB, for `restore`. Rejects while a
-   * transaction is open.
+   * Keeps topics, schemas, committed records and group offsets in memory, up to 256 MiB, for `restore`. Rejects while
+   * a transaction is open.
    */
   snapshot(name?: string): Promise<void>
   /** Replaces all topics and groups by those of a snapshot. Each record has the offset and the age that it had then. */
@@ -192,6 +192,8 @@ export interface RunningNode {
   readonly port: number
   /** `host:port` of this node only. */
   readonly bootstrapServers: string
+  /** The schema registry of this node; undefined without it. */
+  readonly schemaRegistryUrl: string | undefined
   readonly isRunning: boolean
   /**
    * Stops the node as `kill -9` does: flushes nothing and hands over nothing. `start` uses its data and ports again.

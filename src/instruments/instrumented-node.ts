@@ -29,6 +29,7 @@ export function instrumentedNode(
   const instruments = new Instruments(system, {
     logger: warnings,
     topics: () => setup.topics,
+    schemas: () => setup.schemas,
     nodes: () => (node.components ? [node.components] : []),
   })
   const hooks = instruments.hooksOf(system)

@@ -5,8 +5,9 @@ import type { System } from '../base/ports.ts'
 import type { TopicToCreate } from '../node/config/config-sources.ts'
 import type { NodeHooks } from '../node/hooks.ts'
 import type { NodeComponents } from '../node/node-components.ts'
+import type { StartSchema } from '../registry/schema-files.ts'
 import { ActivityLog } from './activity.ts'
-import { moveLeader, replaceTopics } from './cluster-admin.ts'
+import { moveLeader, prepareRegistry, replaceTopics } from './cluster-admin.ts'
 import { ClusterView } from './cluster-view.ts'
 import type { RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
@@ -24,6 +25,8 @@ export interface InstrumentsOptions {
   readonly logger: Logger
   /** Returns the topics of the start, which a reset creates again. */
   topics(): readonly TopicToCreate[]
+  /** Returns the schemas of the start, which a reset registers again. */
+  schemas?(): readonly StartSchema[] | undefined
   /** Returns the running nodes. */
   nodes(): readonly NodeComponents[]
   /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
@@ -133,6 +136,7 @@ export class Instruments {
     this.#endTest()
     this.#shift.steps = REAL_TIME
     await replaceTopics(this.#view, topics)
+    await prepareRegistry(this.#view, this.#options.schemas?.())
     await writeSeeds(this.#view, topics, this.#wallMs, silentLogger)
     this.#activity.clear()
   }

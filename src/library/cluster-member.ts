@@ -17,6 +17,8 @@ const TOPICS_APPEAR_MS = 10_000
 export interface Ports {
   readonly client: number
   readonly controller: number
+  /** The URL of the schema registry in the last run. */
+  readonly registry?: string | undefined
 }
 
 interface ClusterMemberOptions {
@@ -81,7 +83,7 @@ export class ClusterMember {
     })
     this.#run = { system, broker, ended: new AbortController() }
     await this.#whileRunning(broker.bind())
-    this.#ports = { ...this.#ports, controller: broker.controllerEndpoint!.port }
+    this.#ports = { ...this.#ports, controller: broker.controllerEndpoint!.port, registry: broker.registry?.url }
     links.register(this.#ports.controller, this.id)
   }
 
@@ -172,6 +174,9 @@ export class ClusterMember {
       },
       get bootstrapServers() {
         return formatHostPort({ host: loopbackHost(), port: member.port })
+      },
+      get schemaRegistryUrl() {
+        return member.#ports.registry
       },
       get isRunning() {
         return member.isRunning

@@ -3,6 +3,7 @@ import { loopbackHost } from '../base/loopback.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { randomUuid } from '../base/random.ts'
+import { prepareRegistry } from '../instruments/cluster-admin.ts'
 import type { TestControls } from '../instruments/controls.ts'
 import { Instruments } from '../instruments/instruments.ts'
 import { seedingView, writeSeeds } from '../instruments/seeds.ts'
@@ -13,6 +14,7 @@ import { type NodeSetup, type StartOptions, setUp } from '../node/config/options
 import { movedAdminListeners } from '../node/metrics/admin-server.ts'
 import type { NodeComponents } from '../node/node-components.ts'
 import { nodeDirectory, refuseSingleNode } from '../node/storage/data-dirs.ts'
+import type { StartSchema } from '../registry/schema-files.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { NodeLinks } from './node-links.ts'
 
@@ -34,6 +36,8 @@ export interface ClusterSetup {
   readonly host?: string
   /** `broker.rack` of nodes 1 to N. */
   readonly racks?: readonly string[]
+  /** For the schema registry. */
+  readonly schemas?: readonly StartSchema[] | undefined
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'judgeToken' | 'scramUsers'>
   readonly logLevel: LogLevel
@@ -49,12 +53,14 @@ export class Cluster {
   readonly #system: System
   readonly #warnings: Logger
   readonly #instruments: Instruments | undefined
+  readonly #schemas: ClusterSetup['schemas']
   /** Topics of the start. */
   #topics: readonly TopicToCreate[] = []
 
   constructor(system: System, setup: ClusterSetup, logger: Logger, onFatal: (error: Error, nodeId: number) => void) {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
     this.#system = system
+    this.#schemas = setup.schemas
     this.#warnings = setup.controlsLogger ?? logger
     this.#freshClusterId = randomUuid(system.random)
     refuseSingleNode(setup.dataDir)
@@ -65,6 +71,7 @@ export class Cluster {
       this.#instruments = new Instruments(system, {
         logger: this.#warnings,
         topics: () => this.#topics,
+        schemas: () => this.#schemas,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),
       })
@@ -117,6 +124,7 @@ export class Cluster {
       await this.nodes[0]!.broker!.createTopics(topics)
       await Promise.all(this.nodes.map((node) => node.hasTopics(topics)))
       const view = seedingView(this.#system, () => this.#components)
+      await prepareRegistry(view, this.#schemas)
       await writeSeeds(view, topics, this.#system.clock.wallMs(), this.#warnings)
     } catch (error) {
       await this.stop()
@@ -160,6 +168,7 @@ function nodeSetup(
     listeners: `${CLIENT_LISTENER}://${clients},${CONTROLLER_LISTENER}://${controllers}${ofNodes}`,
     ...advertisedListener(common, id),
     ...movedAdminListeners(common, (first) => addressOf(first, id)),
+    ...(ports.registry === undefined ? {} : { 'odradek.schema.registry.listener': ports.registry }),
     ...(rack === undefined ? {} : { 'broker.rack': rack }),
   }
   // Defaults of a cluster: every source of settings overrides them.

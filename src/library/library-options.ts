@@ -5,7 +5,7 @@ import { httpUrl } from '../http/address.ts'
 import { seededTopic } from '../instruments/seeds.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
 import type { LocalSecurity, localSecurity } from './local-security.ts'
-import type { Config, Topics } from './option-types.ts'
+import type { Config, SchemaRegistryOptions, Topics } from './option-types.ts'
 
 const MAX_PORT = 65_535
 const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
@@ -39,6 +39,12 @@ export async function securityOf(
 ): Promise<LocalSecurity | undefined> {
   if (!options.tls && options.sasl === undefined) return undefined
   return (await import('./local-security.ts')).localSecurity(options, sources)
+}
+
+/** Returns the settings and the schemas for the option `schemaRegistry`; undefined without it. @throws ConfigError */
+export async function registryOf(option: boolean | SchemaRegistryOptions | undefined, config: Config) {
+  if (option === undefined || option === false || option === null) return undefined
+  return (await import('./registry-options.ts')).registrySetup(option, config)
 }
 
 export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>

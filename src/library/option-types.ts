@@ -33,6 +33,27 @@ export interface SaslOptions {
   oauthbearer?: TokenJudge
 }
 
+/** A version of a subject, from `file` or `schema`. */
+export interface SchemaOptions {
+  file?: string
+  /** The text, or for Avro and JSON Schema also the object. */
+  schema?: string | object
+  /** Default: by the extension .avsc or .proto, and otherwise by the text. */
+  schemaType?: 'AVRO' | 'PROTOBUF' | 'JSON'
+  /** Default: the earlier schemas of `schemas` that this schema names. */
+  references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[]
+}
+
+export interface SchemaRegistryOptions {
+  /** Port on loopback. Default 0: the operating system chooses. The nodes of a cluster use the following ports. */
+  port?: number
+  /**
+   * What the registry has at the start and after each `reset`, by subject: `{ 'orders-value': 'order.avsc' }`. A string
+   * is the path of a file, and a list has the versions of a subject.
+   */
+  schemas?: Readonly<Record<string, string | SchemaOptions | readonly (string | SchemaOptions)[]>>
+}
+
 /** Options of a topic that the broker creates at its start. */
 export interface TopicOptions {
   /** Default: num.partitions, which is 1 unless set. */

@@ -16,11 +16,19 @@ import {
   configTexts,
   controlsSettings,
   controlsUrlOf,
+  registryOf,
   securityOf,
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
-import type { ClientCertificates, Config, SaslOptions, TlsOptions, Topics } from './option-types.ts'
+import type {
+  ClientCertificates,
+  Config,
+  SaslOptions,
+  SchemaRegistryOptions,
+  TlsOptions,
+  Topics,
+} from './option-types.ts'
 
 export interface BrokerOptions {
   /** Default 0: the operating system chooses. */
@@ -38,6 +46,8 @@ export interface BrokerOptions {
   asVersion?: string
   /** Port on loopback where other processes control the broker over HTTP; 0: a free port. Default: none. */
   controls?: number
+  /** Starts a schema registry too. The result has `schemaRegistryUrl`. Default: none. */
+  schemaRegistry?: boolean | SchemaRegistryOptions
   /** Makes clients log in. Default: they do not. */
   sasl?: SaslOptions
   /** Makes a CA and certificates, and serves clients with TLS. The result has `tls` for them. Default: no TLS. */
@@ -55,6 +65,7 @@ const OPTIONS = [
   'nodeId',
   'asVersion',
   'controls',
+  'schemaRegistry',
   'sasl',
   'tls',
   'logLevel',
@@ -69,6 +80,8 @@ export interface RunningBroker extends TestControls, AsyncDisposable {
   readonly clusterId: string
   /** Address for `controls`, such as `http://127.0.0.1:9404`; undefined without them. */
   readonly controlsUrl: string | undefined
+  /** Such as `http://127.0.0.1:8081`; undefined without a schema registry. */
+  readonly schemaRegistryUrl: string | undefined
   /** Undefined without the option `tls`. */
   readonly tls: ClientCertificates | undefined
   /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
@@ -85,10 +98,12 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const { host, dataDir, config = {}, topics = {}, nodeId, logLevel = 'error' } = options
   checkLogLevel(logLevel)
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
+  const registry = await registryOf(options.schemaRegistry, config)
   const flags = {
     ...configTexts('config', config),
     ...asVersionSetting(options.asVersion),
     ...controlsSettings(options.controls),
+    ...registry?.flags,
   }
   const security = await securityOf(
     { ...options, isCluster: false },
@@ -99,6 +114,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     ...security?.start,
     logLevel,
     topics: topicsToCreate(topics),
+    schemas: registry?.schemas,
     ...(port === undefined ? {} : { port }),
     ...(host === undefined ? {} : { host }),
     ...(dataDir === undefined ? {} : { dataDir }),
@@ -138,6 +154,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     clusterId: broker.clusterId,
     tls: security?.tls,
     controlsUrl: controlsUrlOf(broker.adminAddress),
+    schemaRegistryUrl: broker.registry?.url,
     ...controls,
     stop,
     [Symbol.asyncDispose]: stop,

@@ -15,11 +15,19 @@ import {
   configTexts,
   controlsSettings,
   controlsUrlOf,
+  registryOf,
   securityOf,
   topicsToCreate,
   warnOnce,
 } from './library-options.ts'
-import type { ClientCertificates, Config, SaslOptions, TlsOptions, Topics } from './option-types.ts'
+import type {
+  ClientCertificates,
+  Config,
+  SaslOptions,
+  SchemaRegistryOptions,
+  TlsOptions,
+  Topics,
+} from './option-types.ts'
 
 export interface ClusterOptions {
   /** Number of nodes, each a broker and a controller. Default 3. */
@@ -43,6 +51,8 @@ export interface ClusterOptions {
    * Nodes 2 to N answer the same requests on the following ports. Default: none.
    */
   controls?: number
+  /** Starts a schema registry too. The result has `schemaRegistryUrl`. Default: none. */
+  schemaRegistry?: boolean | SchemaRegistryOptions
   /** Makes clients log in. Default: they do not. */
   sasl?: SaslOptions
   /** Makes a CA and certificates, and serves clients with TLS. The result has `tls` for them. Default: no TLS. */
@@ -60,6 +70,7 @@ const OPTIONS = [
   'topics',
   'asVersion',
   'controls',
+  'schemaRegistry',
   'sasl',
   'tls',
   'logLevel',
@@ -71,6 +82,8 @@ export interface RunningCluster extends TestControls, AsyncDisposable {
   readonly clusterId: string
   /** Address for `controls`, such as `http://127.0.0.1:9404`; undefined without them. */
   readonly controlsUrl: string | undefined
+  /** Such as `http://127.0.0.1:8081`, of node 1; undefined without a schema registry. */
+  readonly schemaRegistryUrl: string | undefined
   /** Undefined without the option `tls`. */
   readonly tls: ClientCertificates | undefined
   /** Returns the node with this id, 1 to N. @throws RangeError */
@@ -95,11 +108,13 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
   refuseFakedTicks()
   const { brokers = 3, port = 0, config = {}, racks, topics = {}, logLevel = 'error' } = options
   checkLogLevel(logLevel)
+  const registry = await registryOf(options.schemaRegistry, config)
   const flags = {
     ...TEST_TIMES,
     ...configTexts('config', config),
     ...asVersionSetting(options.asVersion),
     ...controlsSettings(options.controls),
+    ...registry?.flags,
   }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
   const { warnings } = resolveConfig({ flags })
@@ -114,6 +129,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     dataDir: resolve(dataDir),
     logLevel,
     options: { flags, ...security?.start },
+    schemas: registry?.schemas,
     controlsLogger: warningLogger,
     ...(racks === undefined ? {} : { racks }),
   }
@@ -142,6 +158,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     bootstrapServers: nodes.map(({ bootstrapServers }) => bootstrapServers).join(','),
     tls: security?.tls,
     controlsUrl: controlsUrlOf(cluster.nodes[0]!.broker!.adminAddress),
+    schemaRegistryUrl: nodes[0]!.schemaRegistryUrl,
     clusterId: cluster.clusterId,
     node(id) {
       const node = nodes[id - 1]

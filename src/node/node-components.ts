@@ -24,6 +24,7 @@ const TOPIC_ON_DEMAND_MS = 5000
 /** The parts of a running node: those of every node, and one part for each role. */
 export interface NodeComponents {
   readonly logs: NodeResources['logs']
+  readonly registry: NodeResources['registry']
   readonly quorum: MetadataQuorum
   readonly loader: MetadataLoader
   readonly watch: ImageWatch
@@ -90,6 +91,7 @@ export function createComponents(resources: NodeResources): NodeComponents {
   })
   return {
     logs,
+    registry: resources.registry,
     quorum,
     loader,
     watch,

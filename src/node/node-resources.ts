@@ -8,6 +8,7 @@ import type { NodeListeners } from './config/listeners.ts'
 import type { LiveConfig } from './config/live-config.ts'
 import type { NodeSetup } from './config/options.ts'
 import type { NodeConnectors } from './connectors.ts'
+import type { NodeRegistry } from './registry/node-registry.ts'
 import type { NodeTls } from './tls.ts'
 
 /** Log directories, metadata quorum and bound controller listeners: opened before the broker and controller parts. */
@@ -21,6 +22,8 @@ export interface NodeResources {
   readonly saslServer: SaslServer | undefined
   /** Undefined if no listener uses TLS. */
   readonly tls: NodeTls | undefined
+  /** Undefined without a schema registry. */
+  readonly registry: NodeRegistry | undefined
   readonly connectors: NodeConnectors
   readonly logs: LogManager
   readonly quorum: MetadataQuorum

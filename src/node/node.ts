@@ -23,6 +23,7 @@ import type { OpenAdmin } from './hooks.ts'
 import { openAdmin } from './metrics/admin-server.ts'
 import { createComponents, type NodeComponents } from './node-components.ts'
 import { quorumPeers } from './quorum-peers.ts'
+import type { NodeRegistry } from './registry/node-registry.ts'
 import { type NodeSasl, nodeSasl, saslServer } from './sasl.ts'
 import { metadataDirOf, SeparateMetadataDir } from './storage/data-dirs.ts'
 import type { NodeTls } from './tls.ts'
@@ -71,6 +72,7 @@ export class Node {
   #isBrokerStopped = false
   #serves = false
   #admin: OpenAdmin | undefined
+  #registry: NodeRegistry | undefined
 
   /** @param onFatal called if the node must stop: an assertion failed, or its disks have failed (a DiskError) */
   constructor(system: System, setup: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
@@ -118,6 +120,11 @@ export class Node {
     return this.#admin?.address
   }
 
+  /** Undefined without a schema registry, and after the stop. */
+  get registry(): NodeRegistry | undefined {
+    return this.#registry
+  }
+
   /** Parts of the running node; undefined before the start and after the stop. */
   get components(): NodeComponents | undefined {
     return this.#components
@@ -148,6 +155,7 @@ export class Node {
       components: () => this.#components,
       status: () => (this.#stopping || this.#isBrokerStopped ? 'stopping' : this.#serves ? 'ok' : 'starting'),
     })
+    this.#registry = await this.#openRegistry()
     if (this.#listeners.controllers.length === 0) return
     this.#controllerServer = new NetServer({
       system: this.#system,
@@ -196,6 +204,7 @@ export class Node {
       listeners: this.#listeners!,
       saslServer: this.#saslServer,
       tls: this.#tls,
+      registry: this.#registry,
       connectors: this.#connectors!,
       logs,
       quorum: this.#quorum,
@@ -208,7 +217,14 @@ export class Node {
     this.#controllerServer?.serve()
     controller?.start()
     quorum.start()
-    await broker?.start(this.#catchUp(quorum), async () => this.#setup.beforeServing?.(components))
+    const { schemas = [] } = this.#setup
+    await broker?.start(this.#catchUp(quorum), async () => {
+      if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
+      await this.#setup.beforeServing?.(components)
+    })
+    // Followers of `_schemas` must be served before a schema can be committed.
+    if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
+    this.#registry?.load()
     this.#serves = true
   }
 
@@ -246,6 +262,7 @@ export class Node {
     if (!handOver) this.#components?.events.close()
     if (this.#isBrokerStopped || !this.#components?.broker) return
     this.#isBrokerStopped = true
+    void this.#closeRegistry()
     await this.#components.broker.stop({ handOver })
   }
 
@@ -278,11 +295,32 @@ export class Node {
     await this.closeAdmin()
   }
 
-  /** Closes the server for metrics and health; also used for a node that is killed. */
-  closeAdmin(): Promise<void> {
+  /** Closes the HTTP servers; also used for a node that is killed. */
+  async closeAdmin(): Promise<void> {
     const admin = this.#admin
     this.#admin = undefined
-    return admin?.close() ?? Promise.resolve()
+    await Promise.all([admin?.close(), this.#closeRegistry()])
+  }
+
+  async #openRegistry(): Promise<NodeRegistry | undefined> {
+    if (!this.#roles.broker || this.#live.values['odradek.schema.registry.listener'] === null) return undefined
+    const { openRegistry } = await import('./registry/node-registry.ts')
+    return openRegistry({
+      system: this.#system,
+      live: this.#live,
+      logger: this.#logger.child({}, 'odradek.registry'),
+      tls: this.#tls,
+      listener: this.#listeners!.interBroker,
+      connector: this.#connectors!.toBrokers,
+      components: () => this.#components,
+      serves: () => this.#serves,
+    })
+  }
+
+  async #closeRegistry(): Promise<void> {
+    const registry = this.#registry
+    this.#registry = undefined
+    await registry?.close()
   }
 
   async #openTls(listeners: NodeListeners): Promise<NodeTls | undefined> {

@@ -39,6 +39,8 @@ export interface AppendRequest {
 export interface ProduceEntry extends PartitionName {
   /** v3+: exactly one batch of magic 2; v0 to v2: a message set. The log keeps the buffer and modifies it. */
   records: Buffer
+  /** If set, the records are refused with OFFSET_OUT_OF_RANGE unless the log ends at this offset. */
+  expectedOffset?: number
   /** Result of `TransactionVerifier.verify`, for batches of a transaction. */
   verification?: Verification | null | undefined
 }

@@ -25,6 +25,7 @@ import { problemOfGroupBounds } from '../../metadata/broker-values.ts'
 import { netConfig } from '../../net/config.ts'
 import { quorumConfig } from '../../quorum/config.ts'
 import { quotaConfig } from '../../quota/config.ts'
+import { problemOfRegistry, registryConfig } from '../../registry/config.ts'
 import { replicaConfig } from '../../replica/config.ts'
 import { securityConfig } from '../../security/config.ts'
 import { tlsConfig } from '../../security/tls/config.ts'
@@ -92,6 +93,7 @@ export const brokerConfig = mergeTables(
   quotaConfig,
   securityConfig,
   tlsConfig,
+  registryConfig,
 )
 export type BrokerConfig = ConfigOf<typeof brokerConfig>
 
@@ -147,7 +149,7 @@ const REFERENCE = /\$\{(\w+):[^}]*\}/
 /** Returns a message for each combination of values that is invalid although each value is valid. */
 function invalidCombinations(values: BrokerConfig, settings: ReadonlyMap<string, string>): string[] {
   const problems: string[] = []
-  for (const problem of [problemOfGroupBounds(values), problemOfControls(values)])
+  for (const problem of [problemOfGroupBounds(values), problemOfControls(values), problemOfRegistry(values)])
     if (problem !== undefined) problems.push(problem)
   if (values['max.connections.per.ip'] === 0 && values['max.connections.per.ip.overrides'] === '')
     problems.push(

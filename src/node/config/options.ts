@@ -3,6 +3,7 @@ import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
+import type { StartSchema } from '../../registry/schema-files.ts'
 import type { TokenJudge } from '../../security/oauth/token-judge.ts'
 import type { NodeHooks } from '../hooks.ts'
 import type { NodeComponents } from '../node-components.ts'
@@ -20,6 +21,7 @@ export interface StartOptions {
   dataDir?: string
   nodeId?: number
   topics?: readonly TopicToCreate[]
+  schemas?: readonly StartSchema[] | undefined
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
@@ -34,6 +36,8 @@ export interface StartOptions {
 export interface NodeSetup {
   readonly config: ResolvedConfig & Pick<StartOptions, 'judgeToken' | 'scramUsers'>
   readonly topics: readonly TopicToCreate[]
+  /** For the schema registry. */
+  readonly schemas?: readonly StartSchema[] | undefined
   readonly clusterId: string | undefined
   /** Cluster id of a new node if `clusterId` is not set; undefined for a random one. */
   readonly freshClusterId?: string | undefined
@@ -81,9 +85,10 @@ export function setUp(options: StartOptions): NodeSetup {
 }
 
 /** Returns what is not in the configuration keys: options of the command line and variables of the images. */
-function processSetup({ topics = [], environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
+function processSetup({ topics = [], schemas, environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
   return {
     topics: [...topics, ...topicsOfEnvironment(environment)],
+    schemas,
     clusterId: environment.CLUSTER_ID ?? environment.KAFKA_CLUSTER_ID ?? environment.KAFKA_KRAFT_CLUSTER_ID,
     logLevel: logLevel ?? levelOfEnvironment(environment) ?? 'info',
     logFormat,

@@ -16,7 +16,11 @@ export interface TlsUse {
 }
 
 const hasHttps = (config: BrokerConfig): boolean =>
-  [config['odradek.admin.listener'], config['odradek.metrics.listener']].some((at) => at?.startsWith('https:/'))
+  [
+    config['odradek.admin.listener'],
+    config['odradek.metrics.listener'],
+    config['odradek.schema.registry.listener'],
+  ].some((at) => at?.startsWith('https:/'))
 
 export function tlsUses(config: BrokerConfig, listeners: NodeListeners, hasOtherNodes: boolean): TlsUse[] {
   const own = [...listeners.clients, ...listeners.controllers].map(({ name }) => name)

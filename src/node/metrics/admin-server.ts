@@ -11,7 +11,9 @@ import type { NodeTls } from '../tls.ts'
 
 /** Returns the settings of the HTTP listeners for a further node on this machine. */
 export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
-  const moved = (['odradek.admin.listener', 'odradek.metrics.listener'] as const).flatMap((key) => {
+  const moved = (
+    ['odradek.admin.listener', 'odradek.metrics.listener', 'odradek.schema.registry.listener'] as const
+  ).flatMap((key) => {
     const first = parseHttpAddress(config[key] ?? '')
     return first === undefined ? [] : [[key, `${first.isHttps ? 'https://' : ''}${move(first)}`]]
   })

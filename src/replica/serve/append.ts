@@ -161,6 +161,9 @@ export class ProduceOperation implements WriteWaiter {
     if (acks === ACKS_ALL && !partition.hasEnoughInSync) {
       return this.#fail(entry, ErrorCode.NOT_ENOUGH_REPLICAS, partition)
     }
+    if (entry.expectedOffset !== undefined && entry.expectedOffset !== partition.log.logEndOffset) {
+      return this.#fail(entry, ErrorCode.OFFSET_OUT_OF_RANGE, partition)
+    }
     try {
       return this.#appendTo(partition, entry, runCheck)
     } catch (error) {

@@ -1,0 +1,67 @@
+// Loaded only by a node that has a schema registry.
+import type { Logger } from '../../base/logger.ts'
+import type { System } from '../../base/ports.ts'
+import { httpUrl, parseHttpAddress } from '../../http/address.ts'
+import { HttpError } from '../../http/routes.ts'
+import { openHttpServer } from '../../http/server.ts'
+import { RegistryError } from '../../registry/errors.ts'
+import type { SchemaLookup } from '../../registry/records/lookup.ts'
+import { Registry } from '../../registry/registry.ts'
+import type { StartSchema } from '../../registry/schema-files.ts'
+import { ConfigError } from '../config/config.ts'
+import type { NodeTls } from '../tls.ts'
+import { NodeSchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts'
+
+export interface NodeRegistryOptions extends SchemasTopicOptions {
+  readonly system: System
+  readonly logger: Logger
+  readonly tls: NodeTls | undefined
+  serves(): boolean
+}
+
+/** The schema registry of a node, with its HTTP server. */
+export interface NodeRegistry {
+  readonly url: string
+  readonly lookup: SchemaLookup
+  /**
+   * Registers the schemas of the start.
+   * @param isComplete whether all brokers are there, so that the topic can be created with its replicas. Otherwise the
+   *   first change creates the topic.
+   * @throws ConfigError
+   */
+  prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
+  /** Begins to read the topic, so that the first request need not. */
+  load(): void
+  close(): Promise<void>
+}
+
+/** Binds the port at once. Requests are refused until the node serves clients. @throws NetworkError */
+export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRegistry> {
+  const { system, live, logger, tls, serves } = options
+  const topic = new NodeSchemasTopic(options)
+  const guard = () => {
+    if (!serves()) throw new HttpError(503, 'the node is starting or stopping')
+  }
+  const registry = new Registry({ system, config: live.values, logger, topic, guard })
+  const key = 'odradek.schema.registry.listener'
+  const at = parseHttpAddress(live.values[key]!)!
+  const server = await openHttpServer({ at, key, tls, tables: [registry.table] })
+  return {
+    url: httpUrl(server.address),
+    lookup: registry.lookup,
+    async prepare(schemas, isComplete) {
+      try {
+        if (isComplete) await topic.prepare()
+        await registry.registerAll(schemas)
+      } catch (cause) {
+        throw cause instanceof RegistryError ? new ConfigError(cause.message, { cause }) : cause
+      }
+    },
+    load: () => void registry.load().catch(() => {}),
+    close() {
+      registry.close()
+      topic.close()
+      return server.close()
+    },
+  }
+}

@@ -1,0 +1,215 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import { BatchView } from '../../../protocol/records/batch.ts'
+import { CONDITIONAL_PRODUCER } from '../../api/conditional-append.ts'
+import { giveBack } from '../../base/slabs.ts'
+import { topicConfig } from '../../log/topic-config.ts'
+import { type MetadataImage, NO_LEADER } from '../../metadata/image.ts'
+import type { Connector } from '../../net/connector.ts'
+import { CODE, RegistryError } from '../../registry/errors.ts'
+import { type Position, SCHEMAS_TOPIC, type SchemasTopic } from '../../registry/ports.ts'
+import { BrokerClient } from '../broker/broker-client.ts'
+import type { BrokerPart } from '../broker/broker-part.ts'
+import type { LiveConfig } from '../config/live-config.ts'
+import type { NodeComponents } from '../node-components.ts'
+
+const REQUEST_MS = 3000
+const FETCH_BYTES = 256 * 1024
+const PRODUCE_VERSION = 13
+const TIMESTAMP = { LATEST: -1n, EARLIEST: -2n }
+const REPLICATION_FACTOR = 3
+/** Room for the largest schema in JSON, and for the tombstones of a subject with many versions. */
+const MAX_BATCH_BYTES = 8 * 1024 * 1024
+
+/** Errors of an append that a repetition would get again. */
+const LASTING: readonly number[] = [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.INVALID_RECORD]
+
+export interface SchemasTopicOptions {
+  readonly live: LiveConfig
+  /** Name of the inter-broker listener. */
+  readonly listener: string
+  readonly connector: Connector
+  /** Undefined unless the node runs. */
+  components(): NodeComponents | undefined
+}
+
+/** `_schemas`, through requests to its leader: this broker or another broker. */
+export class NodeSchemasTopic implements SchemasTopic {
+  readonly #options: SchemasTopicOptions
+  readonly #nodeId: number
+  readonly #brokers: BrokerClient
+
+  constructor(options: SchemasTopicOptions) {
+    const { live, listener, connector } = options
+    this.#options = options
+    this.#nodeId = live.values['node.id']
+    this.#brokers = new BrokerClient({
+      nodeId: this.#nodeId,
+      clientId: CONDITIONAL_PRODUCER,
+      listener,
+      connector,
+      image: () => this.#image,
+      callLocal: (key, body) => this.#broker.call(key, body as never),
+    })
+  }
+
+  get id(): string | undefined {
+    return this.#topic?.id
+  }
+
+  get knownEnd(): number | undefined {
+    const partition = this.#broker.replicas.partition(SCHEMAS_TOPIC, 0)
+    const leads = partition?.check(-1, true) === ErrorCode.NONE && partition.topicId === this.id
+    return leads && partition.knowsLatest ? partition.highWatermark : undefined
+  }
+
+  get isShared(): boolean {
+    return this.#image.cluster.brokers.size > 1
+  }
+
+  async prepare(): Promise<void> {
+    if (this.#topic === undefined) await this.#create()
+    if (this.#topic === undefined) throw new Error('this node does not know the new topic yet')
+    const policy = this.#options.live.effective.topicValues(topicConfig, this.#image, SCHEMAS_TOPIC)['cleanup.policy']
+    const { size } = this.#topic.partitions
+    if (size === 1 && policy.join() === 'compact') return
+    throw new RegistryError(
+      CODE.STORE,
+      `The topic ${SCHEMAS_TOPIC} must have 1 partition and cleanup.policy=compact, but has ${size} and ` +
+        `cleanup.policy=${policy.join()}: change the topic, or delete it if it holds no schemas.`,
+    )
+  }
+
+  async #create(): Promise<void> {
+    const replicationFactor = Math.min(REPLICATION_FACTOR, this.#image.cluster.brokers.size)
+    const configs = {
+      'cleanup.policy': 'compact',
+      'compression.type': 'producer',
+      'max.message.bytes': MAX_BATCH_BYTES,
+      'unclean.leader.election.enable': false,
+      ...(replicationFactor === REPLICATION_FACTOR && { 'min.insync.replicas': 2 }),
+    }
+    const { errorCode, errorMessage } = await this.#components.client.createTopic({
+      name: SCHEMAS_TOPIC,
+      numPartitions: 1,
+      replicationFactor,
+      configs: Object.entries(configs).map(([name, value]) => ({ name, value: String(value) })),
+    })
+    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS)
+      throw new Error(`the topic could not be created: ${errorMessage ?? errorName(errorCode)}`)
+    await this.#broker.publisher.settled()
+  }
+
+  async start(): Promise<number> {
+    const { errorCode, offset } = await this.#listOffset(TIMESTAMP.EARLIEST)
+    check(errorCode)
+    return offset
+  }
+
+  async end(): Promise<number | undefined> {
+    const { errorCode, offset } = await this.#listOffset(TIMESTAMP.LATEST)
+    if (errorCode === ErrorCode.OFFSET_NOT_AVAILABLE) return undefined
+    check(errorCode)
+    return offset
+  }
+
+  async #listOffset(timestamp: bigint) {
+    const { leader, leaderEpoch: currentLeaderEpoch } = this.#partition
+    const topics = [{ name: SCHEMAS_TOPIC, partitions: [{ partitionIndex: 0, currentLeaderEpoch, timestamp }] }]
+    const request = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: REQUEST_MS }
+    return (await this.#brokers.send(leader, API_KEY.LIST_OFFSETS, request, REQUEST_MS)).topics[0]!.partitions[0]!
+  }
+
+  async read({ topicId, offset }: Position, lastFetchedEpoch: number): Promise<Buffer | undefined> {
+    const { leader, leaderEpoch: currentLeaderEpoch } = this.#partition
+    const partition = { partition: 0, currentLeaderEpoch, fetchOffset: offset, lastFetchedEpoch }
+    const partitions = [{ ...partition, logStartOffset: -1, partitionMaxBytes: FETCH_BYTES }]
+    const request = { ...CONSUMER, topics: [{ topic: SCHEMAS_TOPIC, topicId, partitions }] }
+    const response = await this.#brokers.send(leader, API_KEY.FETCH, request, REQUEST_MS)
+    check(response.errorCode)
+    const { errorCode, divergingEpoch, records } = response.responses[0]!.partitions[0]!
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE || divergingEpoch?.epoch >= 0) return undefined
+    check(errorCode)
+    // This broker answers with parts of its log's memory.
+    const parts = [records ?? []].flat() as Buffer[]
+    const copy = Buffer.concat(parts)
+    giveBack(parts)
+    return copy
+  }
+
+  async append({ topicId, offset }: Position, records: Buffer): Promise<boolean> {
+    const { leader } = this.#partition
+    const { errorCode, errorMessage } = await (leader === this.#nodeId
+      ? this.#appendHere(topicId, offset, records)
+      : this.#appendAt(leader, topicId, offset, records))
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return false
+    if (errorCode === ErrorCode.MESSAGE_TOO_LARGE)
+      throw new RegistryError(CODE.TOO_LARGE, `The change exceeds max.message.bytes of the topic ${SCHEMAS_TOPIC}.`)
+    if (LASTING.includes(errorCode)) {
+      const reason = errorMessage ?? errorName(errorCode)
+      throw new RegistryError(CODE.STORE, `Broker ${leader} refuses the records for ${SCHEMAS_TOPIC}: ${reason}.`)
+    }
+    check(errorCode)
+    return true
+  }
+
+  async #appendHere(topicId: string, expectedOffset: number, records: Buffer) {
+    const entries = [{ topic: SCHEMAS_TOPIC, topicId, partition: 0, records, expectedOffset }]
+    const request = { acks: -1, timeoutMs: REQUEST_MS, origin: 'client', apiVersion: PRODUCE_VERSION, entries } as const
+    return (await this.#broker.replicas.append(request))[0]!
+  }
+
+  async #appendAt(leader: number, topicId: string, offset: number, records: Buffer) {
+    BatchView.at(records).setBaseOffset(offset)
+    const topicData = [{ name: SCHEMAS_TOPIC, topicId, partitionData: [{ index: 0, records }] }]
+    const request = { transactionalId: null, acks: -1, timeoutMs: REQUEST_MS, topicData }
+    const { responses } = await this.#brokers.sendAlone(leader, API_KEY.PRODUCE, request, 2 * REQUEST_MS)
+    return responses[0]!.partitionResponses[0]!
+  }
+
+  close(): void {
+    this.#brokers.close()
+  }
+
+  get #components(): NodeComponents {
+    const components = this.#options.components()
+    if (components === undefined) throw new RegistryError(CODE.STORE, 'This node is stopping.')
+    return components
+  }
+
+  get #broker(): BrokerPart {
+    return this.#components.broker!
+  }
+
+  get #image(): MetadataImage {
+    return this.#components.loader.image
+  }
+
+  get #topic() {
+    return this.#image.topics.byName.get(SCHEMAS_TOPIC)
+  }
+
+  get #partition() {
+    const partition = this.#topic?.partitions.get(0)
+    if (partition === undefined || partition.leader === NO_LEADER) throw new Error('it has no leader')
+    return partition
+  }
+}
+
+/** The fields of a Fetch request without a session, which does not wait. */
+const CONSUMER = {
+  replicaId: -1,
+  replicaState: { replicaId: -1, replicaEpoch: -1n },
+  maxWaitMs: 0,
+  minBytes: 0,
+  maxBytes: FETCH_BYTES,
+  isolationLevel: 0,
+  sessionId: 0,
+  sessionEpoch: -1,
+  forgottenTopicsData: [],
+  rackId: '',
+}
+
+function check(errorCode: number): void {
+  if (errorCode !== ErrorCode.NONE) throw new Error(`its leader answers ${errorName(errorCode)}`)
+}

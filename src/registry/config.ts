@@ -1,0 +1,59 @@
+// The only file of the registry that a node without a registry loads.
+import { boolean, type ConfigOf, configTable, enumeration, password, string } from '../base/config.ts'
+import { isLoopback } from '../base/loopback.ts'
+import { parseHttpAddress } from '../http/address.ts'
+import type { Login } from '../http/guards.ts'
+
+export const DEFAULT_REGISTRY_PORT = 8081
+
+export const COMPATIBILITY_LEVELS = [
+  'NONE',
+  'BACKWARD',
+  'BACKWARD_TRANSITIVE',
+  'FORWARD',
+  'FORWARD_TRANSITIVE',
+  'FULL',
+  'FULL_TRANSITIVE',
+] as const
+export type CompatibilityLevel = (typeof COMPATIBILITY_LEVELS)[number]
+
+export const registryConfig = configTable({
+  'odradek.schema.registry.listener': string({
+    default: null,
+    doc: 'Address of the schema registry: host:port, or a port on 127.0.0.1. With https://host:port it uses TLS. Off unless set.',
+    validate: (text) => (parseHttpAddress(text) ? undefined : 'expected host:port, or a port on 127.0.0.1'),
+  }),
+  'odradek.schema.registry.users': password({
+    default: null,
+    doc: 'Logins that the schema registry asks for, as user:password, separated by commas.',
+    validate: (text) => (parseLogins(text) ? undefined : 'expected user:password, separated by commas'),
+  }),
+  'odradek.schema.registry.unprotected': boolean({
+    default: false,
+    doc: 'Whether other machines may reach the schema registry without a login or without TLS.',
+  }),
+  'odradek.schema.registry.compatibility': enumeration({
+    default: 'BACKWARD',
+    values: COMPATIBILITY_LEVELS,
+    doc: 'Compatibility level of the schema registry until PUT /config sets another level.',
+  }),
+})
+export type RegistryConfig = ConfigOf<typeof registryConfig>
+
+/** Returns undefined unless each entry has a user and a password. */
+export function parseLogins(text: string): Login[] | undefined {
+  const entries = text.split(',').map((entry) => /^([^:]+):(.+)$/.exec(entry.trim()))
+  return entries.includes(null) ? undefined : entries.map((entry) => ({ user: entry![1]!, password: entry![2]! }))
+}
+
+/** Returns why the registry must not listen with these settings. */
+export function problemOfRegistry(config: RegistryConfig): string | undefined {
+  const at = parseHttpAddress(config['odradek.schema.registry.listener'] ?? '')
+  if (at === undefined || isLoopback(at.host) || config['odradek.schema.registry.unprotected']) return undefined
+  const missing = [
+    ...(config['odradek.schema.registry.users'] === null ? ['set odradek.schema.registry.users'] : []),
+    ...(at.isHttps ? [] : ['begin its address with https://']),
+  ]
+  if (missing.length === 0) return undefined
+  return `other machines reach the schema registry at ${at.host}: ${missing.join(' and ')}, or set odradek.schema.registry.unprotected=true`
+}

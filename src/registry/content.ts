@@ -1,0 +1,68 @@
+import { createHash } from 'node:crypto'
+import type { SchemaReference, SchemaType } from './formats/schema.ts'
+
+export type JsonObject = Readonly<Record<string, unknown>>
+
+export const isObject = (value: unknown): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** A data contract. The registry only stores it: clients execute the rules. */
+export interface Contract {
+  readonly metadata?: JsonObject | undefined
+  readonly ruleSet?: JsonObject | undefined
+}
+
+/** All that an id stands for. */
+export interface Content extends Contract {
+  readonly schemaType: SchemaType
+  readonly schema: string
+  readonly references: readonly SchemaReference[]
+}
+
+/** Returns a content as records and responses have it: without the type AVRO and without an empty list. */
+export const contentJson = ({ schemaType, references, metadata, ruleSet, schema }: Content): JsonObject => ({
+  ...(schemaType !== 'AVRO' && { schemaType }),
+  ...(references.length > 0 && { references }),
+  ...(metadata && { metadata }),
+  ...(ruleSet && { ruleSet }),
+  schema,
+})
+
+/** Returns a digest in the form of a UUID, which is equal for equal contents. It is the GUID of a new schema. */
+export function fingerprintOf({ schemaType, schema, references, metadata, ruleSet }: Content): string {
+  const named = references.map(({ name, subject, version }) => [name, subject, version])
+  const contract = metadata || ruleSet ? sortedJson([metadata, ruleSet]) : ''
+  return createHash('sha256')
+    .update(`${JSON.stringify([schemaType, named, contract])}${schema}`)
+    .digest('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5')
+}
+
+/** Returns JSON that does not depend on the order of keys. */
+export const sortedJson = (json: unknown): string =>
+  JSON.stringify(json, (_, value) =>
+    isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value,
+  )
+
+/** Merges metadata or rule sets. A later layer wins: by key in objects, and by name in lists of rules. */
+export function merged(...layers: readonly (JsonObject | undefined)[]): JsonObject | undefined {
+  return layers.reduce(mergedPair as (base: unknown, layer: unknown) => JsonObject | undefined, undefined)
+}
+
+function mergedPair(base: unknown, layer: unknown): unknown {
+  if (Array.isArray(base) && Array.isArray(layer)) {
+    const nameOf = (item: unknown) => (isObject(item) ? item.name : item)
+    const replaced = new Set(layer.map(nameOf))
+    return [...base.filter((item) => !replaced.has(nameOf(item))), ...layer]
+  }
+  if (!isObject(base) || !isObject(layer)) return layer ?? base
+  const entries = new Map(Object.entries(base))
+  for (const [key, value] of Object.entries(layer)) entries.set(key, mergedPair(entries.get(key), value))
+  return Object.fromEntries(entries)
+}
+
+/** Returns a property of the metadata, such as `owner`. */
+export function propertyOf({ metadata }: Contract, key: string): unknown {
+  const properties = metadata?.properties
+  return isObject(properties) && Object.hasOwn(properties, key) ? properties[key] : undefined
+}

@@ -1,0 +1,53 @@
+import { ExpectedError } from '../../protocol/expected-error.ts'
+
+/** The values of `error_code`. The HTTP status is their first three digits. */
+export const CODE = {
+  SUBJECT_NOT_FOUND: 40401,
+  VERSION_NOT_FOUND: 40402,
+  SCHEMA_NOT_FOUND: 40403,
+  SUBJECT_SOFT_DELETED: 40404,
+  SUBJECT_NOT_SOFT_DELETED: 40405,
+  VERSION_SOFT_DELETED: 40406,
+  VERSION_NOT_SOFT_DELETED: 40407,
+  NO_SUBJECT_CONFIG: 40408,
+  NO_SUBJECT_MODE: 40409,
+  INCOMPATIBLE: 409,
+  INVALID_REQUEST: 422,
+  INVALID_SCHEMA: 42201,
+  INVALID_VERSION: 42202,
+  INVALID_LEVEL: 42203,
+  INVALID_MODE: 42204,
+  NOT_PERMITTED: 42205,
+  REFERENCED: 42206,
+  ID_MISMATCH: 42207,
+  INVALID_SUBJECT: 42208,
+  TOO_LARGE: 42209,
+  BUSY: 429,
+  STORE: 50001,
+  TIMEOUT: 50002,
+  NO_LEADER: 50004,
+} as const
+
+/** Clients' tests match the beginnings of some messages, such as "Subject … not found" and "Invalid schema". */
+export class RegistryError extends ExpectedError {
+  override name = 'RegistryError'
+  readonly code: number
+
+  constructor(code: (typeof CODE)[keyof typeof CODE], message: string) {
+    super(message)
+    this.code = code
+  }
+
+  get status(): number {
+    return Number(String(this.code).slice(0, 3))
+  }
+}
+
+export const subjectNotFound = (subject: string) =>
+  new RegistryError(CODE.SUBJECT_NOT_FOUND, `Subject '${subject}' not found.`)
+
+export const schemaNotFound = (what: string) => new RegistryError(CODE.SCHEMA_NOT_FOUND, `Schema ${what} not found.`)
+
+export const invalidSchema = (reason: string) => new RegistryError(CODE.INVALID_SCHEMA, `Invalid schema: ${reason}`)
+
+export const notPermitted = (message: string) => new RegistryError(CODE.NOT_PERMITTED, message)

@@ -1,0 +1,37 @@
+export const SCHEMAS_TOPIC = '_schemas'
+
+/** A place in the log of `_schemas`. A topic that was deleted and created again has another id. */
+export interface Position {
+  readonly topicId: string
+  readonly offset: number
+}
+
+/**
+ * The one partition of `_schemas`, whose leader may be any broker. `src/node` implements it. A method rejects with a
+ * RegistryError if a repetition cannot help, and otherwise with any error.
+ */
+export interface SchemasTopic {
+  /** The id in the metadata of this node; undefined if there is no such topic. */
+  readonly id: string | undefined
+  /** The end of the committed records, if this node leads the partition and so knows it without a request. */
+  readonly knownEnd: number | undefined
+  /** Whether the registries of other nodes may write too. */
+  readonly isShared: boolean
+  /** Creates the topic if it is missing, and checks that it keeps its records. */
+  prepare(): Promise<void>
+  /** Returns the log start offset. */
+  start(): Promise<number>
+  /** Returns the end of the committed records; undefined while a new leader does not know it. */
+  end(): Promise<number | undefined>
+  /**
+   * Reads committed batches, of which the last may be cut short. Returns undefined if the log does not continue at this
+   * position.
+   * @param lastEpoch leader epoch of the batch before the position; -1 if unknown
+   */
+  read(from: Position, lastEpoch: number): Promise<Buffer | undefined>
+  /**
+   * Appends a batch if the log ends at this position, and resolves with true when the batch is committed. Resolves with
+   * false if the log ends elsewhere. After a rejection the batch may be in the log.
+   */
+  append(at: Position, batch: Buffer): Promise<boolean>
+}

@@ -1,0 +1,86 @@
+import { Candidate, type SchemaRequest } from './candidate.ts'
+import { type Content, fingerprintOf } from './content.ts'
+import { CODE, invalidSchema, notPermitted, RegistryError } from './errors.ts'
+import { checkWritable } from './settings.ts'
+import { contextOf, type RegistryState, type Version } from './state.ts'
+import type { Decide, Decision } from './store.ts'
+import { newVersionRecord } from './topic-records.ts'
+import type { Turns } from './turns.ts'
+
+/** Ids and versions are 32-bit numbers in records and in clients. */
+export const MAX_NUMBER = 2 ** 31 - 1
+
+export type Registered = Content & Pick<Version, 'subject' | 'version' | 'id' | 'guid'>
+
+/** Adds a version to a subject, unless the subject has the schema already. */
+export function register(turns: Turns, name: string, request: SchemaRequest): Decide<Registered> {
+  const passed = new Set<string>()
+  return async (state) => {
+    const subject = state.resolve(name)
+    const candidate = await Candidate.of(state, turns, subject, request)
+    const { id, version } = request
+    const known = await candidate.findVersion()
+    if (known && (id ?? known.id) === known.id && (version ?? known.version) === known.version)
+      return { records: [], result: known }
+    checkWritable(state, subject)
+    if (state.modeOf(subject) === 'IMPORT') return imported(state, subject, candidate.content, request)
+    if (id !== undefined)
+      throw notPermitted(`Subject ${subject} is not in import mode, so the registry chooses the id.`)
+    checkReferences(state, candidate.content)
+    const reasons = await candidate.incompatibilities(candidate.predecessors(), passed)
+    if (reasons.length > 0) throw incompatible(state, subject, reasons)
+    const next = nextVersion(state, subject)
+    if (version !== undefined && version !== next)
+      throw invalidSchema(`the next version of subject ${subject} is ${next}, not ${version}`)
+    const same = state.byFingerprint(fingerprintOf(candidate.content), subject)
+    return added(subject, next, same?.id ?? state.highestId + 1, candidate.content, same)
+  }
+}
+
+const nextVersion = (state: RegistryState, subject: string): number =>
+  (state.find(subject, 'latest', true)?.version ?? 0) + 1
+
+function imported(
+  state: RegistryState,
+  subject: string,
+  content: Content,
+  { id, version = nextVersion(state, subject) }: SchemaRequest,
+): Decision<Registered> {
+  if (id === undefined) throw notPermitted(`Subject ${subject} is in import mode, so the request needs an id.`)
+  const fingerprint = fingerprintOf(content)
+  const owner = state.byId(id, subject)
+  const same = owner && contextOf(owner.subject) === contextOf(subject) ? owner : undefined
+  if (same && same.fingerprint !== fingerprint)
+    throw notPermitted(`The id ${id} belongs to another schema: version ${same.version} of subject ${same.subject}.`)
+  const taken = state.find(subject, version, true)
+  if (taken && taken.id !== id) {
+    const code = taken.fingerprint === fingerprint ? CODE.ID_MISMATCH : CODE.NOT_PERMITTED
+    throw new RegistryError(code, `Version ${version} of subject ${subject} exists with the id ${taken.id}.`)
+  }
+  return added(subject, version, id, content, same)
+}
+
+/** @param same a version with this id, whose GUID stays */
+function added(subject: string, version: number, id: number, content: Content, same?: Version): Decision<Registered> {
+  if (Math.max(id, version) > MAX_NUMBER) throw notPermitted(`No id or version is left: they end at ${MAX_NUMBER}.`)
+  const guid = same?.guid ?? fingerprintOf(content)
+  return {
+    records: [newVersionRecord(subject, version, id, guid, content)],
+    result: { subject, version, id, guid, ...content },
+  }
+}
+
+function checkReferences(state: RegistryState, { references }: Content): void {
+  for (const { name, subject, version } of references) {
+    if (state.find(subject, version) === undefined)
+      throw invalidSchema(`the reference ${name} names version ${version} of subject ${subject}, which is deleted`)
+  }
+}
+
+function incompatible(state: RegistryState, subject: string, reasons: readonly string[]): RegistryError {
+  const level = state.settingsOf(subject).compatibilityLevel
+  return new RegistryError(
+    CODE.INCOMPATIBLE,
+    `Schema being registered is incompatible with an earlier schema for subject "${subject}" (${level}): ${reasons.join('; ')}`,
+  )
+}

@@ -1,0 +1,88 @@
+import type { Logger } from '../base/logger.ts'
+import type { System } from '../base/ports.ts'
+import type { Guard, RouteTable } from '../http/routes.ts'
+import type { RegistryConfig } from './config.ts'
+import { RegistryError, schemaNotFound } from './errors.ts'
+import type { SchemasTopic } from './ports.ts'
+import type { SchemaLookup } from './records/lookup.ts'
+import { register } from './registration.ts'
+import { subjectOf } from './rest/requests.ts'
+import { restTable } from './rest/table.ts'
+import { type EarlierSchema, requestOf, type StartSchema } from './schema-files.ts'
+import type { RegistryState, Version } from './state.ts'
+import { Store } from './store.ts'
+import { Turns } from './turns.ts'
+
+export interface RegistryOptions {
+  readonly system: Pick<System, 'clock' | 'timers'>
+  readonly config: RegistryConfig
+  readonly logger: Logger
+  readonly topic: SchemasTopic
+  /** Refuses the requests for which the node is not ready. */
+  readonly guard: Guard
+}
+
+/** The schema registry of one node. */
+export class Registry {
+  readonly table: RouteTable
+  /** For code in this node. Its methods reject with a RegistryError if the topic cannot be read. */
+  readonly lookup: SchemaLookup
+  readonly #store: Store
+  readonly #turns: Turns
+
+  constructor({ system, config, logger, topic, guard }: RegistryOptions) {
+    const turns = new Turns(system)
+    const defaultLevel = config['odradek.schema.registry.compatibility']
+    const store = new Store(system, { topic, turns, logger, defaultLevel })
+    this.#turns = turns
+    this.#store = store
+    this.table = restTable({ store, turns, config, logger, guard })
+    this.lookup = lookupIn(store)
+  }
+
+  /** Reads the topic. @throws RegistryError */
+  load(): Promise<void> {
+    return this.#store.read(() => {})
+  }
+
+  /** Registers schemas in their order. @throws RegistryError that names the file */
+  async registerAll(schemas: readonly StartSchema[]): Promise<void> {
+    const earlier: EarlierSchema[] = []
+    for (const schema of schemas) {
+      try {
+        const decide = register(this.#turns, subjectOf(schema.subject), requestOf(schema, earlier))
+        const { schemaType, version } = await this.#store.write(decide)
+        earlier.push({ ...schema, schemaType, version })
+      } catch (error) {
+        if (error instanceof RegistryError)
+          error.message = `${schema.file ?? `The schema of subject ${schema.subject}`}: ${error.message}`
+        throw error
+      }
+    }
+  }
+
+  close(): void {
+    this.#store.close()
+  }
+}
+
+function lookupIn(store: Store): SchemaLookup {
+  // Only an error tells the store that an outdated copy must not answer.
+  const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
+    store
+      .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))
+      .catch((error: RegistryError) => (error.status === 404 ? undefined : Promise.reject(error)))
+  /** For what does not change once it exists. */
+  const knownOrRead = (find: (state: RegistryState) => Version | undefined) =>
+    (store.known && find(store.known)) ?? read(find)
+  return {
+    byId: (id) => knownOrRead((state) => state.byId(id)),
+    byGuid: (guid) => knownOrRead((state) => state.byGuid(guid)),
+    byVersion: (subject, version) => read((state) => state.find(state.resolve(subject), version, version !== 'latest')),
+    subjectsOf: (schema) =>
+      read((state) => {
+        const found = 'id' in schema ? state.byId(schema.id) : state.byGuid(schema.guid)
+        return found && state.usesOf(found).map(({ subject }) => subject)
+      }),
+  }
+}

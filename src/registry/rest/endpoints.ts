@@ -1,0 +1,230 @@
+import type { Route } from '../../http/routes.ts'
+import { Candidate, parsed } from '../candidate.ts'
+import { type Content, contentJson, type JsonObject, propertyOf } from '../content.ts'
+import { deleteSubject, deleteVersion } from '../deletion.ts'
+import { schemaNotFound, subjectNotFound } from '../errors.ts'
+import { SCHEMA_TYPES } from '../formats/schema.ts'
+import { type Registered, register } from '../registration.ts'
+import { configOf, deleteConfig, deleteMode, modeOf, setConfig, setMode } from '../settings.ts'
+import { contextOf, type RegistryState, type Version } from '../state.ts'
+import type { Decide } from '../store.ts'
+import type { Turns } from '../turns.ts'
+import { flag, modeIn, page, schemaRequestOf, settingsOf, subjectOf, versionOf } from './requests.ts'
+
+export interface Call {
+  readonly path: Readonly<Record<string, string>>
+  readonly query: URLSearchParams
+  readonly body: JsonObject
+  readonly turns: Turns
+}
+
+/** The result is sent as JSON. */
+export type Endpoint = Pick<Route, 'method' | 'path'> & {
+  /** `text`: the result is the body. `list`: the result is a list that may be too large for one step. */
+  readonly form?: 'text' | 'list'
+} & ({ read(state: RegistryState, call: Call): unknown } | { write(call: Call): Decide<unknown> })
+
+const subjectIn = (state: RegistryState, { path }: Call): string => state.resolve(subjectOf(path.subject!))
+
+const versionIn = (state: RegistryState, call: Call): Version =>
+  state.get(subjectIn(state, call), versionOf(call.path.version!), flag(call.query, 'deleted'))
+
+/** Finds a schema by the id or the GUID in the path. */
+function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Version {
+  const found = guid ? state.byGuid(guid) : /^\d+$/.test(id!) && state.byId(Number(id), query.get('subject') ?? '')
+  if (!found) throw schemaNotFound(guid ?? id!)
+  return found
+}
+
+const descriptors = new WeakMap<Content, string>()
+
+/** Applies `format=serialized`, with which Confluent's clients ask for the descriptor of a Protobuf schema. */
+async function formatted(state: RegistryState, version: Version, { query, turns }: Call): Promise<Version> {
+  if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
+  if (!descriptors.has(version)) descriptors.set(version, await turns.run(() => parsed(state, version).serialized()))
+  return { ...version, schema: descriptors.get(version)! }
+}
+
+const versionJson = (found: Registered & { readonly deleted?: boolean }): JsonObject => {
+  const { subject, version, id, guid, deleted } = found
+  return { subject, version, id, guid, ...contentJson(found), ...(deleted && { deleted }) }
+}
+
+const usesIn = (state: RegistryState, call: Call): Version[] =>
+  state.usesOf(schemaIn(state, call), flag(call.query, 'deleted'))
+
+const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)]
+
+function subjectsIn(state: RegistryState, { query }: Call): string[] {
+  // `:*:` means all contexts.
+  const prefix = (query.get('subjectPrefix') ?? '').replace(/^:\*:/, '')
+  const onlyDeleted = flag(query, 'deletedOnly')
+  return state
+    .subjects(onlyDeleted || flag(query, 'deleted'))
+    .filter((subject) => subject.startsWith(prefix) && !(onlyDeleted && state.find(subject, 'latest')))
+}
+
+function versionsIn(state: RegistryState, call: Call): Version[] {
+  const subject = subjectIn(state, call)
+  const onlyDeleted = flag(call.query, 'deletedOnly')
+  const versions = state.versionsOf(subject, onlyDeleted || flag(call.query, 'deleted'))
+  if (versions.length === 0) throw subjectNotFound(subject)
+  return onlyDeleted ? versions.filter(({ deleted }) => deleted) : versions
+}
+
+function allSchemas(state: RegistryState, call: Call): JsonObject[] {
+  const { query } = call
+  const versions = subjectsIn(state, call).flatMap((subject) =>
+    state.versionsOf(subject, flag(query, 'deleted')).slice(flag(query, 'latestOnly') ? -1 : 0),
+  )
+  return page(query, versions).map(versionJson)
+}
+
+const candidateIn = (state: RegistryState, call: Call): Promise<Candidate> =>
+  Candidate.of(state, call.turns, subjectIn(state, call), schemaRequestOf(call.body, call.query))
+
+async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
+  const withDeleted = flag(call.query, 'deleted')
+  const { subject } = state.get(subjectIn(state, call), 'latest', withDeleted)
+  const found = await (await candidateIn(state, call)).findVersion(withDeleted)
+  if (found === undefined) throw schemaNotFound(`of subject '${subject}'`)
+  return versionJson(await formatted(state, found, call))
+}
+
+async function latestWithMetadata(state: RegistryState, call: Call): Promise<JsonObject> {
+  const values = call.query.getAll('value')
+  const fits = (version: Version) =>
+    call.query.getAll('key').every((key, at) => propertyOf(version, key) === values[at])
+  const found = versionsIn(state, call).findLast(fits)
+  if (found === undefined) throw schemaNotFound('with this metadata')
+  return versionJson(await formatted(state, found, call))
+}
+
+/** A subject without versions accepts each valid schema. */
+async function checkCompatibility(state: RegistryState, call: Call): Promise<JsonObject> {
+  const name = call.path.version === undefined ? undefined : versionOf(call.path.version)
+  const subject = subjectIn(state, call)
+  const named = name === 'latest' ? state.versionsOf(subject).slice(-1) : name && [state.get(subject, name)]
+  const candidate = await candidateIn(state, call)
+  const messages = await candidate.incompatibilities(named || candidate.predecessors())
+  return { is_compatible: messages.length === 0, ...(flag(call.query, 'verbose') && { messages }) }
+}
+
+/** Changes the result of a decision. */
+const withResult =
+  <T>(decide: Decide<T>, json: (result: T) => unknown): Decide<unknown> =>
+  async (state) => {
+    const { records, result } = await decide(state)
+    return { records, result: json(result) }
+  }
+
+const SUBJECT = '/subjects/{subject}'
+const VERSION = `${SUBJECT}/versions/{version}`
+
+/** @param suffix of the path: empty for the whole registry */
+function settingsEndpoints(suffix: string): Endpoint[] {
+  const scope = ({ path }: Call) => (path.subject === undefined ? null : subjectOf(path.subject))
+  const orGlobal = ({ query }: Call) => flag(query, 'defaultToGlobal')
+  const asJson = (mode: string) => ({ mode })
+  const config = `/config${suffix}`
+  const mode = `/mode${suffix}`
+  return [
+    { method: 'GET', path: config, read: (state, call) => configOf(state, scope(call), orGlobal(call)) },
+    {
+      method: 'PUT',
+      path: config,
+      write: (call) => {
+        const change = settingsOf(call.body)
+        const { compatibilityLevel: compatibility, ...others } = change
+        return (state) => ({ ...setConfig(state, scope(call), change), result: { compatibility, ...others } })
+      },
+    },
+    { method: 'DELETE', path: config, write: (call) => (state) => deleteConfig(state, scope(call)) },
+    { method: 'GET', path: mode, read: (state, call) => asJson(modeOf(state, scope(call), orGlobal(call))) },
+    {
+      method: 'PUT',
+      path: mode,
+      write: (call) =>
+        withResult((state) => setMode(state, scope(call), modeIn(call.body), flag(call.query, 'force')), asJson),
+    },
+    { method: 'DELETE', path: mode, write: (call) => withResult((state) => deleteMode(state, scope(call)), asJson) },
+  ]
+}
+
+const contentOfSchema = async (state: RegistryState, call: Call) =>
+  contentJson(await formatted(state, schemaIn(state, call), call))
+
+export const ENDPOINTS: readonly Endpoint[] = [
+  { method: 'GET', path: '/schemas/ids/{id}', read: contentOfSchema },
+  { method: 'GET', path: '/schemas/guids/{guid}', read: contentOfSchema },
+  {
+    method: 'GET',
+    path: '/schemas/ids/{id}/schema',
+    form: 'text',
+    read: async (state, call) => (await contentOfSchema(state, call)).schema,
+  },
+  {
+    method: 'GET',
+    path: '/schemas/ids/{id}/versions',
+    read: (state, call) => page(call.query, usesIn(state, call)).map(({ subject, version }) => ({ subject, version })),
+  },
+  {
+    method: 'GET',
+    path: '/schemas/ids/{id}/subjects',
+    read: (state, call) => page(call.query, distinct(usesIn(state, call).map(({ subject }) => subject))),
+  },
+  {
+    method: 'GET',
+    path: '/schemas/guids/{guid}/ids',
+    read: (state, call) => [schemaIn(state, call)].map(({ subject, id }) => ({ context: contextOf(subject), id })),
+  },
+  { method: 'GET', path: '/schemas/types', read: () => SCHEMA_TYPES },
+  { method: 'GET', path: '/schemas', form: 'list', read: allSchemas },
+  { method: 'GET', path: '/subjects', read: (state, call) => page(call.query, subjectsIn(state, call)) },
+  { method: 'POST', path: SUBJECT, read: lookUp },
+  {
+    method: 'DELETE',
+    path: SUBJECT,
+    write: (call) => (state) => deleteSubject(state, subjectIn(state, call), flag(call.query, 'permanent')),
+  },
+  { method: 'GET', path: `${SUBJECT}/metadata`, read: latestWithMetadata },
+  {
+    method: 'GET',
+    path: `${SUBJECT}/versions`,
+    read: (state, call) => page(call.query, versionsIn(state, call)).map(({ version }) => version),
+  },
+  {
+    method: 'POST',
+    path: `${SUBJECT}/versions`,
+    write: ({ turns, path, body, query }) =>
+      withResult(register(turns, subjectOf(path.subject!), schemaRequestOf(body, query)), versionJson),
+  },
+  {
+    method: 'GET',
+    path: VERSION,
+    read: async (state, call) => versionJson(await formatted(state, versionIn(state, call), call)),
+  },
+  {
+    method: 'DELETE',
+    path: VERSION,
+    write: (call) => (state) =>
+      deleteVersion(state, subjectIn(state, call), versionOf(call.path.version!), flag(call.query, 'permanent')),
+  },
+  {
+    method: 'GET',
+    path: `${VERSION}/schema`,
+    form: 'text',
+    read: async (state, call) => (await formatted(state, versionIn(state, call), call)).schema,
+  },
+  {
+    method: 'GET',
+    path: `${VERSION}/referencedby`,
+    read: (state, call) => page(call.query, distinct(state.referrersOf(versionIn(state, call)).map(({ id }) => id))),
+  },
+  { method: 'POST', path: `/compatibility${SUBJECT}/versions`, read: checkCompatibility },
+  { method: 'POST', path: `/compatibility${VERSION}`, read: checkCompatibility },
+  ...settingsEndpoints(''),
+  ...settingsEndpoints('/{subject}'),
+  { method: 'GET', path: '/contexts', read: (state) => distinct(['.', ...state.subjects().map(contextOf)]) },
+  { method: 'GET', path: '/', read: () => ({}) },
+]

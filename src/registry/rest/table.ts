@@ -1,0 +1,97 @@
+import type { Logger } from '../../base/logger.ts'
+import { BodyTooLarge, parseJsonBody } from '../../http/body.ts'
+import { allOf, basicLogin, localHost, sameOrigin } from '../../http/guards.ts'
+import { type Guard, HttpError, type HttpRequest, type Reply, type RouteTable } from '../../http/routes.ts'
+import { isSameSecret } from '../../security/secrets.ts'
+import { parseLogins, type RegistryConfig } from '../config.ts'
+import { CODE, RegistryError } from '../errors.ts'
+import type { Store } from '../store.ts'
+import type { Turns } from '../turns.ts'
+import { type Call, ENDPOINTS, type Endpoint } from './endpoints.ts'
+
+const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json'
+/** Enough for the largest schema, whose quotation marks and line ends a request escapes. */
+const MAX_BODY_BYTES = 2_500_000
+/** Limit for the bodies of all requests that wait for their answer. */
+const MAX_WAITING_BYTES = 32 * 1024 * 1024
+
+export interface RestOptions {
+  readonly store: Store
+  readonly turns: Turns
+  readonly config: RegistryConfig
+  readonly logger: Logger
+  /** Runs after the login. */
+  readonly guard: Guard
+}
+
+/** Returns the REST API that the clients of Confluent's Schema Registry use. */
+export function restTable({ store, turns, config, logger, guard }: RestOptions): RouteTable {
+  let waitingBytes = 0
+  const answer = async (endpoint: Endpoint, request: HttpRequest, path: Call['path']): Promise<Reply> => {
+    const hasBody = endpoint.method === 'POST' || endpoint.method === 'PUT'
+    const bytes = hasBody ? await request.body(MAX_BODY_BYTES) : Buffer.alloc(0)
+    if (waitingBytes + bytes.length > MAX_WAITING_BYTES)
+      throw new RegistryError(CODE.BUSY, 'Too many large requests are waiting: try again.')
+    waitingBytes += bytes.length
+    try {
+      const body = hasBody ? await turns.run(() => parseJsonBody(bytes)) : {}
+      const call = { path, query: request.query, body, turns }
+      const result = await ('write' in endpoint
+        ? store.write(endpoint.write(call))
+        : store.read((state) => turns.run(() => endpoint.read(state, call))))
+      return { type: CONTENT_TYPE, body: await bodyOf(endpoint, result, turns) }
+    } finally {
+      waitingBytes -= bytes.length
+    }
+  }
+  return {
+    routes: ENDPOINTS.map((endpoint) => ({
+      method: endpoint.method,
+      path: endpoint.path,
+      run: (request, path) => answer(endpoint, request, path),
+    })),
+    guard: allOf(sameOrigin, accessOf(config), guard),
+    hasAllPaths: true,
+    ignoresExtraSlashes: true,
+    failure: (error) => failure(error, logger),
+  }
+}
+
+function bodyOf({ form }: Endpoint, result: unknown, turns: Turns): Reply['body'] | Promise<string> {
+  if (form === 'list') return listOf(result as unknown[], turns)
+  return form === 'text' ? (result as string) : turns.run(() => JSON.stringify(result))
+}
+
+async function* listOf(items: readonly unknown[], turns: Turns): AsyncIterable<string> {
+  yield '['
+  for (const [at, item] of items.entries()) yield await turns.run(() => `${at > 0 ? ',' : ''}${JSON.stringify(item)}`)
+  yield ']'
+}
+
+function accessOf(config: RegistryConfig): Guard {
+  const users = config['odradek.schema.registry.users']
+  if (users !== null) {
+    const logins = parseLogins(users)!.map(({ user, password }) => `${user}:${password}`)
+    return basicLogin('Schema registry', ({ user, password }) =>
+      logins.some((login) => isSameSecret(login, `${user}:${password}`)),
+    )
+  }
+  if (config['odradek.schema.registry.unprotected']) return () => {}
+  return localHost(
+    'the host in the URL must be localhost, unless odradek.schema.registry.users or odradek.schema.registry.unprotected is set',
+  )
+}
+
+/** Clients parse each error, also that of an unknown route, with which they find out what a registry supports. */
+function failure(error: Error, logger: Logger): Reply {
+  const reply = (status: number, code: number, message = error.message): Reply => ({
+    status,
+    type: CONTENT_TYPE,
+    body: JSON.stringify({ error_code: code, message }),
+  })
+  if (error instanceof BodyTooLarge) return reply(422, CODE.TOO_LARGE, `Invalid schema: ${error.message}`)
+  if (error instanceof HttpError) return reply(error.status, error.status)
+  if (error instanceof RegistryError) return reply(error.status, error.code)
+  logger.error('a request to the schema registry failed', { error })
+  return reply(500, 500)
+}

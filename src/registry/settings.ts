@@ -1,0 +1,54 @@
+// Configs and modes. The subject null is the whole registry.
+import { CODE, notPermitted, RegistryError } from './errors.ts'
+import type { RegistryState, Settings } from './state.ts'
+import type { Decision } from './store.ts'
+import { configRecord, type Mode, modeRecord } from './topic-records.ts'
+
+const nameOf = (subject: string | null): string => (subject === null ? 'The registry' : `Subject ${subject}`)
+
+/** @throws RegistryError */
+export function checkWritable(state: RegistryState, subject: string | null): void {
+  if (state.modeOf(subject).startsWith('READONLY')) throw notPermitted(`${nameOf(subject)} is in read-only mode.`)
+}
+
+/** Without `orGlobal`, a subject that has no config of its own is an error: clients depend on that. */
+export function configOf(state: RegistryState, subject: string | null, orGlobal = false): Settings {
+  const own = subject === null || orGlobal ? state.settingsOf(subject) : state.configs.get(subject)
+  if (own !== undefined) return own
+  throw new RegistryError(
+    CODE.NO_SUBJECT_CONFIG,
+    `Subject '${subject}' does not have subject-level compatibility configured.`,
+  )
+}
+
+/** Changes the given settings, and keeps the others. */
+export function setConfig(state: RegistryState, subject: string | null, change: Settings): Decision<void> {
+  checkWritable(state, subject)
+  return { records: [configRecord(subject, { ...state.configs.get(subject), ...change })], result: undefined }
+}
+
+/** The result is the former config. */
+export function deleteConfig(state: RegistryState, subject: string | null): Decision<Settings> {
+  checkWritable(state, subject)
+  return { records: [configRecord(subject, null)], result: configOf(state, subject) }
+}
+
+export function modeOf(state: RegistryState, subject: string | null, orGlobal = false): Mode {
+  const own = subject === null || orGlobal ? state.modeOf(subject) : state.modes.get(subject)
+  if (own !== undefined) return own
+  throw new RegistryError(CODE.NO_SUBJECT_MODE, `Subject '${subject}' does not have subject-level mode configured.`)
+}
+
+export function setMode(state: RegistryState, subject: string | null, mode: Mode, isForced: boolean): Decision<Mode> {
+  if (mode === 'IMPORT' && state.modeOf(subject) !== 'IMPORT' && !isForced) {
+    const versions = subject === null ? state.subjects() : state.versionsOf(subject)
+    if (versions.length > 0) throw notPermitted(`${nameOf(subject)} has schemas: set force=true to import others.`)
+  }
+  return { records: [modeRecord(subject, mode)], result: mode }
+}
+
+/** The result is the former mode. */
+export const deleteMode = (state: RegistryState, subject: string | null): Decision<Mode> => ({
+  records: [modeRecord(subject, null)],
+  result: modeOf(state, subject),
+})

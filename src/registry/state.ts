@@ -1,0 +1,199 @@
+import type { CompatibilityLevel } from './config.ts'
+import type { Content, JsonObject } from './content.ts'
+import { CODE, RegistryError, subjectNotFound } from './errors.ts'
+import type { SchemaReference } from './formats/schema.ts'
+import type { Mode } from './topic-records.ts'
+
+export interface Version extends Content {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  readonly guid: string
+  /** Differs from the GUID if another registry has written the record. */
+  readonly fingerprint: string
+  /** Soft-deleted. */
+  deleted: boolean
+  /** The value of the record, with the fields that only other registries know. */
+  readonly stored: JsonObject
+}
+
+/** The config of a subject or of the registry. */
+export interface Settings {
+  readonly compatibilityLevel?: CompatibilityLevel
+  readonly normalize?: boolean
+  /** Another subject, which answers for this subject. */
+  readonly alias?: string
+  /** A property of the metadata. Only versions with the same value of it are compared. */
+  readonly compatibilityGroup?: string
+  readonly defaultMetadata?: JsonObject
+  readonly overrideMetadata?: JsonObject
+  readonly defaultRuleSet?: JsonObject
+  readonly overrideRuleSet?: JsonObject
+}
+
+export type VersionName = number | 'latest'
+
+/** Sets of versions, by a key. */
+class Index<Key> {
+  readonly #sets = new Map<Key, Set<Version>>()
+
+  add(key: Key, version: Version): void {
+    this.#sets.set(key, (this.#sets.get(key) ?? new Set<Version>()).add(version))
+  }
+
+  delete(key: Key, version: Version): void {
+    const set = this.#sets.get(key)
+    if (set?.delete(version) && set.size === 0) this.#sets.delete(key)
+  }
+
+  all(key: Key): Version[] {
+    return [...(this.#sets.get(key) ?? [])]
+  }
+
+  find(key: Key, fits: (version: Version) => boolean = () => true): Version | undefined {
+    for (const version of this.#sets.get(key) ?? []) if (fits(version)) return version
+    return undefined
+  }
+}
+
+/** Returns the context of a subject such as `:.context:name`. In other registries each context has its own ids. */
+export const contextOf = (subject: string): string => /^:(\.[^:]*):/.exec(subject)?.[1] ?? '.'
+
+const inContextOf = (subject: string) => (version: Version) => contextOf(version.subject) === contextOf(subject)
+
+const placeOf = ({ subject, version }: Omit<SchemaReference, 'name'>): string => `${version} ${subject}`
+
+/** What the records of `_schemas` say. Only their replay changes it. */
+export class RegistryState {
+  /** By subject; null for the whole registry. */
+  readonly configs = new Map<string | null, Settings>()
+  readonly modes = new Map<string | null, Mode>()
+  /** The versions of each subject in ascending order, also the soft-deleted versions. No list is empty. */
+  readonly #subjects = new Map<string, Version[]>()
+  readonly #ids = new Index<number>()
+  readonly #guids = new Index<string>()
+  readonly #fingerprints = new Index<string>()
+  readonly #referrers = new Index<string>()
+  readonly #defaultLevel: CompatibilityLevel
+  #highestId = 0
+
+  constructor(defaultLevel: CompatibilityLevel) {
+    this.#defaultLevel = defaultLevel
+  }
+
+  /** Also counts the ids of deleted schemas. */
+  get highestId(): number {
+    return this.#highestId
+  }
+
+  noteId(id: number): void {
+    this.#highestId = Math.max(this.#highestId, id)
+  }
+
+  put(version: Version): void {
+    const versions = this.#subjects.get(version.subject) ?? []
+    this.#subjects.set(version.subject, versions)
+    const at = positionOf(versions, version.version)
+    const replaced = versions[at]?.version === version.version ? versions[at] : undefined
+    if (replaced) this.#index('delete', replaced)
+    versions.splice(at, replaced ? 1 : 0, version)
+    this.#index('add', version)
+    this.noteId(version.id)
+  }
+
+  remove(subject: string, number: number): void {
+    const versions = this.#subjects.get(subject) ?? []
+    const at = positionOf(versions, number)
+    if (versions[at]?.version !== number) return
+    this.#index('delete', versions.splice(at, 1)[0]!)
+    if (versions.length === 0) this.#subjects.delete(subject)
+  }
+
+  softDelete(subject: string, upTo: number): void {
+    for (const version of this.#subjects.get(subject) ?? []) version.deleted ||= version.version <= upTo
+  }
+
+  #index(change: 'add' | 'delete', version: Version): void {
+    this.#ids[change](version.id, version)
+    this.#guids[change](version.guid, version)
+    this.#fingerprints[change](version.fingerprint, version)
+    for (const reference of version.references) this.#referrers[change](placeOf(reference), version)
+  }
+
+  /** In the order of the alphabet. */
+  subjects(withDeleted = false): string[] {
+    return [...this.#subjects.keys()].filter((subject) => this.find(subject, 'latest', withDeleted)).sort()
+  }
+
+  versionsOf(subject: string, withDeleted = false): Version[] {
+    return (this.#subjects.get(subject) ?? []).filter(({ deleted }) => withDeleted || !deleted)
+  }
+
+  find(subject: string, name: VersionName, withDeleted = false): Version | undefined {
+    const versions = this.#subjects.get(subject) ?? []
+    if (name === 'latest') return versions.findLast(({ deleted }) => withDeleted || !deleted)
+    const found = versions[positionOf(versions, name)]
+    return found?.version === name && (withDeleted || !found.deleted) ? found : undefined
+  }
+
+  /** @throws RegistryError that says whether the subject or only the version is missing */
+  get(subject: string, name: VersionName, withDeleted = false): Version {
+    const found = this.find(subject, name, withDeleted)
+    if (found !== undefined) return found
+    if (this.find(subject, 'latest', withDeleted) === undefined) throw subjectNotFound(subject)
+    throw new RegistryError(CODE.VERSION_NOT_FOUND, `Version ${name} not found.`)
+  }
+
+  /** Prefers the context of `subject`. */
+  byId(id: number, subject = ''): Version | undefined {
+    return this.#ids.find(id, inContextOf(subject)) ?? this.#ids.find(id)
+  }
+
+  byGuid(guid: string): Version | undefined {
+    return this.#guids.find(guid.toLowerCase())
+  }
+
+  /** Returns any version with this content in the context of `subject`. */
+  byFingerprint(fingerprint: string, subject: string): Version | undefined {
+    return this.#fingerprints.find(fingerprint, inContextOf(subject))
+  }
+
+  /** Returns the versions of all subjects that have the id of this version. */
+  usesOf({ id, subject }: Version, withDeleted = false): Version[] {
+    return this.#ids
+      .all(id)
+      .filter(inContextOf(subject))
+      .filter(({ deleted }) => withDeleted || !deleted)
+  }
+
+  referrersOf(version: Version, withDeleted = false): Version[] {
+    return this.#referrers.all(placeOf(version)).filter(({ deleted }) => withDeleted || !deleted)
+  }
+
+  /** Returns the settings in effect. */
+  settingsOf(subject: string | null): Settings & { readonly compatibilityLevel: CompatibilityLevel } {
+    return { compatibilityLevel: this.#defaultLevel, ...this.configs.get(null), ...this.configs.get(subject) }
+  }
+
+  /** Returns the mode in effect. */
+  modeOf(subject: string | null): Mode {
+    const global = this.modes.get(null) ?? 'READWRITE'
+    return global === 'READONLY_OVERRIDE' ? global : (this.modes.get(subject) ?? global)
+  }
+
+  /** Follows the alias of a subject. */
+  resolve(subject: string): string {
+    return this.configs.get(subject)?.alias || subject
+  }
+}
+
+/** Returns the position of the first version with at least this number. */
+function positionOf(versions: readonly Version[], number: number): number {
+  let low = 0
+  for (let high = versions.length; low < high; ) {
+    const middle = (low + high) >>> 1
+    if (versions[middle]!.version < number) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -1,0 +1,192 @@
+import { BatchView } from '../../protocol/records/batch.ts'
+import { buildBatch } from '../../protocol/records/build.ts'
+import type { System } from '../base/ports.ts'
+import { CODE, RegistryError } from './errors.ts'
+import { SCHEMAS_TOPIC } from './ports.ts'
+import type { RegistryState } from './state.ts'
+import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
+import type { TopicRecord } from './topic-records.ts'
+import { pause } from './turns.ts'
+
+/** Longer than the time after which the controller replaces a broker that has stopped to answer. */
+const GIVE_UP_MS = 15_000
+/** How long a read waits for the leader before it tries the copy of this node. */
+const STALE_AFTER_MS = 2000
+const RETRY_MS = 20
+/** After so many writes a node leaves the log to the other nodes, for the time of some writes. */
+const WRITES_A_TURN = 16
+const WRITES_A_BREAK = 3
+
+export interface Decision<T> {
+  /** Written in one batch, so all or none. */
+  readonly records: readonly TopicRecord[]
+  readonly result: T
+}
+
+export type Decide<T> = (state: RegistryState) => Decision<T> | Promise<Decision<T>>
+
+/** One change, with its attempts to be written. */
+interface Write<T> {
+  readonly decide: Decide<T>
+  readonly deadlineMs: number
+  /** Results of the batches that were sent and not answered, by `nameOf`. */
+  readonly unanswered: Map<string, T>
+  /** Set when an unanswered batch is found in the log. */
+  found?: { readonly result: T }
+  /** Why the last attempt has failed. */
+  problem: string
+}
+
+const nameOf = (offset: number, { crc }: BatchView): string => `${offset} ${crc}`
+
+/**
+ * Reads and changes the state of the registry, on any node.
+ *
+ * A node decides a change on its copy of the topic. The leader of the partition appends the records only if its log
+ * still ends where that copy ended; otherwise the node reads on and decides again. So each change is decided on all
+ * earlier changes, and no id is given twice (ADR 16).
+ */
+export class Store {
+  readonly #system: Pick<System, 'clock' | 'timers'>
+  readonly #topic: TopicCopyOptions['topic']
+  readonly #copy: TopicCopy
+  #lastWrite: Promise<unknown> = Promise.resolve()
+  #writes = 0
+  #isClosed = false
+
+  constructor(system: Pick<System, 'clock' | 'timers'>, options: TopicCopyOptions) {
+    this.#system = system
+    this.#topic = options.topic
+    this.#copy = new TopicCopy(options)
+  }
+
+  /** The state as this node has last read it; undefined if that was not of the present topic. */
+  get known(): RegistryState | undefined {
+    return this.#copy.isLoaded ? this.#copy.last.state : undefined
+  }
+
+  /**
+   * Looks at a state with all changes that any node has acknowledged. While the leader does not answer, it looks at the
+   * copy of this node, but does not trust the copy that something is missing.
+   * @throws RegistryError
+   */
+  async read<T>(look: (state: RegistryState) => T | Promise<T>): Promise<T> {
+    const copy = this.#copy
+    if (copy.isCurrent) return look(copy.last.state)
+    const problem = await this.#updateWithin(copy.isLoaded ? STALE_AFTER_MS : GIVE_UP_MS)
+    if (problem === undefined) return look(copy.last.state)
+    const unavailable = new RegistryError(CODE.NO_LEADER, `The topic ${SCHEMAS_TOPIC} cannot be read: ${problem}.`)
+    if (!copy.isLoaded) throw unavailable
+    try {
+      return await look(copy.last.state)
+    } catch (error) {
+      throw error instanceof RegistryError && error.status === 404 ? unavailable : error
+    }
+  }
+
+  /** Resolves when the records of the decision are committed. `decide` may run several times. @throws RegistryError */
+  write<T>(decide: Decide<T>): Promise<T> {
+    const deadlineMs = this.#system.clock.monotonicMs() + GIVE_UP_MS
+    const write: Write<T> = { decide, deadlineMs, unanswered: new Map(), problem: 'earlier changes took too long' }
+    const written = this.#lastWrite.then(() => this.#write(write))
+    this.#lastWrite = written.catch(() => {})
+    return written
+  }
+
+  /** Ends the repetitions of reads and writes. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #hasTime(deadlineMs: number): boolean {
+    return !this.#isClosed && this.#system.clock.monotonicMs() < deadlineMs
+  }
+
+  /** Returns undefined when the copy is up to date, or the reason why it is not. */
+  #updateWithin(ms: number): Promise<string | undefined> {
+    const { clock, timers } = this.#system
+    const deadlineMs = clock.monotonicMs() + ms
+    let problem = 'its leader has not answered in time'
+    return new Promise((resolve) => {
+      const timer = timers.after(ms, () => resolve(problem))
+      const end = (outcome?: string) => {
+        timer.cancel()
+        resolve(outcome)
+      }
+      const attempt = () => {
+        if (!this.#hasTime(deadlineMs)) return end(problem)
+        this.#copy.update().then(
+          () => end(),
+          (error: Error) => {
+            problem = error.message
+            timers.after(RETRY_MS, attempt)
+          },
+        )
+      }
+      attempt()
+    })
+  }
+
+  async #write<T>(write: Write<T>): Promise<T> {
+    this.#copy.onBatch = (batch) => {
+      const name = write.unanswered.size > 0 ? nameOf(batch.baseOffset, batch) : ''
+      if (write.unanswered.has(name)) write.found = { result: write.unanswered.get(name)! }
+    }
+    try {
+      while (this.#hasTime(write.deadlineMs)) {
+        const done = await this.#attempt(write)
+        if (done !== undefined) return done.result
+      }
+    } finally {
+      this.#copy.onBatch = undefined
+    }
+    const outcome = write.unanswered.size > 0 ? 'may or may not be stored' : 'is not stored'
+    throw new RegistryError(CODE.TIMEOUT, `The change ${outcome} in the topic ${SCHEMAS_TOPIC}: ${write.problem}.`)
+  }
+
+  /** Returns undefined if another attempt is needed. */
+  async #attempt<T>(write: Write<T>): Promise<{ readonly result: T } | undefined> {
+    const { clock, timers } = this.#system
+    if (!(await this.#orPause(write, () => this.#copy.update().then(() => true)))) return undefined
+    if (write.found) return write.found
+    const { topicId, offset, state } = this.#copy.last
+    const decision = await write.decide(state)
+    if (decision.records.length === 0) return decision
+    if (!(await this.#orPause(write, () => this.#topic.prepare().then(() => true)))) return undefined
+    if (topicId === undefined) return undefined
+    const batch = this.#batchOf(decision.records)
+    const name = nameOf(offset, BatchView.at(batch))
+    const startMs = clock.monotonicMs()
+    const isAppended = await this.#orPause(write, () => this.#topic.append({ topicId, offset }, batch))
+    if (isAppended === undefined) write.unanswered.set(name, decision.result)
+    if (isAppended === false) {
+      write.problem = 'other writers were faster, or earlier records are not replicated yet'
+      await pause(timers, 1)
+    }
+    if (!isAppended) return undefined
+    // The node of the leader is closest to the log, and would win each race as long as it has requests.
+    if (this.#topic.isShared && ++this.#writes % WRITES_A_TURN === 0)
+      await pause(timers, Math.ceil(WRITES_A_BREAK * Math.min(clock.monotonicMs() - startMs + 1, 100)))
+    return decision
+  }
+
+  /** Runs a step that needs the leader. After a failure that may pass, it pauses and returns undefined. */
+  async #orPause<T>(write: Write<unknown>, step: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await step()
+    } catch (error) {
+      if (error instanceof RegistryError) throw error
+      write.problem = (error as Error).message
+      await pause(this.#system.timers, RETRY_MS)
+      return undefined
+    }
+  }
+
+  #batchOf(records: readonly TopicRecord[]): Buffer {
+    const timestamp = this.#system.clock.wallMs()
+    const bytesOf = (json: object) => Buffer.from(JSON.stringify(json))
+    return buildBatch({
+      records: records.map(({ key, value }) => ({ timestamp, key: bytesOf(key), value: value && bytesOf(value) })),
+    })
+  }
+}

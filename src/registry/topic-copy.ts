@@ -1,0 +1,131 @@
+import { type BatchView, batches } from '../../protocol/records/batch.ts'
+import { readRecords } from '../../protocol/records/record.ts'
+import type { Logger } from '../base/logger.ts'
+import type { CompatibilityLevel } from './config.ts'
+import { SCHEMAS_TOPIC, type SchemasTopic } from './ports.ts'
+import { RegistryState } from './state.ts'
+import { replay } from './topic-records.ts'
+import type { Turns } from './turns.ts'
+
+export interface TopicCopyOptions {
+  readonly topic: SchemasTopic
+  readonly turns: Turns
+  readonly logger: Logger
+  readonly defaultLevel: CompatibilityLevel
+}
+
+/** The state up to an offset of one log. */
+interface Copy {
+  /** Undefined without a topic. */
+  readonly topicId: string | undefined
+  readonly state: RegistryState
+  offset: number
+  lastEpoch: number
+}
+
+/** The state of the registry in the memory of this node. It reads new records when a request needs them. */
+export class TopicCopy {
+  /** Called for each batch, when its records are in the state. */
+  onBatch: ((batch: BatchView) => void) | undefined
+  readonly #options: TopicCopyOptions
+  #copy: Copy
+  #running: Promise<unknown> = Promise.resolve()
+  /** The update that begins after the running update. */
+  #next: Promise<void> | undefined
+
+  constructor(options: TopicCopyOptions) {
+    this.#options = options
+    this.#copy = this.#empty(undefined)
+  }
+
+  get last(): Readonly<Copy> {
+    return this.#copy
+  }
+
+  /** Whether the copy is of the present topic; it may lack the newest records. */
+  get isLoaded(): boolean {
+    return this.#copy.topicId === this.#options.topic.id
+  }
+
+  /** Whether this node knows without a request that the copy has all committed records. */
+  get isCurrent(): boolean {
+    const { topicId, offset } = this.#copy
+    return this.isLoaded && (topicId === undefined || offset === this.#options.topic.knownEnd)
+  }
+
+  /** Reads all records that were committed before this call. Calls at the same time share their requests. */
+  update(): Promise<void> {
+    if (this.isCurrent) return Promise.resolve()
+    if (this.#next === undefined) {
+      this.#next = this.#running.then(() => {
+        this.#next = undefined
+        return this.#update()
+      })
+      this.#running = this.#next.catch(() => {})
+    }
+    return this.#next
+  }
+
+  async #update(): Promise<void> {
+    const { topic } = this.#options
+    const topicId = topic.id
+    if (topicId === undefined) {
+      this.#copy = this.#empty(undefined)
+      return
+    }
+    const end = await topic.end()
+    if (this.#copy.topicId !== topicId || !(await this.#read(this.#copy, end, true))) {
+      const copy = { ...this.#empty(topicId), offset: await topic.start() }
+      if (!(await this.#read(copy, end, false))) throw new Error('the log has changed while it was read')
+      this.#copy = copy
+    }
+    if (end === undefined) throw new Error('its new leader does not know yet which records are committed')
+  }
+
+  /**
+   * Returns false if the copy cannot be continued.
+   * @param end undefined: as far as the leader serves records
+   * @param refusesGaps compaction may have removed a tombstone from a gap, for a key that the copy still has
+   */
+  async #read(copy: Copy, end: number | undefined, refusesGaps: boolean): Promise<boolean> {
+    if (end !== undefined && copy.offset > end) return false
+    while (end === undefined || copy.offset < end) {
+      const { offset } = copy
+      if (!(await this.#readOnce(copy, refusesGaps))) return false
+      if (copy.offset > offset) continue
+      if (end === undefined) break
+      throw new Error(`its leader has no records from offset ${offset} on`)
+    }
+    return true
+  }
+
+  async #readOnce(copy: Copy, refusesGaps: boolean): Promise<boolean> {
+    const { topic, turns } = this.#options
+    const bytes = await topic.read({ topicId: copy.topicId!, offset: copy.offset }, refusesGaps ? copy.lastEpoch : -1)
+    if (bytes === undefined) return false
+    for (const batch of batches(bytes)) {
+      const isWhole = batch.baseOffset === copy.offset && batch.recordCount === batch.nextOffset - copy.offset
+      if (refusesGaps && !isWhole) return false
+      await turns.run(() => this.#replay(copy, batch))
+    }
+    return true
+  }
+
+  #replay(copy: Copy, batch: BatchView): void {
+    for (const { offset, key, value } of batch.isControl ? [] : readRecords(batch)) {
+      try {
+        if (offset >= copy.offset) replay(copy.state, key, value)
+      } catch (error) {
+        const reason = (error as Error).message
+        this.#options.logger.warn(`the schema registry skips a damaged record of ${SCHEMAS_TOPIC}`, { offset, reason })
+      }
+    }
+    copy.offset = batch.nextOffset
+    copy.lastEpoch = batch.partitionLeaderEpoch
+    this.onBatch?.(batch)
+  }
+
+  #empty(topicId: string | undefined): Copy {
+    return { topicId, state: new RegistryState(this.#options.defaultLevel), offset: 0, lastEpoch: -1 }
+  }
+}

@@ -1,0 +1,102 @@
+import t from 'tap'
+import { BatchView } from '../../protocol/records/batch.ts'
+import { silentLogger } from '../../src/base/logger.ts'
+import type { Timers } from '../../src/base/time.ts'
+import { deleteSubject } from '../../src/registry/deletion.ts'
+import type { Position, SchemasTopic } from '../../src/registry/ports.ts'
+import { register } from '../../src/registry/registration.ts'
+import { Store } from '../../src/registry/store.ts'
+import { Turns } from '../../src/registry/turns.ts'
+
+class MemoryTopic implements SchemasTopic {
+  readonly id = 'topic'
+  readonly knownEnd = undefined
+  readonly isShared = true
+  batches: Buffer[] = []
+  isDown = false
+  losesAnswer = false
+  #end = 0
+
+  async prepare() {}
+  start = async () => 0
+  end = async () => (this.isDown ? Promise.reject(new Error('it has no leader')) : this.#end)
+  read = async ({ offset }: Position) =>
+    Buffer.concat(this.batches.filter((it) => BatchView.at(it).lastOffset >= offset))
+
+  async append({ offset }: Position, batch: Buffer) {
+    if (offset !== this.#end) return false
+    BatchView.at(batch).setBaseOffset(offset)
+    this.#end = BatchView.at(batch).nextOffset
+    this.batches.push(batch)
+    if (this.losesAnswer) throw new Error('the connection was closed')
+    return true
+  }
+}
+
+/** Returns the registry of a node, for which each wait is over at the next turn of the event loop. */
+function nodeOf(topic: MemoryTopic) {
+  let nowMs = 0
+  const after: Timers['after'] = (ms, task) => {
+    const immediate = setImmediate(() => {
+      nowMs += ms
+      task()
+    })
+    return { cancel: () => clearImmediate(immediate) }
+  }
+  const system = { clock: { wallMs: () => nowMs, monotonicMs: () => nowMs }, timers: { after, soon: setImmediate } }
+  const turns = new Turns(system)
+  const store = new Store(system, { topic, turns, logger: silentLogger, defaultLevel: 'NONE' })
+  return {
+    store,
+    add: (subject: string, size: number) =>
+      store.write(register(turns, subject, { schema: `{"type":"fixed","name":"F","size":${size}}` })),
+    remove: (subject: string, isPermanent: boolean) =>
+      store.write((state) => deleteSubject(state, subject, isPermanent)),
+    subjects: () => store.read((state) => state.subjects(true)),
+  }
+}
+
+t.test('nodes that write at the same time give each id and each version once', async (t) => {
+  const topic = new MemoryTopic()
+  const nodes = [nodeOf(topic), nodeOf(topic), nodeOf(topic)]
+  const added = await Promise.all(Array.from({ length: 60 }, (_, at) => nodes[at % 3]!.add('a', at + 1)))
+  const all = Array.from({ length: 60 }, (_, at) => at + 1)
+  for (const field of ['id', 'version'] as const) t.same(new Set(added.map((it) => it[field])), new Set(all), field)
+})
+
+t.test('a change whose answer was lost is found in the log, and is not decided again', async (t) => {
+  const topic = new MemoryTopic()
+  const node = nodeOf(topic)
+  await node.add('a', 1)
+  topic.losesAnswer = true
+  t.same(await node.remove('a', false), [1])
+  t.equal(topic.batches.length, 2)
+})
+
+t.test('a node that has missed a tombstone reads the topic anew, and gives no id again', async (t) => {
+  const topic = new MemoryTopic()
+  const [idle, busy] = [nodeOf(topic), nodeOf(topic)]
+  await busy.add('a', 1)
+  t.same(await idle.subjects(), ['a'])
+  await busy.remove('a', false)
+  await busy.remove('a', true)
+  await busy.add('b', 2)
+  topic.batches = topic.batches.slice(-1)
+  t.same(await idle.subjects(), ['b'])
+  t.equal((await idle.add('c', 3)).id, 3)
+})
+
+t.test('without a leader a node serves what it knows, but reports nothing as missing', async (t) => {
+  const topic = new MemoryTopic()
+  const node = nodeOf(topic)
+  await node.add('a', 1)
+  await node.subjects()
+  topic.isDown = true
+  t.equal((await node.store.read((state) => state.get('a', 1))).id, 1)
+  await t.rejects(
+    node.store.read((state) => state.get('b', 1)),
+    { code: 50004 },
+  )
+  await t.rejects(nodeOf(topic).subjects(), { code: 50004 })
+  await t.rejects(node.add('b', 2), { code: 50002, message: /is not stored .*: it has no leader/ })
+})
