@@ -1,6 +1,10 @@
 // `npm run docs` generates the reference pages in docs/ from the code. With --check it fails if one is out of date.
-import { readFileSync, writeFileSync } from 'node:fs'
+// `--sent FOLDER` renews which suite has sent which version: the folder has a file for each suite, to which its brokers
+// have written because the variable ODRADEK_SENT_VERSIONS named it.
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
 import { API_TABLE } from '../dist/protocol/api/index.js'
 import { Dispatcher } from '../dist/src/api/dispatcher.js'
 import { topicConfig } from '../dist/src/log/topic-config.js'
@@ -9,6 +13,10 @@ import { brokerConfig } from '../dist/src/node/config/config.js'
 
 const brokerKeys = { ...brokerConfig, ...acceptedKeys() }
 const GENERATED = '<!-- Written by npm run docs. -->'
+const SERVED_APIS = 'docs/served-apis.md'
+const { check, sent } = parseArgs({ options: { check: { type: 'boolean' }, sent: { type: 'string' } } }).values
+
+const pathOf = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url))
 
 function table(header, rows) {
   const line = (cells) => `| ${cells.join(' | ')} |`
@@ -61,42 +69,69 @@ ${keyTable(topicConfig, false)}
 ${keyTable(topicConfig, true)}
 `
 
+/** Returns `0-3, 7` for the versions 0, 1, 2, 3 and 7. */
+function inRanges(versions) {
+  const starts = versions.filter((version) => !versions.includes(version - 1))
+  const ends = versions.filter((version) => !versions.includes(version + 1))
+  return starts.map((start, index) => (start === ends[index] ? start : `${start}-${ends[index]}`)).join(', ')
+}
+
+/** Returns a function that says which suites have sent which versions of an API: by `--sent`, or as the page has it. */
+function senders() {
+  if (sent === undefined) {
+    const rows = readFileSync(pathOf(SERVED_APIS), 'utf8').matchAll(/^\| \w+ \| (\d+) \|[^|]*\|[^|]*\| (.*) \|$/gm)
+    const cells = new Map([...rows].map(([, key, cell]) => [Number(key), cell]))
+    return ({ key }) => cells.get(key) ?? ''
+  }
+  const suites = readdirSync(sent)
+    .sort()
+    .map((file) => [file.replace(/^compat-/, ''), new Set(readFileSync(join(sent, file), 'utf8').split('\n'))])
+  return ({ key, name }, offered) => {
+    const unsent = offered.filter((version) => !suites.some(([, lines]) => lines.has(`${key} ${version}`)))
+    if (unsent.length > 0) fail(`no suite has sent ${name} in version ${inRanges(unsent)}`)
+    const byVersions = new Map()
+    for (const [suite, lines] of suites) {
+      const versions = inRanges(offered.filter((version) => lines.has(`${key} ${version}`)))
+      if (versions !== '') byVersions.set(versions, [...(byVersions.get(versions) ?? []), suite])
+    }
+    return [...byVersions].map(([versions, names]) => `**${versions}** ${names.join(', ')}`).join('<br>')
+  }
+}
+
 function servedApis() {
   const served = ['broker', 'controller'].map(
     (kind) => new Map(new Dispatcher({}, kind).served.map((api) => [api.apiKey, api])),
   )
-  const versions = ({ minVersion, maxVersion } = {}) =>
-    minVersion === maxVersion ? (minVersion ?? '') : `${minVersion} to ${maxVersion}`
-  const isServed = ({ key }) => served.some((apis) => apis.has(key))
-  const rows = API_TABLE.filter(isServed).map(({ key, name }) => [
-    name,
-    key,
-    ...served.map((apis) => versions(apis.get(key))),
-  ])
+  const listOf = ({ minVersion = 0, maxVersion = -1 } = {}) =>
+    Array.from({ length: maxVersion - minVersion + 1 }, (_, index) => minVersion + index)
+  const sendersOf = senders()
+  const rows = API_TABLE.flatMap((api) => {
+    const lists = served.map((apis) => listOf(apis.get(api.key)))
+    const offered = [...new Set(lists.flat())].sort((one, other) => one - other)
+    return offered.length === 0 ? [] : [[api.name, api.key, ...lists.map(inRanges), sendersOf(api, offered)]]
+  })
   return `# Served APIs
 
 ${GENERATED}
 
-Versions that clients find in the answer to ApiVersions, on the listeners of brokers and of controllers.
+Versions that clients find in the answer to ApiVersions, on the listeners of brokers and of controllers. The two APIs of
+telemetry are listed only while a [subscription](metrics.md#metrics-of-clients) exists.
 
-${table(['API', 'Key', 'Broker', 'Controller'], rows)}
+The last column says which steps of \`.ci/run\` have sent which versions in one run: the tests, the simulator, the soak
+tests and the [suites with real clients](../compat/README.md). Requests between the nodes of a suite count too. Among the
+tests, \`test/api/offered.test.ts\` sends every version.
 
-
-## Not served
-
-${API_TABLE.filter((api) => !isServed(api))
-  .map(({ key, name }) => `${name} (${key})`)
-  .join(', ')}.
+${table(['API', 'Key', 'Broker', 'Controller', 'Versions, and who has sent them'], rows)}
 `
 }
 
-const pages = { 'docs/configuration-reference.md': configurationReference(), 'docs/served-apis.md': servedApis() }
+function fail(message) {
+  process.stderr.write(`${message}\n`)
+  process.exitCode = 1
+}
+
+const pages = { 'docs/configuration-reference.md': configurationReference(), [SERVED_APIS]: servedApis() }
 for (const [name, text] of Object.entries(pages)) {
-  const path = fileURLToPath(new URL(`../${name}`, import.meta.url))
-  if (!process.argv.includes('--check')) {
-    writeFileSync(path, text)
-  } else if (readFileSync(path, 'utf8') !== text) {
-    process.stderr.write(`${name} is out of date: run npm run docs\n`)
-    process.exitCode = 1
-  }
+  if (!check) writeFileSync(pathOf(name), text)
+  else if (readFileSync(pathOf(name), 'utf8') !== text) fail(`${name} is out of date: run npm run docs`)
 }

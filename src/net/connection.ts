@@ -36,6 +36,8 @@ export interface ConnectionOptions {
   /** Memory for large requests. */
   slabs?: SlabPool | undefined
   dispatch: Dispatch
+  /** Called for each request, also for those that the authenticator handles. */
+  onRequest?: ((header: IncomingRequest['header']) => void) | undefined
   /** Set on listeners with SASL. */
   authenticator?: Authenticator | undefined
   /** Returns whether the next request can start before this one has its response. */
@@ -264,6 +266,7 @@ export class Connection implements ClientConnection {
     const reusable = this.#options.reusesRequestBuffer(apiKey) ? request.body.buffer : undefined
     const { authenticator, dispatch } = this.#options
     this.clientId = request.header.clientId
+    this.#options.onRequest?.(request.header)
     this.#run({ frameBytes: request.frame.length, pipelined, reusable, reply: undefined }, () =>
       authenticator === undefined ? dispatch(request) : authenticator.request(request, dispatch),
     )

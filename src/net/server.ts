@@ -16,7 +16,7 @@ import type { Timer } from '../base/time.ts'
 import { type AcceptRates, AcceptThrottle } from './accept-throttle.ts'
 import { RequestBudget, UnsentBytes } from './budget.ts'
 import { type NetConfig, parseOverrides } from './config.ts'
-import { Connection } from './connection.ts'
+import { Connection, type ConnectionOptions } from './connection.ts'
 import { formatHostPort, isWildcard, type ListenerSpec, type SecurityProtocol, usesSasl, usesTls } from './listener.ts'
 
 /** Attempts to find a port that is free on both loopback addresses. */
@@ -49,6 +49,7 @@ export interface NetServerOptions {
   /** Principal of clients on listeners without authentication. */
   principal: Readonly<DefaultPrincipalData>
   dispatch: Dispatch
+  onRequest?: ConnectionOptions['onRequest']
   /** Creates the authenticator of a connection; undefined for listeners without SASL. */
   authenticator?(listener: string): Authenticator | undefined
   /** Returns undefined for listeners without TLS. */
@@ -299,6 +300,7 @@ export class NetServer {
       unsent: this.#unsent,
       slabs,
       dispatch,
+      onRequest: this.#options.onRequest,
       authenticator: authenticator?.(listener),
       pipelined,
       reusesRequestBuffer: reusesRequestBuffer ?? (() => false),

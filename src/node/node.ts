@@ -25,6 +25,7 @@ import { createComponents, type NodeComponents } from './node-components.ts'
 import { quorumPeers } from './quorum-peers.ts'
 import type { NodeRegistry } from './registry/node-registry.ts'
 import { type NodeSasl, nodeSasl, saslServer } from './sasl.ts'
+import { noteVersion } from './sent-versions.ts'
 import { metadataDirOf, SeparateMetadataDir } from './storage/data-dirs.ts'
 import type { NodeTls } from './tls.ts'
 
@@ -165,6 +166,7 @@ export class Node {
       hostName: hostname(),
       principal: ANONYMOUS,
       dispatch: (request) => this.#controllerDispatch!(request),
+      onRequest: noteVersion,
       authenticator: (listener) => this.#saslServer?.authenticator(listener),
       tls: (listener) => this.#tls?.listener(listener),
       pipelined: () => false,

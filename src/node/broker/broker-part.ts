@@ -25,6 +25,7 @@ import type { ControllerClient } from '../controller-client.ts'
 import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
+import { noteVersion } from '../sent-versions.ts'
 import { BrokerClient } from './broker-client.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { brokerLinks } from './broker-links.ts'
@@ -358,6 +359,7 @@ export class BrokerPart {
       hostName: hostname(),
       principal: ANONYMOUS,
       dispatch: isMeasured ? measurements.requests.measured(dispatch) : dispatch,
+      onRequest: noteVersion,
       authenticator: (listener) => saslServer?.authenticator(listener),
       tls: (listener) => this.#resources.tls?.listener(listener),
       pipelined: api.pipelined,
