@@ -45,3 +45,12 @@ export const ConsumerGroupHeartbeatResponse = message(
   },
 )
 export type ConsumerGroupHeartbeatResponse = typeof ConsumerGroupHeartbeatResponse.T
+
+/** Returns the response to a heartbeat that has failed. ShareGroupHeartbeat has the same fields. */
+export const failedHeartbeat = (errorCode: number, errorMessage: string | null = null) => ({
+  throttleTimeMs: 0,
+  errorCode,
+  errorMessage,
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+})

@@ -52,12 +52,8 @@ export const ConsumerGroupDescribeResponse = message(
 )
 export type ConsumerGroupDescribeResponse = typeof ConsumerGroupDescribeResponse.T
 
-/** Returns the entry for a group that is not described. */
-export const undescribedGroup = (
-  groupId: string,
-  errorCode: number,
-  errorMessage: string | null = null,
-): (typeof ConsumerGroupDescribeResponse.Input)['groups'][number] => ({
+/** Returns the entry for a group that is not described. ShareGroupDescribe has the same fields. */
+export const undescribedGroup = (groupId: string, errorCode: number, errorMessage: string | null = null) => ({
   errorCode,
   errorMessage,
   groupId,

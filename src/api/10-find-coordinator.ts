@@ -5,7 +5,7 @@
  * - Key type 0, group: returns the leader of the group's `__consumer_offsets` partition. The first request creates this
  *   topic.
  * - Type 1, transaction: the same with `__transaction_state` for a transactional id.
- * - Type 2, share partition: COORDINATOR_NOT_AVAILABLE, because this node has no share coordinator yet.
+ * - Type 2, share partition: the same with `__share_group_state` for a key `group:topicId:partition`.
  * - Requires DESCRIBE on the group or transactional id, or CLUSTER_ACTION for a share partition (only brokers request
  *   these).
  * - Returns INVALID_REQUEST for an unknown key type and for a malformed share partition key.
@@ -68,8 +68,7 @@ async function find(services: Services, key: string, keyType: number, context: R
   const topic = INTERNAL_TOPICS.find((each) => each.keyType === keyType)
   const isValid = keyType !== KEY_TYPE.SHARE || (context.apiVersion >= SHARE_GROUPS_SINCE && SHARE_KEY.test(key))
   if (!topic || !isValid) return notFound(ErrorCode.INVALID_REQUEST)
-  if (!topic.served) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  return leaderOf(services, topic.name, services[topic.served.coordinator], key, context)
+  return leaderOf(services, topic.name, services[topic.coordinator], key, context)
 }
 
 interface Coordinator {

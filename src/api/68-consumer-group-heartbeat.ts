@@ -14,6 +14,7 @@
 import {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
+  failedHeartbeat,
 } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { demand, rightTo } from './authorize.ts'
@@ -32,23 +33,15 @@ export const consumerGroupHeartbeat = (services: Services) => {
         // Some clients show only the error code.
         if (!hasWarned) services.logger.warn(`refused a consumer with group.protocol=consumer. ${why}`)
         hasWarned = true
-        return failed(ErrorCode.UNSUPPORTED_VERSION, why)
+        return failedHeartbeat(ErrorCode.UNSUPPORTED_VERSION, why)
       }
       demand(services, context, 'READ', 'GROUP', request.groupId)
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
       if (request.subscribedTopicNames?.some((name) => !mayDescribe(name))) {
-        return failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+        return failedHeartbeat(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
       }
       return services.groups.consumers.heartbeat(request, groupContext(services, context), mayDescribe)
     },
-    refuse: (_request, errorCode) => failed(errorCode),
+    refuse: (_request, errorCode) => failedHeartbeat(errorCode),
   })
 }
-
-const failed = (errorCode: ErrorCode, errorMessage: string | null = null) => ({
-  throttleTimeMs: 0,
-  errorCode,
-  errorMessage,
-  memberEpoch: 0,
-  heartbeatIntervalMs: 0,
-})

@@ -1,7 +1,7 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { type Right, topicAccess } from './authorize.ts'
 import type { RequestContext } from './handler.ts'
-import { internalTopic, isInternalTopic } from './internal-topics.ts'
+import { internalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
 import { isLegalTopicName } from './topics.ts'
 
@@ -24,7 +24,7 @@ export async function createMissingTopics(
 ): Promise<ReadonlyMap<string, ErrorCode>> {
   const outcomeOf = (name: string) => {
     if (!topicAccess(services, context).mayCreate(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
-    if (!isLegalTopicName(name) || !isCreatable(name)) return errorOfMissing(name)
+    if (!isLegalTopicName(name)) return errorOfMissing(name)
     if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
     return createMissingTopic(services, name)
   }
@@ -72,11 +72,8 @@ async function create(services: Services, name: string): Promise<ErrorCode> {
 }
 
 function newTopic({ config }: Services, name: string): NewTopic {
-  const settings = internalTopic(name)?.served?.settings(config)
+  const settings = internalTopic(name)?.settings(config)
   if (!settings) return { name, numPartitions: -1, replicationFactor: -1, configs: [] }
   const configs = Object.entries(settings.configs).map(([key, value]) => ({ name: key, value: String(value) }))
   return { name, ...settings, configs }
 }
-
-/** Returns false for the internal topic of a coordinator that this broker does not have. */
-const isCreatable = (name: string): boolean => !isInternalTopic(name) || internalTopic(name)?.served !== undefined

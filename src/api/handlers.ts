@@ -72,9 +72,21 @@ import { pushTelemetry } from './72-push-telemetry.ts'
 import { assignReplicasToDirs } from './73-assign-replicas-to-dirs.ts'
 import { listConfigResources } from './74-list-config-resources.ts'
 import { describeTopicPartitions } from './75-describe-topic-partitions.ts'
+import { shareGroupHeartbeat } from './76-share-group-heartbeat.ts'
+import { shareGroupDescribe } from './77-share-group-describe.ts'
+import { shareFetch } from './78-share-fetch.ts'
+import { shareAcknowledge } from './79-share-acknowledge.ts'
 import { addRaftVoter } from './80-add-raft-voter.ts'
 import { removeRaftVoter } from './81-remove-raft-voter.ts'
 import { updateRaftVoter } from './82-update-raft-voter.ts'
+import { initializeShareGroupState } from './83-initialize-share-group-state.ts'
+import { readShareGroupState } from './84-read-share-group-state.ts'
+import { writeShareGroupState } from './85-write-share-group-state.ts'
+import { deleteShareGroupState } from './86-delete-share-group-state.ts'
+import { readShareGroupStateSummary } from './87-read-share-group-state-summary.ts'
+import { describeShareGroupOffsets } from './90-describe-share-group-offsets.ts'
+import { alterShareGroupOffsets } from './91-alter-share-group-offsets.ts'
+import { deleteShareGroupOffsets } from './92-delete-share-group-offsets.ts'
 import { unregisterController } from './94-unregister-controller.ts'
 import type { Handler, ListenerKind } from './handler.ts'
 import { fetchMetadata } from './metadata-fetch.ts'
@@ -90,22 +102,7 @@ export interface HandlerDispatcher {
 }
 
 /** APIs of Apache Kafka that this node does not serve. They are not advertised; a request closes the connection. */
-const NOT_SERVED = [
-  API_KEY.SHARE_GROUP_HEARTBEAT,
-  API_KEY.SHARE_GROUP_DESCRIBE,
-  API_KEY.SHARE_FETCH,
-  API_KEY.SHARE_ACKNOWLEDGE,
-  API_KEY.INITIALIZE_SHARE_GROUP_STATE,
-  API_KEY.READ_SHARE_GROUP_STATE,
-  API_KEY.WRITE_SHARE_GROUP_STATE,
-  API_KEY.DELETE_SHARE_GROUP_STATE,
-  API_KEY.READ_SHARE_GROUP_STATE_SUMMARY,
-  API_KEY.STREAMS_GROUP_HEARTBEAT,
-  API_KEY.STREAMS_GROUP_DESCRIBE,
-  API_KEY.DESCRIBE_SHARE_GROUP_OFFSETS,
-  API_KEY.ALTER_SHARE_GROUP_OFFSETS,
-  API_KEY.DELETE_SHARE_GROUP_OFFSETS,
-] as const
+const NOT_SERVED = [API_KEY.STREAMS_GROUP_HEARTBEAT, API_KEY.STREAMS_GROUP_DESCRIBE] as const
 type ServedKey = Exclude<ApiKey, (typeof NOT_SERVED)[number]>
 
 /** Creates the handlers for the dispatcher's kind of listener. */
@@ -194,6 +191,18 @@ function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Recor
     [API_KEY.PUSH_TELEMETRY]: pushTelemetry(services),
     [API_KEY.ASSIGN_REPLICAS_TO_DIRS]: assignReplicasToDirs(services),
     [API_KEY.LIST_CONFIG_RESOURCES]: listConfigResources(services),
+    [API_KEY.SHARE_GROUP_HEARTBEAT]: shareGroupHeartbeat(services),
+    [API_KEY.SHARE_GROUP_DESCRIBE]: shareGroupDescribe(services),
+    [API_KEY.SHARE_FETCH]: shareFetch(services),
+    [API_KEY.SHARE_ACKNOWLEDGE]: shareAcknowledge(services),
+    [API_KEY.INITIALIZE_SHARE_GROUP_STATE]: initializeShareGroupState(services),
+    [API_KEY.READ_SHARE_GROUP_STATE]: readShareGroupState(services),
+    [API_KEY.WRITE_SHARE_GROUP_STATE]: writeShareGroupState(services),
+    [API_KEY.DELETE_SHARE_GROUP_STATE]: deleteShareGroupState(services),
+    [API_KEY.READ_SHARE_GROUP_STATE_SUMMARY]: readShareGroupStateSummary(services),
+    [API_KEY.DESCRIBE_SHARE_GROUP_OFFSETS]: describeShareGroupOffsets(services),
+    [API_KEY.ALTER_SHARE_GROUP_OFFSETS]: alterShareGroupOffsets(services),
+    [API_KEY.DELETE_SHARE_GROUP_OFFSETS]: deleteShareGroupOffsets(services),
     [API_KEY.DESCRIBE_TOPIC_PARTITIONS]: describeTopicPartitions(services),
   }
 }

@@ -2,6 +2,7 @@ import type { Services } from './services.ts'
 
 export const GROUP_METADATA_TOPIC = '__consumer_offsets'
 export const TRANSACTION_STATE_TOPIC = '__transaction_state'
+export const SHARE_STATE_TOPIC = '__share_group_state'
 
 /** Key types of FindCoordinator. */
 export const KEY_TYPE = { GROUP: 0, TRANSACTION: 1, SHARE: 2 } as const
@@ -11,14 +12,11 @@ interface InternalTopic {
   readonly name: string
   /** Type of the keys for which FindCoordinator names the leader of a partition of this topic. */
   readonly keyType: number
-  /** Undefined if this broker has no such coordinator. It then does not create the topic. */
-  readonly served?: {
-    readonly coordinator: 'groups' | 'transactions'
-    settings(config: Services['config']): {
-      readonly numPartitions: number
-      readonly replicationFactor: number
-      readonly configs: Readonly<Record<string, string | number | boolean>>
-    }
+  readonly coordinator: 'groups' | 'transactions' | 'shareCoordinator'
+  settings(config: Services['config']): {
+    readonly numPartitions: number
+    readonly replicationFactor: number
+    readonly configs: Readonly<Record<string, string | number | boolean>>
   }
 }
 
@@ -26,38 +24,49 @@ export const INTERNAL_TOPICS: readonly InternalTopic[] = [
   {
     name: GROUP_METADATA_TOPIC,
     keyType: KEY_TYPE.GROUP,
-    served: {
-      coordinator: 'groups',
-      settings: (config) => ({
-        numPartitions: config['offsets.topic.num.partitions'],
-        replicationFactor: config['offsets.topic.replication.factor'],
-        configs: {
-          'cleanup.policy': 'compact',
-          'compression.type': 'producer',
-          'segment.bytes': config['offsets.topic.segment.bytes'],
-        },
-      }),
-    },
+    coordinator: 'groups',
+    settings: (config) => ({
+      numPartitions: config['offsets.topic.num.partitions'],
+      replicationFactor: config['offsets.topic.replication.factor'],
+      configs: {
+        'cleanup.policy': 'compact',
+        'compression.type': 'producer',
+        'segment.bytes': config['offsets.topic.segment.bytes'],
+      },
+    }),
   },
   {
     name: TRANSACTION_STATE_TOPIC,
     keyType: KEY_TYPE.TRANSACTION,
-    served: {
-      coordinator: 'transactions',
-      settings: (config) => ({
-        numPartitions: config['transaction.state.log.num.partitions'],
-        replicationFactor: config['transaction.state.log.replication.factor'],
-        configs: {
-          'unclean.leader.election.enable': false,
-          'compression.type': 'uncompressed',
-          'cleanup.policy': 'compact',
-          'min.insync.replicas': config['transaction.state.log.min.isr'],
-          'segment.bytes': config['transaction.state.log.segment.bytes'],
-        },
-      }),
-    },
+    coordinator: 'transactions',
+    settings: (config) => ({
+      numPartitions: config['transaction.state.log.num.partitions'],
+      replicationFactor: config['transaction.state.log.replication.factor'],
+      configs: {
+        'unclean.leader.election.enable': false,
+        'compression.type': 'uncompressed',
+        'cleanup.policy': 'compact',
+        'min.insync.replicas': config['transaction.state.log.min.isr'],
+        'segment.bytes': config['transaction.state.log.segment.bytes'],
+      },
+    }),
   },
-  { name: '__share_group_state', keyType: KEY_TYPE.SHARE },
+  {
+    name: SHARE_STATE_TOPIC,
+    keyType: KEY_TYPE.SHARE,
+    coordinator: 'shareCoordinator',
+    settings: (config) => ({
+      numPartitions: config['share.coordinator.state.topic.num.partitions'],
+      replicationFactor: config['share.coordinator.state.topic.replication.factor'],
+      configs: {
+        'cleanup.policy': 'delete',
+        'compression.type': 'producer',
+        'min.insync.replicas': config['share.coordinator.state.topic.min.isr'],
+        'retention.ms': -1,
+        'segment.bytes': config['share.coordinator.state.topic.segment.bytes'],
+      },
+    }),
+  },
 ]
 
 const BY_NAME = new Map(INTERNAL_TOPICS.map((topic) => [topic.name, topic]))

@@ -8,6 +8,8 @@ import type { ControllerConfig } from '../controller/config.ts'
 import type { Controller, TopicOnDemand } from '../controller/controller.ts'
 import type { groupConfig } from '../coordinator/group/config.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import type { ShareConfig } from '../coordinator/share/config.ts'
+import type { ShareCoordinator } from '../coordinator/share/share-coordinator.ts'
 import type { transactionConfig } from '../coordinator/transaction/config.ts'
 import type { TransactionRequests } from '../coordinator/transaction/ports.ts'
 import type { EffectiveConfig } from '../metadata/effective-config.ts'
@@ -16,6 +18,7 @@ import type { ClientQuotas } from '../quota/client-quotas.ts'
 import type { FetchSessionCache } from '../replica/fetch-session/fetch-session.ts'
 import type { ProducerIdManager } from '../replica/producer-id-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { SharePartitions } from '../replica/share/share-partitions.ts'
 import type { Authorizer } from '../security/authorizer.ts'
 import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
@@ -49,6 +52,7 @@ export interface Services {
   readonly config: ConfigOf<typeof apiConfig> &
     ControllerConfig &
     ConfigOf<typeof groupConfig> &
+    ShareConfig &
     ConfigOf<typeof transactionConfig>
   readonly configs: EffectiveConfig
   /** Reads the TLS stores that these dynamic configs of this node name, and returns why they cannot be used. */
@@ -75,6 +79,8 @@ export interface Services {
   readonly fetchSessions: FetchSessionCache
   readonly groups: GroupCoordinator
   readonly transactions: TransactionRequests
+  readonly shareCoordinator: ShareCoordinator
+  readonly sharePartitions: SharePartitions
   readonly producerIds: ProducerIdManager
   /** The controller on this node. @throws ProtocolError NOT_CONTROLLER if it is not active */
   readonly controller: Controller

@@ -29,6 +29,8 @@ export interface ClientConnection {
   readonly isOpen?: boolean
   /** Starts no further request for this time (KIP-219). */
   mute?(durationMs: number): void
+  /** Calls `task` when the connection has closed. */
+  whenClosed?(task: () => void): void
 }
 
 /** Returns whether another node has opened the connection. */

@@ -71,7 +71,6 @@ export const topicConfig = configTable({
   'errors.deadletterqueue.group.enable': boolean({
     default: false,
     update: 'cluster-wide',
-    inert: true,
     doc: 'Whether share groups may use the topic as their dead letter queue.',
   }),
   'file.delete.delay.ms': long({

@@ -1,5 +1,6 @@
 import {
   boolean,
+  type ConfigOf,
   type ConfigTable,
   configTable,
   enumeration,
@@ -10,7 +11,8 @@ import {
   string,
 } from '../base/config.ts'
 
-const DURATION = /^by_duration:P(?=\d|T\d)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d+)?S)?)?$/i
+const DURATION = /^by_duration:P(?=\d|T\d)(\d+D)?(?:T(?=\d)(\d+H)?(\d+M)?(\d+(?:\.\d+)?S)?)?$/i
+const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000]
 const KINDS = ['consumer', 'share', 'streams']
 
 /** For configs of share groups (KIP-932) and streams groups (KIP-1071), which this broker does not serve. */
@@ -47,18 +49,18 @@ export const groupKeys = configTable({
     doc: 'Milliseconds without a heartbeat after which a member leaves.',
   }),
   'errors.deadletterqueue.copy.record.enable': boolean({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: false,
     doc: 'Whether the dead letter queue gets a copy of the record, not only its offset.',
   }),
   'errors.deadletterqueue.topic.name': string({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: '',
     doc: 'Dead letter queue: topic for records that the share group could not process.',
     validate: (name) => (name.startsWith('__') ? 'the name must not begin with __' : undefined),
   }),
   'share.assignment.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 1000,
     min: 0,
     synonyms: ['group.share.assignment.interval.ms'],
@@ -72,7 +74,7 @@ export const groupKeys = configTable({
     doc: 'Whether assignments are computed apart from the coordinator.',
   }),
   'share.auto.offset.reset': string({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 'latest',
     doc: 'Where a new share group starts: earliest, latest, or by_duration:PT1H for an age.',
     validate: (text) =>
@@ -81,46 +83,46 @@ export const groupKeys = configTable({
         : 'expected earliest, latest or by_duration: with a duration such as PT1H30M',
   }),
   'share.delivery.count.limit': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 5,
     min: 2,
     synonyms: ['group.share.delivery.count.limit'],
     doc: 'Maximum number of times that a record is delivered.',
   }),
   'share.heartbeat.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 5000,
     min: 1,
     synonyms: ['group.share.heartbeat.interval.ms'],
     doc: 'Heartbeat interval of the members.',
   }),
   'share.isolation.level': enumeration({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 'read_uncommitted',
     values: ['read_committed', 'read_uncommitted'],
     doc: 'Whether records of open and aborted transactions are delivered.',
   }),
   'share.partition.max.record.locks': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 2000,
     min: 100,
     synonyms: ['group.share.partition.max.record.locks'],
     doc: 'Maximum number of records of a partition that are acquired at a time.',
   }),
   'share.record.lock.duration.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 30000,
     min: 1000,
     synonyms: ['group.share.record.lock.duration.ms'],
     doc: 'Milliseconds for which a record is acquired for one member.',
   }),
   'share.renew.acknowledge.enable': boolean({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: true,
     doc: 'Whether members may renew their locks.',
   }),
   'share.session.timeout.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 45000,
     min: 1,
     synonyms: ['group.share.session.timeout.ms'],
@@ -206,7 +208,12 @@ export const groupKeys = configTable({
   }),
 })
 
-export type GroupSetting = `consumer.${'assignment.interval' | 'heartbeat.interval' | 'session.timeout'}.ms`
+type GroupKey = keyof typeof groupKeys
+
+/** The configs whose value is a number. */
+export type GroupSetting = {
+  [Name in GroupKey]: ConfigOf<typeof groupKeys>[Name] extends number ? Name : never
+}[GroupKey]
 
 /**
  * Returns the value of a config for a group. A value of its own is kept within the limits of this broker, which may have
@@ -222,6 +229,12 @@ export function groupSetting(
   if (!parsed?.ok) return Number(broker[`group.${name}`])
   const [least = 0, most = Number.POSITIVE_INFINITY] = boundsOf(name, broker)
   return Math.min(Math.max(Number(parsed.value), least), most)
+}
+
+/** Returns the age in a value of share.auto.offset.reset such as by_duration:PT1H; undefined for other values. */
+export function durationMs(text: string): number | undefined {
+  const parts = DURATION.exec(text)?.slice(1)
+  return parts?.reduce((sum, part, place) => sum + Number.parseFloat(part ?? '0') * DURATION_UNITS_MS[place]!, 0)
 }
 
 /** Returns the limits of consumer.x: group.consumer.min.x and group.consumer.max.x, if the broker has them. */

@@ -105,6 +105,7 @@ export class Connection implements ClientConnection {
   /** Bytes of the budget that a frame uses until its header is decoded. */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []
+  readonly #closeTasks: (() => void)[] = []
   #bytesInFlight = 0
   #startedThisTurn = 0
   #turnScheduled = false
@@ -142,6 +143,10 @@ export class Connection implements ClientConnection {
 
   get isOpen(): boolean {
     return this.#state === 'open'
+  }
+
+  whenClosed(task: () => void): void {
+    this.#closeTasks.push(task)
   }
 
   get isMuted(): boolean {
@@ -417,6 +422,7 @@ export class Connection implements ClientConnection {
     this.#outbox.clear()
     this.#countUnsent(0)
     this.#options.onClosed(this)
+    for (const task of this.#closeTasks.splice(0)) task()
   }
 
   #forget(): void {

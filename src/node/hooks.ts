@@ -13,7 +13,7 @@ type Admin = NonNullable<Awaited<ReturnType<typeof openAdmin>>>
 export interface NodeHooks {
   readonly faults: InjectedFaults
   readonly requests: RequestLog
-  /** Time of records, transactions, retention and compaction. */
+  /** Time of records, transactions, record locks, retention and compaction. */
   readonly time: AdjustableTime
   /** Time of groups: the same wall clock, with timers that a test can leave out when it sets the clock forward. */
   readonly groupTime: AdjustableTime

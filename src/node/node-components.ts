@@ -182,6 +182,12 @@ function servicesOf({ system, setup, live, logger, logs, quorum, tls }: NodeReso
     get transactions() {
       return broker().transactions
     },
+    get shareCoordinator() {
+      return broker().shares.coordinator
+    },
+    get sharePartitions() {
+      return broker().shares.partitions
+    },
     get fetchSessions() {
       return broker().fetchSessions
     },

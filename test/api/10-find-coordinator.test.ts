@@ -62,8 +62,7 @@ t.test('FindCoordinator', async (t) => {
   t.test('share keys are checked, and unknown key types fail', async (t) => {
     const share = 'g:aaaaaaaaaaaaaaaaaaaaaA:0'
     const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 6, { keyType: 2, coordinatorKeys: [share] })
-    const errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE
-    t.match(coordinators, [{ key: share, errorCode, nodeId: -1, host: '', port: -1 }])
+    t.match(coordinators, [{ key: share, errorCode: ErrorCode.NONE, port: broker.port }])
     t.equal(
       (await broker.send(API_KEY.FIND_COORDINATOR, 1, { key: 'k', keyType: 9 })).errorCode,
       ErrorCode.INVALID_REQUEST,

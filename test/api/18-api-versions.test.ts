@@ -24,6 +24,7 @@ t.test('ApiVersions', async (t) => {
         'metadata.version': 33,
         'eligible.leader.replicas.version': 1,
         'group.version': 1,
+        'share.version': 2,
         'transaction.version': 2,
         'kraft.version': 1,
       },

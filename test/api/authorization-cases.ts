@@ -52,6 +52,11 @@ const fetched = (replicaId: number) => ({
   topics: [{ topic: 't', partitions: [wanted] }],
   forgottenTopicsData: [],
 })
+const inShareSession = { groupId: 'g', memberId: 'm', shareSessionEpoch: 1, topics: [] }
+const shareState = {
+  groupId: 'g',
+  topics: [{ topicId: ZERO_UUID, partitions: [{ ...wanted, stateEpoch: 0, startOffset: 0, stateBatches: [] }] }],
+}
 const produced = {
   acks: -1,
   timeoutMs: 1000,
@@ -221,6 +226,48 @@ export const CASES: readonly Case[] = [
     1,
     { groupIds: ['g'], includeAuthorizedOperations: false },
     { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] },
+  ),
+  of(
+    API_KEY.SHARE_GROUP_HEARTBEAT,
+    1,
+    { groupId: 'g', memberId: 'm', memberEpoch: 1, subscribedTopicNames: ['t'] },
+    { refusal: GROUP, grants: [[onGroup('READ', 'g'), onTopic('DESCRIBE', 't')]] },
+  ),
+  of(
+    API_KEY.SHARE_GROUP_DESCRIBE,
+    1,
+    { groupIds: ['g'], includeAuthorizedOperations: false },
+    { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] },
+  ),
+  of(
+    API_KEY.SHARE_FETCH,
+    2,
+    { ...inShareSession, maxWaitMs: 0, minBytes: 0, maxRecords: 1, batchSize: 1, forgottenTopicsData: [] },
+    { refusal: GROUP, grants: [[onGroup('READ', 'g')]] },
+  ),
+  of(API_KEY.SHARE_ACKNOWLEDGE, 2, inShareSession, { refusal: GROUP, grants: [[onGroup('READ', 'g')]] }),
+  of(API_KEY.INITIALIZE_SHARE_GROUP_STATE, 0, shareState, cluster('CLUSTER_ACTION')),
+  of(API_KEY.READ_SHARE_GROUP_STATE, 0, shareState, cluster('CLUSTER_ACTION')),
+  of(API_KEY.WRITE_SHARE_GROUP_STATE, 1, shareState, cluster('CLUSTER_ACTION')),
+  of(API_KEY.DELETE_SHARE_GROUP_STATE, 0, shareState, cluster('CLUSTER_ACTION')),
+  of(API_KEY.READ_SHARE_GROUP_STATE_SUMMARY, 1, shareState, cluster('CLUSTER_ACTION')),
+  of(
+    API_KEY.DESCRIBE_SHARE_GROUP_OFFSETS,
+    1,
+    { groups: [{ groupId: 'g', topics: [{ topicName: 't', partitions: [0] }] }] },
+    { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g'), onTopic('DESCRIBE', 't')]] },
+  ),
+  of(
+    API_KEY.ALTER_SHARE_GROUP_OFFSETS,
+    0,
+    { groupId: 'shared', topics: [{ topicName: 't', partitions: [{ partitionIndex: 9, startOffset: 0 }] }] },
+    { refusal: GROUP, grants: [[onGroup('READ', 'shared'), onTopic('READ', 't')]] },
+  ),
+  of(
+    API_KEY.DELETE_SHARE_GROUP_OFFSETS,
+    0,
+    { groupId: 'g', topics: [{ topicName: 't' }] },
+    { refusal: GROUP, grants: [[onGroup('DELETE', 'g')]] },
   ),
   of(API_KEY.DESCRIBE_GROUPS, 5, { groups: ['g'] }, { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] }),
   of(

@@ -14,7 +14,7 @@ const FROM_V0 = new RegExp(
     'DescribeConfigs|AlterReplicaLogDirs|DescribeLogDirs|\\w+DelegationToken)$',
 )
 /** Names of APIs and features that are not built yet. */
-const NOT_YET = /share|streams/i
+const NOT_YET = /streams/i
 
 t.test('ApiVersions lists what Apache Kafka 4.4 lists, and older versions', async (t) => {
   const node = await GuardedNode.start(t)

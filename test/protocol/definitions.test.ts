@@ -40,7 +40,7 @@ interface Fact {
 const SOURCES = ['messages', 'messages-4.x', 'messages-4.x/4.3', 'messages-4.x/4.4'] as const
 
 /** Requests with versions that are new in 4.4 and served. */
-const SERVED_AS_IN_4_4 = /^(TxnOffsetCommit|ApiVersions|DeleteGroups|UnregisterController)/
+const SERVED_AS_IN_4_4 = /^(TxnOffsetCommit|ApiVersions|DeleteGroups|UnregisterController|.*Share)/
 /** Other requests are served as in 4.3, but records are those of 4.4. */
 const isServed = (source: string, folder: string, file: string) =>
   !(source.endsWith('/4.4') && folder === 'clients') || SERVED_AS_IN_4_4.test(file)

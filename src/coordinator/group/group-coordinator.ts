@@ -23,6 +23,8 @@ import { ConsumerRequests } from './requests/consumer.ts'
 import { MembershipRequests } from './requests/membership.ts'
 import { OffsetRequests } from './requests/offsets.ts'
 import { TransactionRequests } from './requests/transactions.ts'
+import type { SharePorts } from './share/ports.ts'
+import { ShareRequests } from './share/requests.ts'
 
 export type { GroupRequestContext, TopicDirectory } from './ports.ts'
 
@@ -30,6 +32,7 @@ export interface GroupCoordinatorOptions {
   readonly config: GroupConfig
   readonly log: CoordinatorLog
   readonly topics: TopicDirectory
+  readonly shares: SharePorts
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -47,6 +50,7 @@ interface GroupCounts {
   readonly groups: ReadonlyMap<GroupType, ReadonlyMap<string, number>>
   readonly offsets: number
   readonly consumerRebalances: number
+  readonly shareRebalances: number
 }
 
 /**
@@ -58,6 +62,8 @@ export class GroupCoordinator {
   readonly membership: MembershipRequests
   /** ConsumerGroupHeartbeat and ConsumerGroupDescribe. */
   readonly consumers: ConsumerRequests
+  /** ShareGroupHeartbeat, ShareGroupDescribe, and the offsets of share groups. */
+  readonly shares: ShareRequests
   /** OffsetCommit, OffsetFetch and OffsetDelete. */
   readonly offsets: OffsetRequests
   /** TxnOffsetCommit and WriteTxnMarkers. */
@@ -89,9 +95,10 @@ export class GroupCoordinator {
     const deps = { config, runtime: this.#runtime, env, log, topics, nowMs: env.nowMs, partitionFor }
     this.membership = new MembershipRequests(deps)
     this.consumers = new ConsumerRequests(deps)
+    this.shares = new ShareRequests(deps, options.shares)
     this.offsets = new OffsetRequests(deps)
     this.transactions = new TransactionRequests(deps)
-    this.admin = new AdminRequests(deps)
+    this.admin = new AdminRequests(deps, this.shares.offsets)
   }
 
   /** Returns the partition of `__consumer_offsets` whose leader coordinates the group. */
@@ -132,7 +139,14 @@ export class GroupCoordinator {
     const writes = [...this.#runtime.shards()].map(({ partition }) =>
       this.#runtime.write(
         partition,
-        (shard) => ({ records: dropTopics(shard, topics), response: undefined, isDivisible: true }),
+        (shard) => ({
+          records: [
+            ...dropTopics(shard, topics),
+            ...shard.shares.dropTopics(shard.env.topics, new Set(topics.values())),
+          ],
+          response: undefined,
+          isDivisible: true,
+        }),
         () => undefined,
       ),
     )
@@ -152,7 +166,12 @@ export class GroupCoordinator {
       }
     }
     for (const { partition } of this.#runtime.shards()) this.#runtime.read(partition, count, () => {})
-    return { groups, offsets, consumerRebalances: this.#counters.consumerRebalances }
+    return {
+      groups,
+      offsets,
+      consumerRebalances: this.#counters.consumerRebalances,
+      shareRebalances: this.#counters.shareRebalances,
+    }
   }
 
   /** Fails pending requests with NOT_COORDINATOR and stops all timers. */
@@ -172,7 +191,7 @@ function environmentOf(options: GroupCoordinatorOptions): Omit<GroupEnvironment,
     config,
     topics,
     assignors,
-    counters: { consumerRebalances: 0, topicCreations: 0 },
+    counters: { consumerRebalances: 0, shareRebalances: 0, topicCreations: 0 },
     setting: (groupId, name) => groupSetting(name, topics.configsOfGroup(groupId), config),
     nowMs: () => clock.wallMs(),
     uuid: () => javaUuid(random),

@@ -17,6 +17,8 @@ import type { Group } from './group.ts'
 import { OffsetStore } from './offsets/offset-store.ts'
 import { expireOffsets } from './offsets/removal.ts'
 import type { GroupMetadataRecord, GroupRecord, StoredGroup } from './records.ts'
+import { renewShareSession } from './share/change.ts'
+import { ShareGroups } from './share/share-groups.ts'
 import { simpleGroup } from './simple-group.ts'
 
 /**
@@ -29,6 +31,7 @@ import { simpleGroup } from './simple-group.ts'
 export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly env: GroupEnvironment
   readonly offsets: OffsetStore
+  readonly shares: ShareGroups
   readonly foreign: ForeignGroups
   readonly #stored: TimelineMap<string, StoredGroup>
   readonly #live = new Map<string, ClassicGroup>()
@@ -38,6 +41,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
     this.env = { ...env, timers }
     this.offsets = new OffsetStore(timeline)
+    this.shares = new ShareGroups(timeline)
     this.#stored = new TimelineMap(timeline)
     this.#consumers = new TimelineMap(timeline)
     this.#timeline = timeline
@@ -51,6 +55,9 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
         break
       case 'group':
         this.#replayGroup(record)
+        break
+      case 'share':
+        this.shares.replay(record)
         break
       case 'consumer':
         this.#replayConsumer(record)
@@ -72,6 +79,9 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
         renewSession(this, groupId, member)
         awaitRevocation(this, groupId, member)
       }
+    }
+    for (const { groupId, members } of this.shares.values()) {
+      for (const member of members.values()) renewShareSession(this, groupId, member)
     }
     this.#scheduleExpiry()
     if (!this.foreign.hasMembers) return
@@ -101,14 +111,18 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
 
   /** Returns the group with this id, of any type. */
   group(groupId: string): Group | undefined {
-    const group = this.#live.get(groupId) ?? this.consumer(groupId) ?? this.foreign.get(groupId)
+    const group =
+      this.#live.get(groupId) ?? this.consumer(groupId) ?? this.shares.get(groupId) ?? this.foreign.get(groupId)
     return group ?? (this.offsets.hasAny(groupId) ? simpleGroup(groupId) : undefined)
   }
 
   /** Returns the group with this id as of the high watermark. */
   committedGroup(groupId: string): Group | undefined {
     const group =
-      this.committedClassic(groupId) ?? this.committedConsumer(groupId) ?? this.foreign.getCommitted(groupId)
+      this.committedClassic(groupId) ??
+      this.committedConsumer(groupId) ??
+      this.shares.getCommitted(groupId) ??
+      this.foreign.getCommitted(groupId)
     return group ?? (this.offsets.hasAnyCommitted(groupId) ? simpleGroup(groupId) : undefined)
   }
 
@@ -143,6 +157,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return new Set([
       ...this.#live.keys(),
       ...this.#consumers.keys(),
+      ...this.shares.keys(),
       ...this.offsets.groupIds(),
       ...this.foreign.groupIds(),
     ])
@@ -157,7 +172,12 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   }
 
   #hasOnlyOffsets(groupId: string): boolean {
-    return !this.#consumers.has(groupId) && this.foreign.get(groupId) === undefined && this.offsets.hasAny(groupId)
+    return (
+      !this.#consumers.has(groupId) &&
+      !this.shares.has(groupId) &&
+      this.foreign.get(groupId) === undefined &&
+      this.offsets.hasAny(groupId)
+    )
   }
 
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {

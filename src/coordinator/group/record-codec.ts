@@ -5,6 +5,7 @@ import type { EncodedRecord, RecordCodec } from '../runtime/ports.ts'
 import { fromWire, toWire } from './consumer/record-codec.ts'
 import { decodeForeign, encodeForeign } from './foreign-keys.ts'
 import type { GroupRecord, StoredGroup } from './records.ts'
+import { shareFromWire, shareToWire } from './share/record-codec.ts'
 
 /** Versions of written values, those of Apache Kafka 4.1 and later. */
 const GROUP_VALUE_VERSION = 3
@@ -12,8 +13,8 @@ const OFFSET_VALUE_VERSION = 4
 /** The only version with an expire timestamp, for requests with a retention time. */
 const EXPIRING_OFFSET_VALUE_VERSION = 1
 
-/** Key types of offsets (0 and 1), classic groups (2) and consumer groups (3 to 8, 16). */
-const OWN_TYPES: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 6, 7, 8, 16])
+/** Key types of offsets (0 and 1), classic groups (2) and consumer groups (3 to 8, 10 to 15, 16). */
+const OWN_TYPES: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 11, 12, 13, 14, 15, 16])
 
 /** Codec for the records of `__consumer_offsets`. */
 export const groupRecordCodec: RecordCodec<GroupRecord> = { encode, decode }
@@ -40,6 +41,8 @@ function encode(record: GroupRecord): EncodedRecord {
         value,
       })
     }
+    case 'share':
+      return encodeGroupRecord(shareToWire(record))
     case 'consumer':
       return encodeGroupRecord(toWire(record))
     case 'foreign':
@@ -61,7 +64,7 @@ function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
     case 'GroupMetadata':
       return { type: 'group', groupId: record.key.group, value: record.value && ownBytes(record.value) }
     default:
-      return record && fromWire(record)
+      return record && (fromWire(record) ?? shareFromWire(record))
   }
 }
 

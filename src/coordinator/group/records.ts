@@ -1,5 +1,6 @@
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
+import type { ShareGroupRecord } from './share/records.ts'
 
 /** Value of a GroupMetadata record. */
 export interface StoredGroup {
@@ -67,4 +68,4 @@ export interface ForeignRecord {
 
 export type ForeignKind = 'share' | 'streams'
 export type ForeignPart = 'group' | 'topology' | 'assignment' | 'member' | 'member target' | 'member assignment'
-export type GroupRecord = GroupMetadataRecord | OffsetRecord | ConsumerRecord | ForeignRecord
+export type GroupRecord = GroupMetadataRecord | OffsetRecord | ConsumerRecord | ShareGroupRecord | ForeignRecord

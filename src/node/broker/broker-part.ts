@@ -33,6 +33,7 @@ import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
 import { CoordinatorElections } from './coordinator-elections.ts'
 import { coordinatorLog } from './coordinator-log.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
+import { SharePart } from './share/share-part.ts'
 import { topicDirectory } from './topic-directory.ts'
 import { TransactionCoordinators } from './transaction-coordinators.ts'
 import { markerPorts } from './transaction-markers.ts'
@@ -52,6 +53,7 @@ export class BrokerPart {
   readonly replicas: ReplicaManager
   readonly groups: GroupCoordinator
   readonly transactions: TransactionCoordinator
+  readonly shares: SharePart
   readonly elections: CoordinatorElections
   readonly lifecycle: BrokerLifecycle
   readonly assignments: DirectoryAssignments
@@ -74,9 +76,11 @@ export class BrokerPart {
     const { clock, random, timers } = resources.system
     const { values } = resources.live
     this.#api = new Dispatcher(services, 'broker', values['odradek.as.version'])
-    this.#peers = this.#brokerClient()
+    this.#peers = this.#brokerClient('transactions')
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
     this.replicas = this.#replicaManager()
+    const { replicas } = this
+    this.shares = new SharePart({ services, replicas, client: this.#brokerClient('shares'), time: this.#recordTime })
     this.groups = this.#groupCoordinator()
     this.transactions = this.#transactionCoordinator()
     this.#transactionCoordinators = new TransactionCoordinators({
@@ -85,7 +89,7 @@ export class BrokerPart {
       local: this.transactions,
       image: () => resources.quorum.loader.image,
     })
-    this.elections = new CoordinatorElections(this.groups, this.transactions)
+    this.elections = new CoordinatorElections(this.groups, this.transactions, this.shares.coordinator)
     this.lifecycle = this.#brokerLifecycle()
     this.assignments = new DirectoryAssignments({
       nodeId: values['node.id'],
@@ -101,6 +105,7 @@ export class BrokerPart {
       renaming: () => resources.logs.renaming,
       applied: (delta, changes) => {
         this.elections.apply(delta, changes)
+        this.shares.apply(delta)
         if (delta.cluster.brokers.size > 0) this.#peers.brokersChanged()
         this.assignments.apply(changes)
       },
@@ -200,6 +205,7 @@ export class BrokerPart {
     this.publisher.close()
     this.groups.shutdown()
     this.transactions.shutdown()
+    this.shares.shutdown()
     this.#peers.close()
     this.replicas.shutdown()
   }
@@ -270,12 +276,12 @@ export class BrokerPart {
     })
   }
 
-  #brokerClient(): BrokerClient {
+  #brokerClient(purpose: string): BrokerClient {
     const { live, listeners, connectors, quorum, onFatal } = this.#resources
     const nodeId = live.values['node.id']
     return new BrokerClient({
       nodeId,
-      clientId: `broker-${nodeId}-transactions`,
+      clientId: `broker-${nodeId}-${purpose}`,
       listener: listeners.interBroker,
       connector: connectors.toBrokers,
       image: () => quorum.loader.image,
@@ -283,7 +289,7 @@ export class BrokerPart {
     })
   }
 
-  /** Time of records and transactions, which a test may set forward. */
+  /** Time of records, transactions and record locks, which a test may set forward. */
   get #recordTime(): { readonly clock: Clock; readonly timers: Timers; wallMs(): number } {
     const { system, setup } = this.#resources
     const time = setup.hooks?.time
@@ -301,6 +307,7 @@ export class BrokerPart {
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),
+      shares: this.shares.ports,
       clock,
       timers,
       random: system.random,

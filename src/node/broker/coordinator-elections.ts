@@ -18,14 +18,10 @@ export class CoordinatorElections {
   readonly #coordinators: ReadonlyMap<string, Electable>
   readonly #loading = new Set<Promise<void>>()
 
-  constructor(groups: GroupCoordinator, transactions: Electable) {
+  constructor(groups: GroupCoordinator, transactions: Electable, shareCoordinator: Electable) {
     this.#groups = groups
-    const coordinators = { groups, transactions }
-    this.#coordinators = new Map(
-      INTERNAL_TOPICS.flatMap(({ name, served }) =>
-        served ? [[name, coordinators[served.coordinator]] as const] : [],
-      ),
-    )
+    const coordinators = { groups, transactions, shareCoordinator }
+    this.#coordinators = new Map(INTERNAL_TOPICS.map(({ name, coordinator }) => [name, coordinators[coordinator]]))
   }
 
   /** @param changes changes that the replica manager has applied */

@@ -18,7 +18,6 @@ const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${
 const THREADS = inert('one event loop does the work of those threads')
 const TLS = inert('TLS is that of OpenSSL, not of a Java provider')
 const LOGINS = inert('Kerberos, assertions for OAuth and login classes are not supported')
-const SHARE_GROUPS = inert('share groups are not served')
 const NEW_GROUPS = inert('consumer groups of KIP-848 and streams groups are not served')
 const REMOTE_STORAGE = inert('there is no remote storage')
 const METRICS = inert('metrics are served at odradek.admin.listener')
@@ -83,52 +82,32 @@ export function acceptedKeys(): ConfigTable {
     }),
     'sasl.oauthbearer.scope.claim.name': string({ default: 'scope', ...LOGINS }),
 
-    'errors.deadletterqueue.auto.create.topics.enable': boolean({
-      default: false,
-      update: 'cluster-wide',
-      ...SHARE_GROUPS,
-    }),
-    'errors.deadletterqueue.topic.name.prefix': string({ default: 'dlq.', update: 'cluster-wide', ...SHARE_GROUPS }),
     'group.share.assignor.offload.enable': boolean({
       default: true,
       update: 'cluster-wide',
       internal: true,
-      ...SHARE_GROUPS,
+      ...THREADS,
     }),
     'group.share.dlq.manager.class.name': string({
       default: 'org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager',
       internal: true,
-      ...SHARE_GROUPS,
+      ...PLUGINS,
     }),
-    'share.coordinator.append.linger.ms': int({ default: -1, min: -1, ...SHARE_GROUPS }),
     'share.coordinator.cached.buffer.max.bytes': int({
       default: 1048588,
       min: 524288,
       update: 'cluster-wide',
-      ...SHARE_GROUPS,
+      ...OTHERS,
     }),
     'share.coordinator.cold.partition.snapshot.interval.ms': int({
       default: 300000,
       min: 1,
       internal: true,
-      ...SHARE_GROUPS,
+      ...OTHERS,
     }),
-    'share.coordinator.load.buffer.size': int({ default: 5242880, min: 1, ...SHARE_GROUPS }),
-    'share.coordinator.snapshot.update.records.per.snapshot': int({ default: 500, min: 0, max: 500, ...SHARE_GROUPS }),
-    'share.coordinator.state.topic.compression.codec': int({ default: 0, ...SHARE_GROUPS }),
-    'share.coordinator.state.topic.min.isr': short({ default: 2, min: 1, ...SHARE_GROUPS }),
-    'share.coordinator.state.topic.num.partitions': int({ default: 50, min: 1, ...SHARE_GROUPS }),
-    'share.coordinator.state.topic.prune.interval.ms': int({
-      default: 300000,
-      min: 1,
-      internal: true,
-      ...SHARE_GROUPS,
-    }),
-    'share.coordinator.state.topic.replication.factor': short({ default: 3, min: 1, ...SHARE_GROUPS }),
-    'share.coordinator.state.topic.segment.bytes': int({ default: 104857600, min: 1, ...SHARE_GROUPS }),
-    'share.coordinator.threads': int({ default: 1, min: 1, ...SHARE_GROUPS }),
-    'share.coordinator.write.timeout.ms': int({ default: 5000, min: 1, ...SHARE_GROUPS }),
-    'share.fetch.purgatory.purge.interval.requests': int({ default: 1000, ...SHARE_GROUPS }),
+    'share.coordinator.load.buffer.size': int({ default: 5242880, min: 1, ...OTHERS }),
+    'share.coordinator.threads': int({ default: 1, min: 1, ...THREADS }),
+    'share.fetch.purgatory.purge.interval.requests': int({ default: 1000, ...OTHERS }),
 
     'group.consumer.assignor.offload.enable': boolean({
       default: true,

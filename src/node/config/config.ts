@@ -18,6 +18,7 @@ import {
 import { decodeTextFile } from '../../base/text-file.ts'
 import { controllerConfig } from '../../controller/config.ts'
 import { groupConfig } from '../../coordinator/group/config.ts'
+import { shareConfig } from '../../coordinator/share/config.ts'
 import { transactionConfig } from '../../coordinator/transaction/config.ts'
 import { parseHttpAddress } from '../../http/address.ts'
 import { logConfig } from '../../log/log-config.ts'
@@ -86,6 +87,7 @@ export const brokerConfig = mergeTables(
   logConfig,
   replicaConfig,
   groupConfig,
+  shareConfig,
   transactionConfig,
   controllerConfig,
   quorumConfig,

@@ -12,9 +12,6 @@ const MAX_TYPO_EDITS = 2
 /** Prefixes of keys that Apache Kafka passes to plug-ins. */
 const PLUGIN_PREFIXES = ['config.providers.', 'rlmm.config.', 'rsm.config.']
 
-/** Keys of an internal topic that Odradek never creates. Sample files and images set them for a single node. */
-const LAYOUT_OF_UNUSED_TOPIC = /^share\.coordinator\.state\.topic\./
-
 /** Keys of retention. A negative value turns it off, which is what Odradek does anyway. */
 const KEEPS_EVERYTHING = /^log\.retention\.(ms|minutes|hours)$/
 
@@ -109,7 +106,7 @@ const ownKey = (table: ConfigTable, name: string): ConfigKey | undefined =>
   Object.hasOwn(table, name) ? table[name] : undefined
 
 function isDefault(key: ConfigKey, name: string, value: string): boolean {
-  if (LAYOUT_OF_UNUSED_TOPIC.test(name) || (KEEPS_EVERYTHING.test(name) && Number(value) < 0)) return true
+  if (KEEPS_EVERYTHING.test(name) && Number(value) < 0) return true
   const parsed = parseValue({ [name]: key }, name, value)
   return parsed.ok && key.format(parsed.value) === key.format(key.default)
 }

@@ -8,6 +8,8 @@ import type { BrokerConfig, ResolvedConfig } from './config.ts'
 const TEST_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.consumer.heartbeat.interval.ms': 200, 'group.consumer.min.heartbeat.interval.ms': 200 },
   { 'group.consumer.assignment.interval.ms': 0, 'group.consumer.min.assignment.interval.ms': 0 },
+  { 'group.share.heartbeat.interval.ms': 200, 'group.share.min.heartbeat.interval.ms': 200 },
+  { 'group.share.assignment.interval.ms': 0, 'group.share.min.assignment.interval.ms': 0 },
 ]
 
 export function withTestDefaults(config: ResolvedConfig): ResolvedConfig {

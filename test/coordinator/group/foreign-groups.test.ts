@@ -2,7 +2,7 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { encodeGroupRecord, type GroupRecordInput } from '../../../protocol/group/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
-import { commitOf, Harness, subscription, summaryOf } from './harness.ts'
+import { commitOf, Harness, summaryOf } from './harness.ts'
 
 /** Returns a coordinator that has loaded these records. */
 async function harnessWith(...records: GroupRecordInput[]): Promise<Harness> {
@@ -37,12 +37,6 @@ const streamsMember = (groupId: string, memberId: string): GroupRecordInput => (
 })
 const streamsGroup = (groupId: string): GroupRecordInput => ({
   type: 'StreamsGroupMetadata',
-  key: { groupId },
-  version: 0,
-  value: { epoch: 3, metadataHash: 0n },
-})
-const shareGroup = (groupId: string): GroupRecordInput => ({
-  type: 'ShareGroupMetadata',
   key: { groupId },
   version: 0,
   value: { epoch: 3, metadataHash: 0n },
@@ -141,18 +135,6 @@ t.test('admin clients can commit to and delete an empty streams group', async (t
     'streams c topology deleted',
   ])
   t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.GROUP_ID_NOT_FOUND }] })
-})
-
-t.test('requests for share groups are refused, and their records stay', async (t) => {
-  const g = await harnessWith(shareGroup('s'))
-  const protocols = [{ name: 'range', metadata: subscription('orders') }]
-  t.match(await g.now(g.join(9, { groupId: 's', protocols })), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
-  t.equal(await codeOfCommit(g, 's'), ErrorCode.GROUP_ID_NOT_FOUND)
-  t.match(await g.now(g.offsetDelete({ groupId: 's', topics: [] })), { errorCode: ErrorCode.GROUP_ID_NOT_FOUND })
-  t.match(await g.now(g.describe(6, 's')), { groups: [{ errorCode: ErrorCode.GROUP_ID_NOT_FOUND }] })
-  t.match(await g.now(g.delete('s')), { results: [{ errorCode: ErrorCode.NON_EMPTY_GROUP }] })
-  await g.time.run(8 * 86_400_000)
-  t.same(g.newRecords(), [])
 })
 
 t.test('an empty streams group is deleted with its last expired offset', async (t) => {

@@ -18,6 +18,7 @@ import { batches } from '../../../protocol/records/batch.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
 import type { Message } from '../../../protocol/schema/message.ts'
 import type { Fields } from '../../../protocol/schema/types.ts'
+import { NO_STATE } from '../../../protocol/share/state.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import { defaultsOf } from '../../../src/base/config.ts'
@@ -29,10 +30,17 @@ import type { GroupEvent } from '../../../src/coordinator/group/ports.ts'
 import { groupRecordCodec } from '../../../src/coordinator/group/record-codec.ts'
 import type { GroupRecord } from '../../../src/coordinator/group/records.ts'
 import type { CommitResult } from '../../../src/coordinator/group/requests/transactions.ts'
+import type { SharePorts } from '../../../src/coordinator/group/share/ports.ts'
 import type { EndMarker } from '../../../src/coordinator/runtime/ports.ts'
 import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { MemoryLog } from '../memory-log.ts'
+
+/** A share coordinator that accepts everything and keeps nothing. */
+const NO_SHARE_STATE: SharePorts = {
+  states: { initialize: async () => NO_STATE, delete: async () => NO_STATE, summarize: async () => NO_STATE },
+  endOffsets: async (partitions) => partitions.map(() => ({ errorCode: 0, offset: 0 })),
+}
 
 export const ORDERS_ID = 'b3JkZXJzb3JkZXJzb3JkZQ'
 export const PAYMENTS_ID = 'cGF5bWVudHNwYXltZW50cw'
@@ -80,6 +88,7 @@ export class Harness {
     this.coordinator = new GroupCoordinator({
       config: { ...defaultsOf(groupConfig), 'offsets.topic.num.partitions': 1, ...config },
       log,
+      shares: NO_SHARE_STATE,
       topics: {
         topicIdOf: (name) => this.topics.get(name)?.topicId,
         topicNameOf: (id) => [...this.topics].find(([, { topicId }]) => topicId === id)?.[0],
@@ -339,9 +348,9 @@ export function summaryOf(record: GroupRecord): string {
     const { groupId, topic, partition, value } = record
     return `offset ${groupId} ${topic}-${partition} ${value ? value.offset : 'deleted'}`
   }
-  if (record.type === 'consumer') {
+  if (record.type === 'consumer' || record.type === 'share') {
     const { groupId, part, value } = record
-    return `consumer ${groupId} ${part}${'memberId' in record ? ` ${record.memberId}` : ''}${value ? '' : ' deleted'}`
+    return `${record.type} ${groupId} ${part}${'memberId' in record ? ` ${record.memberId}` : ''}${value ? '' : ' deleted'}`
   }
   if (record.type === 'foreign') {
     const { kind, part, groupId, memberId, exists } = record

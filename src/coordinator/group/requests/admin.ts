@@ -8,6 +8,7 @@ import { metadataOf, NO_BYTES } from '../classic/member.ts'
 import type { GroupShard } from '../group-shard.ts'
 import { deleteGroup } from '../offsets/removal.ts'
 import type { GroupRequestContext } from '../ports.ts'
+import type { ShareOffsetRequests } from '../share/offsets.ts'
 import type { RequestDeps } from './deps.ts'
 
 type DescribedGroup = (typeof DescribeGroupsResponse.Input)['groups'][number]
@@ -16,9 +17,11 @@ type ListedGroup = (typeof ListGroupsResponse.Input)['groups'][number]
 /** Handles requests of admin clients about groups. */
 export class AdminRequests {
   readonly #deps: RequestDeps
+  readonly #shares: ShareOffsetRequests
 
-  constructor(deps: RequestDeps) {
+  constructor(deps: RequestDeps, shares: ShareOffsetRequests) {
     this.#deps = deps
+    this.#shares = shares
   }
 
   /**
@@ -62,10 +65,8 @@ export class AdminRequests {
     const { runtime, partitionFor } = this.#deps
     const results = request.groupsNames.map(async (groupId) => ({
       groupId,
-      errorCode: await runtime.write<ErrorCode>(
-        partitionFor(groupId),
-        (shard) => deleteGroup(shard, groupId),
-        storageErrorToResponse,
+      errorCode: await this.#shares.withoutState(groupId, () =>
+        runtime.write<ErrorCode>(partitionFor(groupId), (shard) => deleteGroup(shard, groupId), storageErrorToResponse),
       ),
     }))
     return { throttleTimeMs: 0, results: await Promise.all(results) }

@@ -1,6 +1,7 @@
-import type {
-  ConsumerGroupHeartbeatRequest,
-  ConsumerGroupHeartbeatResponse,
+import {
+  type ConsumerGroupHeartbeatRequest,
+  type ConsumerGroupHeartbeatResponse,
+  failedHeartbeat,
 } from '../../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { undescribedGroup } from '../../../../protocol/api/69-consumer-group-describe.ts'
 import { ErrorCode } from '../../../../protocol/errors.ts'
@@ -70,13 +71,7 @@ export class ConsumerRequests {
   }
 }
 
-const heartbeatFailed = (errorCode: ErrorCode, message?: string): HeartbeatResponse => ({
-  throttleTimeMs: 0,
-  errorCode,
-  errorMessage: shortened(message),
-  memberEpoch: 0,
-  heartbeatIntervalMs: 0,
-})
+const heartbeatFailed = (errorCode: ErrorCode, message?: string) => failedHeartbeat(errorCode, shortened(message))
 
 /** In v0 the coordinator chooses the id of a member that joins; since v1 the client does (KIP-1082). */
 const needsMemberId = ({ memberEpoch }: ConsumerGroupHeartbeatRequest, apiVersion: number): boolean =>

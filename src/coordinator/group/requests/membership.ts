@@ -170,7 +170,7 @@ function joinOrCreateGroup(
   const consumers = shard.consumer(groupId)
   if (consumers && !consumers.isUnused) return joinAsClassic(shard, consumers, command, reply)
   const other = shard.group(groupId)
-  if (other && other.checkDelete() !== ErrorCode.NONE) {
+  if (other && (other.type === 'share' || other.checkDelete() !== ErrorCode.NONE)) {
     reply(joinFailed(command.memberId, ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
     return NOTHING
   }

@@ -1,0 +1,84 @@
+import { ErrorCode, errorMessage } from '../errors.ts'
+
+/** States of a record in a share group (KIP-932). ACQUIRED is never stored. ARCHIVING: see KIP-1191. */
+export const DELIVERY_STATE = { AVAILABLE: 0, ACQUIRED: 1, ACKNOWLEDGED: 2, ARCHIVING: 3, ARCHIVED: 4 } as const
+
+/** What a member says about an offset. GAP: the offset has no record. RENEW: see KIP-1222. */
+export const ACKNOWLEDGE_TYPE = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
+
+/** Start offset of a share partition that begins where `share.auto.offset.reset` says. */
+export const NO_START_OFFSET = -1
+
+/** A share partition: a partition as one share group reads it. */
+export interface ShareKey {
+  readonly groupId: string
+  readonly topicId: string
+  readonly partition: number
+}
+
+/** Returns the key for FindCoordinator, whose hash chooses the partition of `__share_group_state`. */
+export const coordinatorKey = ({ groupId, topicId, partition }: ShareKey): string =>
+  `${groupId}:${topicId}:${partition}`
+
+export interface OffsetRange {
+  readonly firstOffset: number
+  /** Inclusive. */
+  readonly lastOffset: number
+}
+
+export interface StateBatch extends OffsetRange {
+  readonly deliveryState: number
+  readonly deliveryCount: number
+}
+
+/** How far a group is in a partition. */
+export interface Progress {
+  /** All records below it are done. */
+  readonly startOffset: number
+  /** Records from the start offset on that are done; -1 if unknown (KIP-1226). */
+  readonly deliveryCompleteCount: number
+  readonly stateBatches: StateBatch[]
+}
+
+/** The fields of one partition in the requests of the five state APIs. */
+export interface StateRequests {
+  initialize: { readonly stateEpoch: number; readonly startOffset: number }
+  read: { readonly leaderEpoch: number }
+  write: Progress & { readonly stateEpoch: number; readonly leaderEpoch: number }
+  delete: object
+  summarize: { readonly leaderEpoch: number }
+}
+
+/** The fields of one partition in their responses. Each API has only some of them. */
+export interface StateResult extends Progress {
+  readonly errorCode: ErrorCode
+  readonly errorMessage: string | null
+  readonly stateEpoch: number
+  readonly leaderEpoch: number
+}
+
+/** The share coordinator, or a client of it. Errors are results, not rejections. */
+export type ShareStates = {
+  readonly [Name in keyof StateRequests]: (key: ShareKey, request: StateRequests[Name]) => Promise<StateResult>
+}
+
+/** Returns a result without state. */
+export const stateResult = (errorCode: ErrorCode, message = errorMessage(errorCode)): StateResult => ({
+  errorCode,
+  errorMessage: errorCode === ErrorCode.NONE ? null : message,
+  stateEpoch: 0,
+  leaderEpoch: 0,
+  startOffset: 0,
+  deliveryCompleteCount: -1,
+  stateBatches: [],
+})
+
+/** Summary of a share partition that has no state. */
+export const NO_STATE: StateResult = { ...stateResult(ErrorCode.NONE), startOffset: NO_START_OFFSET }
+
+/** Epochs of a share session with a meaning of their own. */
+export const SESSION_EPOCH = { OPEN: 0, CLOSE: -1 } as const
+
+export type PartitionId = Omit<ShareKey, 'groupId'>
+
+export const idOf = ({ topicId, partition }: PartitionId): string => `${topicId}:${partition}`

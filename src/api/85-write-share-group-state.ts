@@ -1,0 +1,24 @@
+/**
+ * WriteShareGroupState: v0-1
+ *
+ * Behavior
+ * - Stores how deliveries in share partitions have ended, for their leader (KIP-932).
+ * - FENCED_LEADER_EPOCH or FENCED_STATE_EPOCH if the leader must read the state again.
+ * - Requires CLUSTER_ACTION. Each partition succeeds or fails by itself.
+ *
+ * Version notes
+ * - v1 the number of records that are done, for the lag (KIP-1226).
+ */
+import {
+  WriteShareGroupStateRequest,
+  WriteShareGroupStateResponse,
+} from '../../protocol/api/85-write-share-group-state.ts'
+import { handlerFor } from './handler.ts'
+import type { Services } from './services.ts'
+import { shareStateHandler } from './share-state-handler.ts'
+
+export const writeShareGroupState = (services: Services) =>
+  handlerFor(WriteShareGroupStateRequest, WriteShareGroupStateResponse, {
+    versions: [0, 1],
+    ...shareStateHandler(services, 'write'),
+  })

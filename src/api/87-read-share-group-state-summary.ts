@@ -1,0 +1,23 @@
+/**
+ * ReadShareGroupStateSummary: v0-1
+ *
+ * Behavior
+ * - Returns start offset and epochs of share partitions; the offset is -1 for a partition without state (KIP-932).
+ * - Requires CLUSTER_ACTION. Each partition succeeds or fails by itself.
+ *
+ * Version notes
+ * - v1 the number of records that are done, for the lag (KIP-1226).
+ */
+import {
+  ReadShareGroupStateSummaryRequest,
+  ReadShareGroupStateSummaryResponse,
+} from '../../protocol/api/87-read-share-group-state-summary.ts'
+import { handlerFor } from './handler.ts'
+import type { Services } from './services.ts'
+import { shareStateHandler } from './share-state-handler.ts'
+
+export const readShareGroupStateSummary = (services: Services) =>
+  handlerFor(ReadShareGroupStateSummaryRequest, ReadShareGroupStateSummaryResponse, {
+    versions: [0, 1],
+    ...shareStateHandler(services, 'summarize'),
+  })

@@ -1,0 +1,45 @@
+import { undescribedGroup } from '../../protocol/api/69-consumer-group-describe.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { authorizedOperations, rightTo, split } from './authorize.ts'
+import type { RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
+
+interface DescribeRequest {
+  readonly groupIds: readonly string[]
+  readonly includeAuthorizedOperations: boolean
+}
+
+/**
+ * Answers ConsumerGroupDescribe or ShareGroupDescribe, as far as the client may describe the groups and their topics.
+ * @param topicsOf returns the topics that a description names
+ */
+export function describeModernGroups<Group extends { readonly errorCode: number }>(
+  services: Services,
+  context: RequestContext,
+  { groupIds, includeAuthorizedOperations }: DescribeRequest,
+  describe: (groupId: string) => Group,
+  topicsOf: (group: Group) => readonly { readonly topicName: string }[],
+) {
+  const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
+  const visible = (groupId: string) => {
+    const group = describe(groupId)
+    if (!topicsOf(group).every(({ topicName }) => mayDescribe(topicName))) {
+      const errorMessage = 'The group has described topic(s) that the client is not authorized to describe.'
+      return undescribedGroup(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage)
+    }
+    if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group
+    return { ...group, authorizedOperations: authorizedOperations(services, context, 'GROUP', groupId) }
+  }
+  // Each group is described once, so that the size of the response does not grow with repeated ids.
+  const [asked, refused] = split([...new Set(groupIds)], rightTo(services, context, 'DESCRIBE', 'GROUP'), (id) => id)
+  const groups = [
+    ...refused.map((groupId) => undescribedGroup(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
+    ...asked.map(visible),
+  ]
+  return { throttleTimeMs: 0, groups }
+}
+
+export const refuseModernGroups = ({ groupIds }: DescribeRequest, errorCode: ErrorCode) => ({
+  throttleTimeMs: 0,
+  groups: groupIds.map((groupId) => undescribedGroup(groupId, errorCode)),
+})

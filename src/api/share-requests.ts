@@ -1,0 +1,124 @@
+import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts'
+import type { PartitionId } from '../../protocol/share/state.ts'
+import { FEATURE } from '../metadata/features.ts'
+import type { AcknowledgementBatch, Failure, ShareSession } from '../replica/share/share-partitions.ts'
+import { demand, type Right } from './authorize.ts'
+import type { RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
+import { groupByTopic, nodeEndpoints } from './topics.ts'
+
+/** What the handlers of share groups (KIP-932) have in common. */
+
+export const SHARE_GROUPS_OFF =
+  'Share groups are switched off in this cluster: run `odradek features set share.version=2`.'
+
+export const hasShareGroups = ({ image }: Services): boolean => image().features.levels.has(FEATURE.SHARE_VERSION)
+
+/** @throws ProtocolError */
+export function demandShareGroups(services: Services): void {
+  if (!hasShareGroups(services)) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
+}
+
+/** Returns the error fields of a response, by default with the text of the code. */
+export const errorFields = (errorCode: ErrorCode, message: string | null = null) => ({
+  errorCode,
+  errorMessage: errorCode === ErrorCode.NONE ? null : (message ?? errorMessage(errorCode)),
+})
+
+const MAX_MEMBER_ID_LENGTH = 36
+
+export const isMemberId = (id: string | null): id is string => !!id && id.length <= MAX_MEMBER_ID_LENGTH
+
+/** Returns the sender of a ShareFetch or ShareAcknowledge. It need not have joined the group. @throws ProtocolError */
+export function senderOf(
+  services: Services,
+  context: RequestContext,
+  { groupId, memberId }: { readonly groupId: string | null; readonly memberId: string | null },
+) {
+  demandShareGroups(services)
+  if (groupId === null) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
+  demand(services, context, 'READ', 'GROUP', groupId)
+  if (!isMemberId(memberId)) throw new ProtocolError(ErrorCode.INVALID_REQUEST)
+  return { groupId, memberId }
+}
+
+export interface AskedPartition extends PartitionId {
+  readonly batches: readonly AcknowledgementBatch[]
+}
+
+interface AskedTopic {
+  readonly topicId: string
+  readonly partitions: readonly { partitionIndex: number; acknowledgementBatches: AcknowledgementBatch[] }[]
+}
+
+export const askedPartitions = (topics: readonly AskedTopic[]): AskedPartition[] =>
+  topics.flatMap(({ topicId, partitions }) =>
+    partitions.map((one) => ({ topicId, partition: one.partitionIndex, batches: one.acknowledgementBatches })),
+  )
+
+const failed = (errorCode: ErrorCode): Failure => ({ errorCode, errorMessage: null })
+
+/** Returns why a client cannot use a partition; undefined if it can. */
+export function refusalOf({ image }: Services, mayRead: Right, id: PartitionId): Failure | undefined {
+  const topic = image().topics.byId.get(id.topicId)
+  if (!topic) return failed(ErrorCode.UNKNOWN_TOPIC_ID)
+  if (!mayRead(topic.name)) return failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+  return topic.partitions.has(id.partition) ? undefined : failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+}
+
+/** Resolves when the acknowledgements are stored, with the error fields of each partition. */
+export function acknowledgeAll(
+  services: Services,
+  session: ShareSession,
+  asked: readonly AskedPartition[],
+  mayRead: Right,
+  isRenewal: boolean,
+): Promise<(PartitionId & Failure)[]> {
+  const results = asked.map(async ({ batches, ...id }) => {
+    const failure =
+      refusalOf(services, mayRead, id) ??
+      (batches.length > 0 ? await services.sharePartitions.acknowledge(session, id, batches, isRenewal) : undefined)
+    return { ...id, ...(failure ?? failed(ErrorCode.NONE)) }
+  })
+  return Promise.all(results)
+}
+
+/** Returns the fields of a response with these partitions. Those that another broker leads name it (KIP-951). */
+export function withPartitions<Result extends PartitionId & { readonly errorCode: ErrorCode }>(
+  services: Services,
+  { connection }: RequestContext,
+  groupId: string,
+  results: readonly Result[],
+) {
+  const leaders: number[] = []
+  const partitions = results.map((result) => {
+    const isElsewhere = result.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER
+    const leader = isElsewhere ? services.replicas.currentLeader({ ...result, topic: '' }) : undefined
+    if (leader) leaders.push(leader.leaderId)
+    const currentLeader = leader ?? { leaderId: 0, leaderEpoch: 0 }
+    return { ...result, topic: '', partitionIndex: result.partition, currentLeader }
+  })
+  return {
+    throttleTimeMs: 0,
+    errorCode: ErrorCode.NONE,
+    acquisitionLockTimeoutMs: services.sharePartitions.context.settingsOf(groupId).lockMs,
+    responses: groupByTopic(partitions).map(({ topicId, items }) => ({ topicId, partitions: items })),
+    nodeEndpoints: nodeEndpoints(services.image(), leaders, connection),
+  }
+}
+
+/** Returns the response to a ShareFetch or ShareAcknowledge that fails as a whole. */
+export const sessionFailed = (errorCode: ErrorCode) => ({
+  throttleTimeMs: 0,
+  errorCode,
+  acquisitionLockTimeoutMs: 0,
+  responses: [],
+  nodeEndpoints: [],
+})
+
+/** Returns the response to a change of offsets that fails as a whole. */
+export const offsetsFailed = (errorCode: ErrorCode, message: string | null = null) => ({
+  throttleTimeMs: 0,
+  ...errorFields(errorCode, message),
+  responses: [],
+})

@@ -1,0 +1,63 @@
+import { append, type Subscriber, subscribersByTopic } from '../consumer/assignors/assignor.ts'
+import type { Partitions } from '../modern/partitions.ts'
+
+/** A partition with the members that have it, known by their place in the list of members. */
+interface Slot {
+  readonly topicId: string
+  readonly partition: number
+  readonly holders: Set<number>
+}
+
+/**
+ * The assignor `simple` (KIP-932). Each member gets a partition and each partition a member. A partition has as few
+ * members as that allows, and members keep their partitions where they can. If the members have different topics, this
+ * holds for each topic by itself.
+ *
+ * @param assignable the partitions of the subscribed topics that have state
+ * @returns the target of each member, in their order
+ */
+export function simpleAssignor(members: readonly Subscriber[], assignable: Partitions): Partitions[] {
+  const topics = [...subscribersByTopic(members)].map(([topicId, subscribers]) => ({
+    subscribers,
+    slots: (assignable.get(topicId) ?? []).map((partition): Slot => ({ topicId, partition, holders: new Set() })),
+  }))
+  const all = topics.flatMap(({ slots }) => slots)
+  if (topics.every(({ subscribers }) => subscribers.length === members.length))
+    spread(members, [...members.keys()], all)
+  else for (const { subscribers, slots } of topics) spread(members, subscribers, slots)
+  const targets = members.map(() => new Map<string, number[]>())
+  for (const { topicId, partition, holders } of all) {
+    for (const place of holders) append(targets[place]!, topicId, partition)
+  }
+  return targets
+}
+
+function spread(members: readonly Subscriber[], places: readonly number[], slots: readonly Slot[]): void {
+  if (slots.length === 0) return
+  const sharing = Math.ceil(places.length / slots.length)
+  const total = sharing * slots.length
+  const byName = new Map(slots.map((slot) => [`${slot.topicId}:${slot.partition}`, slot]))
+  const previousOf = (place: number) =>
+    [...members[place]!.previous].flatMap(([topicId, partitions]) =>
+      partitions.flatMap((partition) => byName.get(`${topicId}:${partition}`) ?? []),
+    )
+  // What does not divide evenly goes to the members that have the most.
+  const takers = places
+    .map((place) => ({ place, previous: previousOf(place), room: Math.floor(total / places.length) }))
+    .sort((one, other) => other.previous.length - one.previous.length)
+  for (const taker of takers.slice(0, total % places.length)) taker.room++
+  const offer = (taker: (typeof takers)[number], { holders }: Slot) => {
+    if (taker.room === 0 || holders.size === sharing || holders.has(taker.place)) return
+    holders.add(taker.place)
+    taker.room--
+  }
+  for (const taker of takers) for (const slot of taker.previous) offer(taker, slot)
+  const open = new Set(takers)
+  for (const slot of slots) {
+    for (const taker of open) {
+      if (slot.holders.size === sharing) break
+      offer(taker, slot)
+      if (taker.room === 0) open.delete(taker)
+    }
+  }
+}

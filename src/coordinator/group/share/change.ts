@@ -1,0 +1,50 @@
+import type { Decision } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { metadataHash } from '../metadata-hash.ts'
+import { ModernChange } from '../modern/change.ts'
+import { Deadlines } from '../modern/deadlines.ts'
+import { type ShareMember, type SharePart, type ShareParts, shareRecord } from './records.ts'
+import type { ShareGroup } from './share-group.ts'
+
+/** The records of one operation on a share group. */
+export class ShareChange extends ModernChange<ShareParts, ShareGroup> {
+  subscribedTopics(): Set<string> {
+    return new Set([...this.members.toMap().values()].flatMap(({ metadata }) => metadata.subscribedTopicNames))
+  }
+
+  hash(): bigint {
+    return metadataHash(this.env.topics, this.subscribedTopics())
+  }
+
+  /** Starts the next group epoch, for which a target assignment is due. */
+  rebalance(reason: string): void {
+    this.env.note({ groupId: this.group.groupId, event: 'rebalance', reason })
+    this.env.counters.shareRebalances++
+    const value = { epoch: this.header.epoch + 1, metadataHash: this.hash() }
+    this.updateHeader(value)
+    this.write({ part: 'group', value })
+  }
+
+  protected write(part: SharePart): void {
+    this.records.push(shareRecord(this.group.groupId, part))
+  }
+}
+
+const deadlines = new Deadlines<ShareParts, ShareGroup>({
+  type: 'share',
+  groupOf: (shard, groupId) => shard.shares.get(groupId),
+  remove: removeShareMember,
+})
+
+export function renewShareSession(shard: GroupShard, groupId: string, member: ShareMember): void {
+  deadlines.set(shard, 'session', groupId, member, shard.env.setting(groupId, 'share.session.timeout.ms'))
+}
+
+/** Removes a member. Its records stay locked until its share sessions or the locks end. */
+export function removeShareMember(shard: GroupShard, group: ShareGroup, member: ShareMember, reason: string): Decision {
+  const change = new ShareChange(shard.env, group)
+  change.removeMember(member.memberId)
+  change.rebalance(reason)
+  if (group.members.size === 1) change.endAssignment(0)
+  return deadlines.decisionOf(shard, change)
+}

@@ -1,0 +1,172 @@
+import type {
+  ShareGroupHeartbeatRequest,
+  ShareGroupHeartbeatResponse,
+} from '../../../../protocol/api/76-share-group-heartbeat.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Outcome } from '../../runtime/ports.ts'
+import { sortedNames } from '../consumer/member.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { checkRoom, fenced, findMember, notFound } from '../modern/member-checks.ts'
+import { NO_PARTITIONS, type Partitions, sameItems, samePartitions, toList } from '../modern/partitions.ts'
+import { EPOCH, MEMBER_STATE } from '../modern/parts.ts'
+import { isRefusal, type Refusal } from '../modern/refusal.ts'
+import type { GroupRecord } from '../records.ts'
+import { simpleAssignor } from './assignor.ts'
+import { removeShareMember, renewShareSession, ShareChange } from './change.ts'
+import type { ShareGroup } from './share-group.ts'
+import { allPartitions, beginInitializing, difference, ofTopics, statePartitionsRecord } from './state-partitions.ts'
+
+/** A valid request. Null fields are those of the member's last request. */
+export interface ShareHeartbeatCommand extends ShareGroupHeartbeatRequest {
+  readonly instanceId: null
+  readonly clientId: string
+  readonly clientHost: string
+  /** False while another change of the group's state in the share coordinator is under way. */
+  readonly mayInitialize: boolean
+}
+
+/** Partitions that need state in the share coordinator. */
+export interface Initialization {
+  readonly stateEpoch: number
+  readonly partitions: Partitions
+}
+
+type Answer = Omit<typeof ShareGroupHeartbeatResponse.Input, 'throttleTimeMs'>
+
+export interface ShareHeartbeatOutcome extends Outcome<GroupRecord, Answer | Refusal> {
+  /** To be done when the records are committed. */
+  readonly initialization?: Initialization
+}
+
+const refused = (response: Refusal): ShareHeartbeatOutcome => ({ records: [], response })
+
+/** Handles a heartbeat of a member that joins or stays. */
+export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCommand): ShareHeartbeatOutcome {
+  const { env } = shard
+  const { groupId, memberId } = command
+  const known = shard.group(groupId)
+  if (known ? known.type !== 'share' : command.memberEpoch !== EPOCH.JOIN) {
+    return refused(notFound('share', groupId, known, 'Share group'))
+  }
+  const group = shard.shares.getOrNew(groupId)
+  const problem = checkRoom(group, env.config['group.share.max.size'], command) ?? checkEpoch(group, command)
+  if (problem) return refused(problem)
+
+  const change = new ShareChange(env, group)
+  const before = change.member(memberId).current
+  const newTopics = subscribe(change, command)
+  const isSettled = change.records.length === 0 && group.settledAt === env.topics.revision()
+  const missing = isSettled ? NO_PARTITIONS : updateGroup(change, command, newTopics)
+  takeTarget(change, memberId, newTopics !== undefined)
+
+  const member = change.member(memberId)
+  renewShareSession(shard, groupId, member)
+  const { epoch, assigned } = member.current
+  // A client sends its topics when it joins, and after an error, when it may have missed a response.
+  const sendsAssignment = command.subscribedTopicNames !== null || !samePartitions(assigned, before.assigned)
+  const response = {
+    errorCode: ErrorCode.NONE,
+    memberId,
+    memberEpoch: epoch,
+    heartbeatIntervalMs: env.setting(groupId, 'share.heartbeat.interval.ms'),
+    assignment: sendsAssignment ? { topicPartitions: toList(assigned) } : null,
+  }
+  const { records } = change
+  if (missing.size === 0 || !command.mayInitialize) return { records, response }
+  records.push(statePartitionsRecord(env.topics, groupId, beginInitializing(group.state.get(), missing)))
+  return { records, response, initialization: { stateEpoch: change.header.epoch, partitions: missing } }
+}
+
+export function leaveShareGroup(shard: GroupShard, command: ShareHeartbeatCommand): ShareHeartbeatOutcome {
+  const { groupId, memberId, memberEpoch } = command
+  const group = shard.shares.get(groupId)
+  if (!group) return refused(notFound('share', groupId, shard.group(groupId)))
+  const member = findMember(group, command)
+  if (isRefusal(member)) return refused(member)
+  const response = { errorCode: ErrorCode.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 }
+  return { ...removeShareMember(shard, group, member, `left: member ${memberId}`), response }
+}
+
+function checkEpoch(group: ShareGroup, command: ShareHeartbeatCommand): Refusal | undefined {
+  const { memberEpoch } = command
+  if (memberEpoch === EPOCH.JOIN) return undefined
+  const member = findMember(group, command)
+  if (isRefusal(member)) return member
+  const { epoch, previousEpoch } = member.current
+  if (memberEpoch === epoch || memberEpoch === previousEpoch) return undefined
+  const compared = `member epoch (${memberEpoch}) than the one known by the group coordinator (${epoch})`
+  if (memberEpoch > epoch) return fenced('share', `has a greater ${compared}`)
+  return fenced(
+    'share',
+    `has a smaller ${compared}, and it does not match the previous member epoch (${previousEpoch})`,
+  )
+}
+
+/** Stores what a member says about itself. Returns the reason for a rebalance if its topics have changed. */
+function subscribe(change: ShareChange, command: ShareHeartbeatCommand): string | undefined {
+  const { groupId, memberId, clientId, clientHost, subscribedTopicNames: names } = command
+  const old = change.member(memberId).metadata
+  const joined = command.memberEpoch === EPOCH.JOIN ? `member ${memberId} joined` : undefined
+  if (joined) change.env.note({ groupId, event: 'join', reason: joined })
+  const rackId = command.rackId ?? old.rackId
+  const subscribedTopicNames = names ? sortedNames(names) : old.subscribedTopicNames
+  const hasNewTopics = !sameItems(old.subscribedTopicNames, subscribedTopicNames)
+  if (hasNewTopics || rackId !== old.rackId || clientId !== old.clientId || clientHost !== old.clientHost) {
+    change.setMetadata(memberId, { rackId, clientId, clientHost, subscribedTopicNames })
+  }
+  return hasNewTopics ? (joined ?? `member ${memberId} changed its topics`) : undefined
+}
+
+/** Starts a group epoch and computes targets if they are due. Returns the subscribed partitions that have no state. */
+function updateGroup(change: ShareChange, command: ShareHeartbeatCommand, newTopics: string | undefined): Partitions {
+  const { env, group } = change
+  const { initialized, initializing } = group.state.get()
+  const subscribed = allPartitions(env.topics, change.subscribedTopics())
+  const missing = difference(subscribed, initialized)
+  const assignable = ofTopics(initialized, (topicId) => subscribed.has(topicId))
+  const isRetry = command.mayInitialize && [...missing.keys()].some((topicId) => initializing.has(topicId))
+  if (newTopics) change.rebalance(newTopics)
+  else if (change.hash() !== change.header.metadataHash) change.rebalance('subscribed topics or their racks changed')
+  // The request of the last attempt may still arrive, and would reset the state. A higher state epoch fences it.
+  else if (isRetry) change.rebalance('the state of new partitions is created again')
+  else if (!change.needsAssignment && !isAllAssigned(group, assignable)) change.rebalance('new partitions are ready')
+  if (change.needsAssignment) maybeAssign(change, assignable)
+  else if (missing.size === 0) group.settledAt = env.topics.revision()
+  return missing
+}
+
+function isAllAssigned({ targets }: ShareGroup, assignable: Partitions): boolean {
+  const assigned = new Map([...assignable.keys()].map((topicId) => [topicId, new Set<number>()]))
+  for (const target of targets.values()) {
+    for (const [topicId, partitions] of target) for (const one of partitions) assigned.get(topicId)?.add(one)
+  }
+  return [...assignable].every(([topicId, { length }]) => assigned.get(topicId)!.size === length)
+}
+
+function maybeAssign(change: ShareChange, assignable: Partitions): void {
+  const { env, group, targets } = change
+  if (change.isTooEarlyToAssign(env.setting(group.groupId, 'share.assignment.interval.ms'))) return
+  const subscribers = [...change.members.toMap().values()].map(({ memberId, metadata }) => ({
+    memberId,
+    instanceId: null,
+    topicIds: metadata.subscribedTopicNames.flatMap((name) => env.topics.topicIdOf(name) ?? []),
+    previous: targets.get(memberId) ?? NO_PARTITIONS,
+  }))
+  for (const [place, target] of simpleAssignor(subscribers, assignable).entries()) {
+    const { memberId, previous } = subscribers[place]!
+    if (!targets.get(memberId) || !samePartitions(previous, target)) change.setTarget(memberId, target)
+  }
+  change.endAssignment(env.nowMs())
+}
+
+/** Gives a member its target. Topics that it has left go before there is a new target. */
+function takeTarget(change: ShareChange, memberId: string, hasNewTopics: boolean): void {
+  const { metadata, current } = change.member(memberId)
+  const epoch = change.header.assignmentEpoch
+  if (epoch === current.epoch && !hasNewTopics) return
+  const subscribed = new Set(metadata.subscribedTopicNames.map((name) => change.env.topics.topicIdOf(name)))
+  const assigned = ofTopics(change.targets.get(memberId) ?? NO_PARTITIONS, (topicId) => subscribed.has(topicId))
+  if (epoch !== current.epoch) {
+    change.setCurrent(memberId, { epoch, previousEpoch: current.epoch, state: MEMBER_STATE.STABLE, assigned })
+  } else if (!samePartitions(assigned, current.assigned)) change.setCurrent(memberId, { ...current, assigned })
+}

@@ -1,0 +1,24 @@
+import type { ShareGroupMemberMetadataValue } from '../../../../protocol/group/share-group-member-metadata.ts'
+import type { ShareGroupStatePartitionMetadataValue } from '../../../../protocol/group/share-group-state-partition-metadata.ts'
+import type { Partitions } from '../modern/partitions.ts'
+import type { CommonPart, GroupEpoch, MemberOf, Progress, TargetEpoch } from '../modern/parts.ts'
+
+export interface ShareParts {
+  readonly header: GroupEpoch & TargetEpoch
+  /** Its topic names are sorted, each once. */
+  readonly metadata: ShareGroupMemberMetadataValue
+  readonly current: Progress & { readonly assigned: Partitions }
+  readonly target: Partitions
+}
+
+export type ShareMember = MemberOf<ShareParts>
+
+/** A part of a share group; a null value deletes the part. */
+export type SharePart =
+  | { readonly part: 'group'; readonly value: GroupEpoch | null }
+  | CommonPart<ShareParts>
+  | { readonly part: 'state'; readonly value: ShareGroupStatePartitionMetadataValue | null }
+
+export type ShareGroupRecord = { readonly type: 'share'; readonly groupId: string } & SharePart
+
+export const shareRecord = (groupId: string, part: SharePart): ShareGroupRecord => ({ type: 'share', groupId, ...part })

@@ -1,0 +1,85 @@
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import { type Timeline, TimelineValue } from '../../runtime/timeline.ts'
+import type { Group } from '../group.ts'
+import { ModernGroup } from '../modern/modern-group.ts'
+import { NO_PARTITIONS } from '../modern/partitions.ts'
+import { commonTombstones, EPOCH, FIRST_EPOCHS, MEMBER_STATE } from '../modern/parts.ts'
+import { type ShareGroupRecord, type ShareMember, type SharePart, type ShareParts, shareRecord } from './records.ts'
+import { NO_STATE_PARTITIONS, type StatePartitions, statePartitionsOf } from './state-partitions.ts'
+
+const NEW_MEMBER: Omit<ShareMember, 'memberId'> = {
+  metadata: { rackId: null, clientId: '', clientHost: '', subscribedTopicNames: [] },
+  current: { epoch: EPOCH.JOIN, previousEpoch: -1, state: MEMBER_STATE.STABLE, assigned: NO_PARTITIONS },
+}
+
+/**
+ * A share group (KIP-932). Several members may have the same partition, so a member takes its target at once. The
+ * leaders of the partitions decide which member gets which record, and the share coordinator stores the progress.
+ */
+export class ShareGroup extends ModernGroup<ShareParts> implements Group {
+  readonly type = 'share'
+  readonly newMember = NEW_MEMBER
+  readonly state: TimelineValue<StatePartitions>
+  /** Revision of the topics at which nothing was to be initialized or assigned. Not in records; each record ends it. */
+  settledAt: number | undefined
+  readonly #timeline: Timeline
+
+  constructor(groupId: string, timeline: Timeline) {
+    super(groupId, timeline, FIRST_EPOCHS)
+    this.state = new TimelineValue(timeline, NO_STATE_PARTITIONS)
+    this.#timeline = timeline
+  }
+
+  replay(record: ShareGroupRecord): void {
+    this.#timeline.noteBefore(this, undefined, undefined)
+    this.settledAt = undefined
+    if (record.part === 'group') this.header.set({ ...this.header.get(), ...record.value })
+    else if (record.part !== 'state') this.replayCommon(record)
+    else this.state.set(record.value ? statePartitionsOf(record.value) : NO_STATE_PARTITIONS)
+  }
+
+  /** Called by the timeline when records of this group are reverted. */
+  restore(): void {
+    this.settledAt = undefined
+  }
+
+  /** A share group is small, so it has no index of its members. */
+  protected memberReplayed(): void {}
+
+  staticMember(): undefined {
+    return undefined
+  }
+
+  /** Returns the state as of the high watermark. Clients know no other states of a share group. */
+  override listed() {
+    const [member] = this.members.committedEntries()
+    return { protocolType: this.type, groupState: member ? 'Stable' : 'Empty' }
+  }
+
+  /** Only an admin deletes a share group. */
+  override get isUnused(): boolean {
+    return false
+  }
+
+  /** A share group has no committed offsets. */
+  checkCommit(): ErrorCode {
+    return ErrorCode.GROUP_ID_NOT_FOUND
+  }
+
+  override checkOffsetDelete(): ErrorCode {
+    return ErrorCode.GROUP_ID_NOT_FOUND
+  }
+
+  isSubscribedTo(): boolean {
+    return false
+  }
+
+  tombstones(): ShareGroupRecord[] {
+    const parts: SharePart[] = [
+      ...commonTombstones<ShareParts>([...this.members.keys()]),
+      { part: 'state', value: null },
+      { part: 'group', value: null },
+    ]
+    return parts.map((part) => shareRecord(this.groupId, part))
+  }
+}

@@ -1,0 +1,95 @@
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { ShareKey, StateResult } from '../../../../protocol/share/state.ts'
+import { storageErrorToResponse } from '../../runtime/storage-error.ts'
+import { append } from '../consumer/assignors/assignor.ts'
+import { fromList, type Partitions } from '../modern/partitions.ts'
+import type { RequestDeps } from '../requests/deps.ts'
+import type { SharePorts } from './ports.ts'
+import { allPartitions, endInitializing, type StatePartitions, statePartitionsRecord } from './state-partitions.ts'
+
+export type PartitionResult = ShareKey & Pick<StateResult, 'errorCode' | 'errorMessage'>
+
+export const keysOf = (groupId: string, partitions: Partitions): ShareKey[] =>
+  [...partitions].flatMap(([topicId, numbers]) => numbers.map((partition) => ({ groupId, topicId, partition })))
+
+/** Creates and deletes the state of share groups in the share coordinator. */
+export class StateChanges {
+  readonly #deps: RequestDeps
+  readonly #ports: SharePorts
+  /** The last task of each group that has one. Each task belongs to a request, which bounds their number. */
+  readonly #tasks = new Map<string, Promise<unknown>>()
+
+  constructor(deps: RequestDeps, ports: SharePorts) {
+    this.#deps = deps
+    this.#ports = ports
+  }
+
+  isBusy(groupId: string): boolean {
+    return this.#tasks.has(groupId)
+  }
+
+  /** Runs the tasks of a group one at a time: a deletion that overtook an initialization would leave no state. */
+  inTurn<T>(groupId: string, task: () => Promise<T>): Promise<T> {
+    const result = (this.#tasks.get(groupId) ?? Promise.resolve()).then(task, task).finally(() => {
+      if (this.#tasks.get(groupId) === result) this.#tasks.delete(groupId)
+    })
+    this.#tasks.set(groupId, result)
+    return result
+  }
+
+  /** Sets the state of partitions that the group has noted as initializing, and notes those that have it now. */
+  async initialize(
+    groupId: string,
+    stateEpoch: number,
+    starts: readonly (ShareKey & { readonly startOffset: number })[],
+  ): Promise<PartitionResult[]> {
+    const results = await Promise.all(
+      starts.map(async ({ startOffset, ...key }) => ({
+        ...key,
+        ...(await this.#ports.states.initialize(key, { stateEpoch, startOffset })),
+      })),
+    )
+    const done = partitionsOf(results.filter(({ errorCode }) => errorCode === ErrorCode.NONE))
+    if (done.size === 0) return results
+    const errorCode = await this.note(groupId, (state) => endInitializing(state, done))
+    return errorCode === ErrorCode.NONE ? results : results.map((result) => ({ ...result, errorCode }))
+  }
+
+  /** Deletes the state of topics that the group has noted as deleting. Returns the error of each topic that has one. */
+  async delete(groupId: string, topicIds: Iterable<string>): Promise<Map<string, ErrorCode>> {
+    const { topics } = this.#deps
+    const names = [...topicIds].flatMap((topicId) => topics.topicNameOf(topicId) ?? [])
+    const errors = new Map<string, ErrorCode>()
+    const deletions = keysOf(groupId, allPartitions(topics, names)).map(async (key) => {
+      const { errorCode } = await this.#ports.states.delete(key, {})
+      // The state of a topic that was deleted meanwhile goes with the topic.
+      if (errorCode !== ErrorCode.NONE && topics.topicNameOf(key.topicId) !== undefined)
+        errors.set(key.topicId, errorCode)
+    })
+    await Promise.all(deletions)
+    return errors
+  }
+
+  /** Writes a change of the partitions for which the group has state. */
+  note(groupId: string, change: (state: StatePartitions) => StatePartitions): Promise<ErrorCode> {
+    const { runtime, partitionFor, topics } = this.#deps
+    return runtime.write<ErrorCode>(
+      partitionFor(groupId),
+      (shard) => {
+        const group = shard.shares.get(groupId)
+        if (!group) return { records: [], response: ErrorCode.GROUP_ID_NOT_FOUND }
+        return {
+          records: [statePartitionsRecord(topics, groupId, change(group.state.get()))],
+          response: ErrorCode.NONE,
+        }
+      },
+      storageErrorToResponse,
+    )
+  }
+}
+
+export function partitionsOf(keys: readonly ShareKey[]): Partitions {
+  const numbers = new Map<string, number[]>()
+  for (const { topicId, partition } of keys) append(numbers, topicId, partition)
+  return fromList([...numbers].map(([topicId, partitions]) => ({ topicId, partitions })))
+}

@@ -1,0 +1,128 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { ShareRecord } from '../../../protocol/share/index.ts'
+import {
+  NO_START_OFFSET,
+  NO_STATE,
+  type Progress,
+  type ShareKey,
+  type StateRequests,
+  type StateResult,
+  stateResult,
+} from '../../../protocol/share/state.ts'
+import type { Outcome } from '../runtime/ports.ts'
+import { type ShareShard, type StoredState, snapshotRecord } from './share-shard.ts'
+import { combineBatches } from './state-batches.ts'
+
+type StateOutcome = Outcome<ShareRecord, StateResult>
+type Operations = {
+  readonly [Name in keyof StateRequests]: (
+    shard: ShareShard,
+    key: ShareKey,
+    request: StateRequests[Name],
+  ) => StateOutcome
+}
+
+const DONE = stateResult(ErrorCode.NONE)
+
+const refused = (response: StateResult): StateOutcome => ({ records: [], response })
+
+const invalid = (message: string): StateResult => stateResult(ErrorCode.INVALID_REQUEST, message)
+
+const uninitialized = (operation: string): StateOutcome =>
+  refused(invalid(`${operation} operation on uninitialized share partition not allowed.`))
+
+/**
+ * What the five state APIs do with one share partition. The leader epoch fences former leaders of the partition; the
+ * state epoch fences leaders that have not seen a reset of the offsets. Messages are those of Apache Kafka.
+ */
+export const OPERATIONS: Operations = {
+  initialize(shard, key, { stateEpoch, startOffset }) {
+    const old = shard.get(key)
+    const problem = negative(key, { stateEpoch }) ?? fenced(old, { stateEpoch }) ?? unknown(shard, key)
+    if (problem) return refused(problem)
+    const nowMs = shard.env.nowMs()
+    const record = snapshotRecord(key, {
+      snapshotEpoch: old ? old.value.snapshotEpoch + 1 : 0,
+      stateEpoch,
+      leaderEpoch: 0,
+      startOffset,
+      deliveryCompleteCount: startOffset === NO_START_OFFSET ? -1 : 0,
+      createTimestamp: nowMs,
+      writeTimestamp: nowMs,
+      stateBatches: [],
+    })
+    return { records: [record], response: DONE }
+  },
+
+  read(shard, key, { leaderEpoch }) {
+    const old = shard.get(key)
+    const problem = negative(key, { leaderEpoch }) ?? (old && (fenced(old, { leaderEpoch }) ?? unknown(shard, key)))
+    if (problem) return refused(problem)
+    if (!old) return uninitialized('Read')
+    const response = { ...DONE, ...old.value }
+    if (leaderEpoch === old.newestLeaderEpoch) return { records: [], response }
+    return { records: [updateRecord(shard, old, { ...old.value, stateBatches: [] }, leaderEpoch)], response }
+  },
+
+  write(shard, key, request) {
+    const old = shard.get(key)
+    const problem = negative(key, request) ?? (old && (fenced(old, request) ?? unknown(shard, key)))
+    if (problem) return refused(problem)
+    if (!old) return uninitialized('Write')
+    return { records: [updateRecord(shard, old, request, old.value.leaderEpoch)], response: DONE }
+  },
+
+  delete(shard, key) {
+    const problem = negative(key, {}) ?? unknown(shard, key)
+    if (problem) return refused(problem)
+    return { records: shard.get(key) ? [snapshotRecord(key, null)] : [], response: DONE }
+  },
+
+  summarize(shard, key) {
+    const response = negative(key, {}) ?? unknown(shard, key) ?? { ...NO_STATE, ...shard.get(key)?.value }
+    return { records: [], response }
+  },
+}
+
+interface Epochs {
+  readonly leaderEpoch?: number
+  readonly stateEpoch?: number
+}
+
+function negative({ partition }: ShareKey, { leaderEpoch = 0, stateEpoch = 0 }: Epochs): StateResult | undefined {
+  const what = partition < 0 ? 'partition id' : leaderEpoch < 0 ? 'leader epoch' : stateEpoch < 0 && 'state epoch'
+  return what ? invalid(`The ${what} cannot be a negative number.`) : undefined
+}
+
+function fenced(old: StoredState | undefined, { leaderEpoch, stateEpoch }: Epochs): StateResult | undefined {
+  if (!old) return undefined
+  if (leaderEpoch !== undefined && leaderEpoch < old.newestLeaderEpoch)
+    return stateResult(ErrorCode.FENCED_LEADER_EPOCH)
+  if (stateEpoch !== undefined && stateEpoch < old.value.stateEpoch) return stateResult(ErrorCode.FENCED_STATE_EPOCH)
+  return undefined
+}
+
+const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
+  env.hasPartition(key) ? undefined : stateResult(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+
+/** Returns an update, or a snapshot if there have been enough updates. A late write does not move the start back. */
+function updateRecord({ env }: ShareShard, old: StoredState, change: Progress, leaderEpoch: number): ShareRecord {
+  const { key, value } = old
+  const startOffset = Math.max(change.startOffset, value.startOffset)
+  const counts = [change, value].map((one) => (one.startOffset === startOffset ? one.deliveryCompleteCount : -1))
+  const fields = { leaderEpoch, startOffset, deliveryCompleteCount: Math.max(...counts) }
+  if (old.updates < env.config['share.coordinator.snapshot.update.records.per.snapshot']) {
+    const stateBatches = combineBatches(change.stateBatches, startOffset)
+    const update = { ...fields, snapshotEpoch: value.snapshotEpoch, stateBatches }
+    return { type: 'ShareUpdate', key, version: 0, value: update }
+  }
+  const nowMs = env.nowMs()
+  return snapshotRecord(key, {
+    ...fields,
+    snapshotEpoch: value.snapshotEpoch + 1,
+    stateEpoch: value.stateEpoch,
+    createTimestamp: nowMs,
+    writeTimestamp: nowMs,
+    stateBatches: combineBatches([...value.stateBatches, ...change.stateBatches], startOffset),
+  })
+}

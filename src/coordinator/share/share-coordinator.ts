@@ -1,0 +1,106 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { decodeShareRecord, encodeShareRecord, type ShareRecord } from '../../../protocol/share/index.ts'
+import {
+  coordinatorKey,
+  type ShareKey,
+  type StateRequests,
+  type StateResult,
+  stateResult,
+} from '../../../protocol/share/state.ts'
+import { coordinatorPartition } from '../../base/hash.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { Clock, Timers } from '../../base/time.ts'
+import { MAX_BATCH_BYTES } from '../runtime/batches.ts'
+import type { CoordinatorLog } from '../runtime/ports.ts'
+import { CoordinatorRuntime } from '../runtime/runtime.ts'
+import { storageErrorToResponse } from '../runtime/storage-error.ts'
+import { OPERATIONS } from './operations.ts'
+import { type ShareEnvironment, ShareShard, snapshotRecord } from './share-shard.ts'
+
+export interface ShareCoordinatorOptions extends Omit<ShareEnvironment, 'nowMs'> {
+  readonly log: CoordinatorLog
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  /** Returns the number of partitions of `__share_group_state`; undefined until it exists. */
+  partitionCount(): number | undefined
+}
+
+/**
+ * Stores which records share groups have finished, and how often the others were delivered (KIP-932). Its clients are
+ * brokers: the leaders of partitions read and write the state, and group coordinators create and delete it.
+ */
+export class ShareCoordinator {
+  readonly #options: ShareCoordinatorOptions
+  readonly #runtime: CoordinatorRuntime<ShareShard, ShareRecord>
+
+  constructor(options: ShareCoordinatorOptions) {
+    const { config, log, clock, timers, logger } = options
+    const env = { ...options, nowMs: () => clock.wallMs() }
+    this.#options = options
+    this.#runtime = new CoordinatorRuntime<ShareShard, ShareRecord>({
+      log,
+      codec: { encode: encodeShareRecord, decode: decodeShareRecord },
+      createState: (context) => new ShareShard(context, env),
+      clock,
+      timers,
+      logger,
+      lingerMs: config['share.coordinator.append.linger.ms'],
+      maxBatchBytes: MAX_BATCH_BYTES,
+      compression: config['share.coordinator.state.topic.compression.codec'],
+      writeTimeoutMs: config['share.coordinator.write.timeout.ms'],
+    })
+  }
+
+  /** Resolves when the change, or the state that was read, is committed. */
+  handle<Name extends keyof StateRequests>(
+    name: Name,
+    key: ShareKey,
+    request: StateRequests[Name],
+  ): Promise<StateResult> {
+    return this.#runtime.write(
+      this.partitionFor(coordinatorKey(key)),
+      (shard) => OPERATIONS[name](shard, key, request),
+      (code) => stateResult(storageErrorToResponse(code)),
+    )
+  }
+
+  /** Returns the partition of `__share_group_state` for a `coordinatorKey`. */
+  partitionFor(key: string): number {
+    const { partitionCount, config } = this.#options
+    return coordinatorPartition(key, partitionCount() ?? config['share.coordinator.state.topic.num.partitions'])
+  }
+
+  /** Returns whether this node serves or loads a partition of `__share_group_state`. */
+  isElected(partition: number): boolean {
+    return this.#runtime.read(
+      partition,
+      () => true,
+      (code) => code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+    )
+  }
+
+  onElection(partition: number, leaderEpoch: number): Promise<void> {
+    return this.#runtime.elect(partition, leaderEpoch)
+  }
+
+  onResignation(partition: number, leaderEpoch?: number): void {
+    this.#runtime.resign(partition, leaderEpoch)
+  }
+
+  /** Deletes the state of all groups in these topics. */
+  async onTopicsDeleted(topicIds: ReadonlySet<string>): Promise<void> {
+    const drop = (shard: ShareShard) => ({
+      records: shard.all().flatMap(({ key }) => (topicIds.has(key.topicId) ? snapshotRecord(key, null) : [])),
+      response: undefined,
+      isDivisible: true,
+    })
+    await Promise.all(
+      [...this.#runtime.shards()].map(({ partition }) => this.#runtime.write(partition, drop, () => {})),
+    )
+  }
+
+  shutdown(): void {
+    this.#runtime.close()
+  }
+}

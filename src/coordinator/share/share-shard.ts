@@ -1,0 +1,130 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { ShareRecord } from '../../../protocol/share/index.ts'
+import type { ShareSnapshotValue } from '../../../protocol/share/share-snapshot.ts'
+import { coordinatorKey, NO_START_OFFSET, type ShareKey } from '../../../protocol/share/state.ts'
+import type { CoordinatorState, Outcome } from '../runtime/ports.ts'
+import type { ShardContext } from '../runtime/shard.ts'
+import { TimelineMap } from '../runtime/timeline.ts'
+import type { ShareConfig } from './config.ts'
+import { combineBatches } from './state-batches.ts'
+
+export interface ShareEnvironment {
+  readonly config: ShareConfig
+  /** Wall clock, for timestamps in records. */
+  nowMs(): number
+  hasPartition(key: ShareKey): boolean
+  /** Returns the high watermark of a partition of `__share_group_state`. */
+  committedEnd(partition: number): number
+  /** Deletes the records of such a partition below an offset, on all replicas. */
+  deleteRecords(partition: number, offset: number): void
+}
+
+/** What the coordinator knows of one share partition. */
+export interface StoredState {
+  readonly key: ShareKey
+  /** The last snapshot with all later updates. */
+  readonly value: ShareSnapshotValue
+  /** Highest leader epoch in any record. Unlike that of `value`, it outlasts a reset of the offsets. */
+  readonly newestLeaderEpoch: number
+  /** Updates since the last snapshot. */
+  readonly updates: number
+}
+
+export const snapshotRecord = (key: ShareKey, value: ShareSnapshotValue | null): ShareRecord => ({
+  type: 'ShareSnapshot',
+  key,
+  version: 0,
+  value,
+})
+
+const PRUNE_TIMER = 'prune'
+
+/** State of the share partitions of one partition of `__share_group_state`. */
+export class ShareShard implements CoordinatorState<ShareRecord> {
+  readonly env: ShareEnvironment
+  readonly #context: ShardContext<ShareRecord>
+  readonly #states: TimelineMap<string, StoredState>
+  /** Records in the log, counted from where it was last pruned. */
+  #records = 0
+
+  constructor(context: ShardContext<ShareRecord>, env: ShareEnvironment) {
+    this.env = env
+    this.#context = context
+    this.#states = new TimelineMap(context.timeline)
+  }
+
+  get(key: ShareKey): StoredState | undefined {
+    return this.#states.get(coordinatorKey(key))
+  }
+
+  all(): StoredState[] {
+    return [...this.#states.values()]
+  }
+
+  replay(record: ShareRecord): void {
+    const { key } = record
+    const name = coordinatorKey(key)
+    const old = this.#states.get(name)
+    this.#records++
+    if (record.value === null) {
+      this.#states.delete(name)
+      return
+    }
+    const newestLeaderEpoch = Math.max(record.value.leaderEpoch, old?.newestLeaderEpoch ?? -1)
+    if (record.type === 'ShareSnapshot') {
+      this.#states.set(name, { key, value: record.value, newestLeaderEpoch, updates: 0 })
+      return
+    }
+    // The snapshot before this update was pruned, so a newer snapshot or a tombstone follows.
+    if (!old) return
+    const update = record.value
+    const startOffset = update.startOffset === NO_START_OFFSET ? old.value.startOffset : update.startOffset
+    const value = {
+      ...old.value,
+      startOffset,
+      leaderEpoch: update.leaderEpoch === -1 ? old.value.leaderEpoch : update.leaderEpoch,
+      deliveryCompleteCount: update.deliveryCompleteCount,
+      stateBatches: combineBatches([...old.value.stateBatches, ...update.stateBatches], startOffset),
+    }
+    this.#states.set(name, { key, value, newestLeaderEpoch, updates: old.updates + 1 })
+  }
+
+  /** The topic has no transactions. */
+  endTransaction(): void {}
+
+  /** All state is in the timeline, and no request is parked. */
+  reverted(): void {}
+
+  unloaded(): void {}
+
+  loaded(): void {
+    this.#maybeSchedulePruning()
+  }
+
+  committed(): void {
+    this.#maybeSchedulePruning()
+  }
+
+  #maybeSchedulePruning(): void {
+    const { timers } = this.#context
+    if (this.#records <= this.#states.size || timers.has(PRUNE_TIMER)) return
+    const intervalMs = this.env.config['share.coordinator.state.topic.prune.interval.ms']
+    timers.schedule(PRUNE_TIMER, intervalMs, () => this.#prune())
+  }
+
+  /** The topic is not compacted. Writes a snapshot of each share partition, and then deletes the records before them. */
+  #prune(): Outcome<ShareRecord, void> {
+    const { partition } = this.#context
+    const offset = this.env.committedEnd(partition)
+    const writeTimestamp = this.env.nowMs()
+    const records = this.all().map(({ key, value }) =>
+      snapshotRecord(key, { ...value, snapshotEpoch: value.snapshotEpoch + 1, writeTimestamp }),
+    )
+    this.#records = 0
+    const settled = (code: ErrorCode) => {
+      if (code === ErrorCode.NONE) this.env.deleteRecords(partition, offset)
+      return undefined
+    }
+    return { records, response: undefined, isDivisible: true, settled }
+  }
+}

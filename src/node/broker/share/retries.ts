@@ -1,0 +1,44 @@
+import type { Timers } from '../../../base/time.ts'
+
+/** Pauses between attempts, together about 16 s: longer than the election of a leader after a session timeout. */
+const PAUSES_MS = [10, 30, 100, 200, 300, 500, 1000, 1000, 1000, 2000, 2000, 2000, 3000, 3000]
+
+/** Repeats requests to other brokers, until this broker stops. */
+export class Retries {
+  readonly #timers: Timers
+  /** Each function ends a pause. */
+  readonly #pauses = new Set<() => void>()
+  #isClosed = false
+
+  constructor(timers: Timers) {
+    this.#timers = timers
+  }
+
+  /** Returns the result of the last attempt. */
+  async run<T>(attempt: () => Promise<T>, isWorthRetrying: (result: T) => boolean): Promise<T> {
+    let result = await attempt()
+    for (const pauseMs of PAUSES_MS) {
+      if (this.#isClosed || !isWorthRetrying(result)) break
+      await this.#pause(pauseMs)
+      if (!this.#isClosed) result = await attempt()
+    }
+    return result
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const end of this.#pauses) end()
+  }
+
+  #pause(pauseMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        timer.cancel()
+        this.#pauses.delete(end)
+        resolve()
+      }
+      const timer = this.#timers.after(pauseMs, end)
+      this.#pauses.add(end)
+    })
+  }
+}

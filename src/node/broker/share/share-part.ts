@@ -1,0 +1,87 @@
+import { createMissingTopic } from '../../../api/auto-create.ts'
+import { SHARE_STATE_TOPIC } from '../../../api/internal-topics.ts'
+import type { Services } from '../../../api/services.ts'
+import type { Clock, Timers } from '../../../base/time.ts'
+import type { SharePorts } from '../../../coordinator/group/share/ports.ts'
+import { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts'
+import type { MetadataDelta } from '../../../metadata/delta.ts'
+import type { ReplicaManager } from '../../../replica/replica-manager.ts'
+import { SharePartitions } from '../../../replica/share/share-partitions.ts'
+import type { BrokerClient } from '../broker-client.ts'
+import { coordinatorLog } from '../coordinator-log.ts'
+import { deadLetterTopics } from './dead-letter-topics.ts'
+import { endOffsets } from './end-offsets.ts'
+import { Retries } from './retries.ts'
+import { shareSettings } from './settings.ts'
+import { ShareStateClient } from './state-client.ts'
+
+/** Time for the followers of `__share_group_state` to delete pruned records. Later ones do so when they fetch. */
+const PRUNE_TIMEOUT_MS = 30_000
+
+export interface SharePartOptions {
+  readonly services: Services
+  readonly replicas: ReplicaManager
+  /** Connections of its own: a request that waits for replicas delays those behind it. */
+  readonly client: BrokerClient
+  /** Time of record locks. */
+  readonly time: { readonly clock: Clock; readonly timers: Timers }
+}
+
+/** What a broker has for share groups (KIP-932), apart from the groups themselves, which the group coordinator has. */
+export class SharePart {
+  readonly coordinator: ShareCoordinator
+  readonly partitions: SharePartitions
+  /** For the group coordinator. */
+  readonly ports: SharePorts
+  readonly #client: BrokerClient
+  readonly #retries: Retries
+
+  constructor({ services, replicas, client, time }: SharePartOptions) {
+    const { nodeId, config, image, clock, timers } = services
+    const logger = services.logger.child({}, 'odradek.share')
+    const retries = new Retries(timers)
+    this.#client = client
+    this.#retries = retries
+    this.coordinator = new ShareCoordinator({
+      config,
+      log: coordinatorLog(replicas, SHARE_STATE_TOPIC),
+      clock,
+      timers,
+      logger,
+      partitionCount: () => image().topics.byName.get(SHARE_STATE_TOPIC)?.partitions.size,
+      hasPartition: ({ topicId, partition }) => image().topics.byId.get(topicId)?.partitions.has(partition) === true,
+      committedEnd: (partition) => replicas.partition(SHARE_STATE_TOPIC, partition)?.highWatermark ?? 0,
+      deleteRecords: (partition, offset) =>
+        void replicas.deleteRecords(PRUNE_TIMEOUT_MS, [{ topic: SHARE_STATE_TOPIC, partition, offset }]),
+    })
+    const createTopic = () => createMissingTopic(services, SHARE_STATE_TOPIC)
+    const states = new ShareStateClient({ nodeId, client, local: this.coordinator, retries, image, createTopic })
+    this.ports = { states, endOffsets: (partitions) => endOffsets(client, image(), partitions) }
+    const context = {
+      replicas,
+      states,
+      deadLetters: deadLetterTopics(services, client, retries),
+      clock: time.clock,
+      timers: time.timers,
+      logger,
+      counters: { acknowledged: [0, 0, 0, 0, 0], expiredLocks: 0, deadLetters: 0, failedDeadLetters: 0 },
+      settingsOf: (groupId: string) => shareSettings(services, groupId),
+    }
+    this.partitions = new SharePartitions(context, config['group.share.max.share.sessions'])
+  }
+
+  /** Called when the replicas of this broker have applied a change of the metadata. */
+  apply({ cluster, topics }: MetadataDelta): void {
+    if (cluster.brokers.size > 0) this.#client.brokersChanged()
+    if (topics.changed.size + topics.deleted.size > 0) this.partitions.leadersChanged()
+    const deleted = new Set([...topics.deleted.values()].map(({ id }) => id))
+    if (deleted.size > 0) void this.coordinator.onTopicsDeleted(deleted)
+  }
+
+  shutdown(): void {
+    this.#retries.close()
+    this.partitions.shutdown()
+    this.coordinator.shutdown()
+    this.#client.close()
+  }
+}

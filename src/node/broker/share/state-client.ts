@@ -1,0 +1,157 @@
+import { API_KEY } from '../../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import {
+  coordinatorKey,
+  idOf,
+  NO_STATE,
+  type ShareKey,
+  type ShareStates,
+  type StateRequests,
+  type StateResult,
+  stateResult,
+} from '../../../../protocol/share/state.ts'
+import { SHARE_STATE_TOPIC } from '../../../api/internal-topics.ts'
+import { groupByTopic } from '../../../api/topics.ts'
+import type { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts'
+import { type MetadataImage, NO_LEADER } from '../../../metadata/image.ts'
+import type { BrokerClient } from '../broker-client.ts'
+import type { Retries } from './retries.ts'
+
+type Name = keyof StateRequests
+
+const API_KEYS = {
+  initialize: API_KEY.INITIALIZE_SHARE_GROUP_STATE,
+  read: API_KEY.READ_SHARE_GROUP_STATE,
+  write: API_KEY.WRITE_SHARE_GROUP_STATE,
+  delete: API_KEY.DELETE_SHARE_GROUP_STATE,
+  summarize: API_KEY.READ_SHARE_GROUP_STATE_SUMMARY,
+} as const
+
+/** Twice share.coordinator.write.timeout.ms, after which a coordinator answers in any case. */
+const TIMEOUT_MS = 10_000
+/** Requests in flight to one broker. Partitions that arrive meanwhile share the next request of their group. */
+const MAX_IN_FLIGHT = 4
+const MAX_PARTITIONS_IN_REQUEST = 500
+
+const NOT_READY: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+])
+const UNAVAILABLE = stateResult(ErrorCode.COORDINATOR_NOT_AVAILABLE)
+/** The request may still arrive. */
+const NO_RESPONSE = stateResult(ErrorCode.COORDINATOR_NOT_AVAILABLE, 'The share coordinator did not respond.')
+
+interface Waiting {
+  readonly name: Name
+  readonly key: ShareKey
+  readonly request: object
+  readonly resolve: (result: StateResult) => void
+}
+
+export interface ShareStateClientOptions {
+  readonly nodeId: number
+  readonly client: BrokerClient
+  /** The coordinator on this broker. */
+  readonly local: ShareCoordinator
+  readonly retries: Retries
+  image(): MetadataImage
+  /** Creates `__share_group_state`. */
+  createTopic(): Promise<unknown>
+}
+
+/** Sends requests about share partitions to their coordinators, and repeats them while a coordinator moves. */
+export class ShareStateClient implements ShareStates {
+  readonly initialize = this.#caller('initialize')
+  readonly read = this.#caller('read')
+  readonly write = this.#caller('write')
+  readonly delete = this.#caller('delete')
+  readonly summarize = this.#caller('summarize')
+  readonly #options: ShareStateClientOptions
+  readonly #brokers = new Map<number, { waiting: Waiting[]; inFlight: number }>()
+  #creating: Promise<unknown> | undefined
+
+  constructor(options: ShareStateClientOptions) {
+    this.#options = options
+  }
+
+  #caller<N extends Name>(name: N) {
+    return (key: ShareKey, request: StateRequests[N]): Promise<StateResult> =>
+      this.#options.retries.run(
+        () => this.#attempt(name, key, request),
+        (result) => this.#isWorthRetrying(name, key, result),
+      )
+  }
+
+  #isWorthRetrying(name: Name, { topicId }: ShareKey, result: StateResult): boolean {
+    // If the first request arrived after the second, it would undo what members have done in between.
+    if (result === NO_RESPONSE) return name !== 'initialize' && name !== 'delete'
+    if (result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return NOT_READY.has(result.errorCode)
+    // The coordinator may get the metadata of a new partition later than this broker.
+    return this.#options.image().topics.byId.has(topicId)
+  }
+
+  async #attempt<N extends Name>(name: N, key: ShareKey, request: StateRequests[N]): Promise<StateResult> {
+    const { nodeId, local, image, createTopic } = this.#options
+    if (!image().topics.byName.has(SHARE_STATE_TOPIC)) {
+      if (name === 'summarize') return NO_STATE
+      this.#creating ??= createTopic().finally(() => {
+        this.#creating = undefined
+      })
+      await this.#creating
+    }
+    const partition = local.partitionFor(coordinatorKey(key))
+    const leader = image().topics.byName.get(SHARE_STATE_TOPIC)?.partitions.get(partition)?.leader ?? NO_LEADER
+    if (leader === NO_LEADER) return UNAVAILABLE
+    if (leader === nodeId) return local.handle(name, key, request)
+    const broker = this.#brokers.get(leader) ?? { waiting: [], inFlight: 0 }
+    this.#brokers.set(leader, broker)
+    return new Promise((resolve) => {
+      broker.waiting.push({ name, key, request, resolve })
+      if (broker.inFlight < MAX_IN_FLIGHT) void this.#sendAll(leader, broker)
+    })
+  }
+
+  async #sendAll(brokerId: number, broker: { waiting: Waiting[]; inFlight: number }): Promise<void> {
+    broker.inFlight++
+    while (broker.waiting.length > 0) {
+      const [batch, rest] = nextBatch(broker.waiting)
+      broker.waiting = rest
+      const results = await this.#send(brokerId, batch).catch(() => undefined)
+      for (const { key, resolve } of batch) resolve(results?.get(idOf(key)) ?? NO_RESPONSE)
+      // The others would each wait for their own timeout.
+      if (!results) for (const { resolve } of broker.waiting.splice(0)) resolve(UNAVAILABLE)
+    }
+    broker.inFlight--
+  }
+
+  async #send(brokerId: number, batch: readonly Waiting[]): Promise<Map<string, StateResult>> {
+    const { name, key } = batch[0]!
+    const byTopic = groupByTopic(batch.map(({ key, request }) => ({ ...key, ...request, topic: '' })))
+    const body = { groupId: key.groupId, topics: byTopic.map(({ topicId, items }) => ({ topicId, partitions: items })) }
+    // Each request has the fields of its API, which the types of a mixed queue cannot show.
+    const { results } = await this.#options.client.sendAlone(brokerId, API_KEYS[name], body as never, TIMEOUT_MS)
+    return new Map(
+      results.flatMap(({ topicId, partitions }) =>
+        partitions.map(({ partition, ...fields }) => [
+          idOf({ topicId, partition }),
+          { ...NO_STATE, ...fields } as StateResult,
+        ]),
+      ),
+    )
+  }
+}
+
+/** Splits off the requests of the first API and group, one for each partition, because the response names only that. */
+function nextBatch(waiting: readonly Waiting[]): [batch: Waiting[], rest: Waiting[]] {
+  const first = waiting[0]!
+  const batch = new Map<string, Waiting>()
+  const rest = waiting.filter((one) => {
+    const fits =
+      batch.size < MAX_PARTITIONS_IN_REQUEST && one.name === first.name && one.key.groupId === first.key.groupId
+    if (!fits || batch.has(idOf(one.key))) return true
+    batch.set(idOf(one.key), one)
+    return false
+  })
+  return [[...batch.values()], rest]
+}

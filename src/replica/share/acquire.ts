@@ -1,0 +1,169 @@
+import { DELIVERY_STATE, type OffsetRange } from '../../../protocol/share/state.ts'
+import { type InFlightRecords, isAvailable, type Run, sizeOf } from './in-flight.ts'
+import type { ShareSettings } from './ports.ts'
+
+/** The offsets of a batch in the log. */
+export interface LogBatch extends OffsetRange {
+  /** Whether a group with read_committed must skip it. */
+  readonly isAborted: boolean
+}
+
+/** What a member asks for. */
+export interface Demand {
+  readonly memberId: string
+  readonly maxRecords: number
+  /** Preferred size of the ranges in the response. */
+  readonly batchSize: number
+  /** Whether `maxRecords` is exact (KIP-1206). Otherwise the member also gets the rest of the last batch. */
+  readonly isStrict: boolean
+}
+
+export interface AcquiredRange extends OffsetRange {
+  readonly deliveryCount: number
+}
+
+/** Returns how many records a fetch at this offset may acquire, and up to which offset. */
+export function roomFor(records: InFlightRecords, fetchOffset: number, maxRecords: number, maxLocks: number) {
+  const free = maxLocks - (records.endOffset - records.startOffset)
+  if (free > 0) return { count: Math.min(maxRecords, free), lastOffset: Number.POSITIVE_INFINITY }
+  return { count: Math.min(maxRecords, records.endOffset - fetchOffset), lastOffset: records.endOffset - 1 }
+}
+
+/**
+ * Locks available records of the batches for a member.
+ * @param batches at least one: what the log has from `fetchOffset` on
+ */
+export function acquire(
+  records: InFlightRecords,
+  fetchOffset: number,
+  batches: readonly LogBatch[],
+  demand: Demand,
+  { maxLocks, deliveryLimit }: Pick<ShareSettings, 'maxLocks' | 'deliveryLimit'>,
+  lockedUntilMs: number,
+): AcquiredRange[] {
+  // Compaction has removed the records before the first batch.
+  archive(records, { firstOffset: fetchOffset, lastOffset: batches[0]!.firstOffset - 1 })
+  for (const batch of batches) if (batch.isAborted && batch.firstOffset <= records.endOffset) archive(records, batch)
+  records.advance()
+  const firstOffset = Math.max(fetchOffset, batches[0]!.firstOffset, records.startOffset)
+  const room = roomFor(records, firstOffset, demand.maxRecords, maxLocks)
+  const range = { firstOffset, lastOffset: Math.min(batches.at(-1)!.lastOffset, room.lastOffset) }
+  if (room.count <= 0 || range.lastOffset < firstOffset) return []
+
+  const acquisition = new Acquisition(records, batches, demand, deliveryLimit, lockedUntilMs)
+  acquisition.take(range, room.count)
+  return acquisition.ranges
+}
+
+/** Archives the records of a range that are available or new. The next write of the start offset makes that last. */
+function archive(records: InFlightRecords, range: OffsetRange): void {
+  if (range.lastOffset < range.firstOffset) return
+  records.extendTo(range.lastOffset + 1)
+  for (const run of records.isolate(range)) if (isAvailable(run)) run.deliveryState = DELIVERY_STATE.ARCHIVED
+}
+
+class Acquisition {
+  readonly ranges: { firstOffset: number; lastOffset: number; deliveryCount: number }[] = []
+  readonly #records: InFlightRecords
+  readonly #batches: readonly LogBatch[]
+  readonly #demand: Demand
+  readonly #deliveryLimit: number
+  readonly #lockedUntilMs: number
+  #count = 0
+  /** The first delivery of the last run that was taken. */
+  #delivery: OffsetRange | undefined
+
+  constructor(
+    records: InFlightRecords,
+    batches: readonly LogBatch[],
+    demand: Demand,
+    deliveryLimit: number,
+    lockedUntilMs: number,
+  ) {
+    this.#records = records
+    this.#batches = batches
+    this.#demand = demand
+    this.#deliveryLimit = deliveryLimit
+    this.#lockedUntilMs = lockedUntilMs
+  }
+
+  /** Takes records that were given back first, then new ones. */
+  take(range: OffsetRange, maxCount: number): void {
+    const records = this.#records
+    const available = records.isolate(range).filter(isAvailable)
+    for (const run of available) {
+      const isSameDelivery = run.delivery === this.#delivery && !this.#demand.isStrict
+      if (this.#count >= maxCount && !isSameDelivery) return
+      if (this.#isSuspect(run)) {
+        if (this.#count === 0) this.#takeSuspects(run, available, maxCount)
+        return
+      }
+      if (run.deliveryCount === 0) this.#takeNew(run, maxCount)
+      else this.#lock(run, this.#demand.isStrict ? maxCount - this.#count : sizeOf(run))
+    }
+    const fresh = { firstOffset: records.endOffset, lastOffset: range.lastOffset }
+    if (this.#count < maxCount && sizeOf(fresh) > 0) this.#takeNew(fresh, maxCount)
+  }
+
+  /** A record that has failed several times may crash its consumer, and take the records around it along. */
+  #isSuspect({ deliveryCount }: Run): boolean {
+    return deliveryCount >= this.#suspectFrom
+  }
+
+  get #suspectFrom(): number {
+    return Math.max(2, Math.ceil(this.#deliveryLimit / 2))
+  }
+
+  /** Delivers suspects without other records: half as many with each attempt, and alone in the last. */
+  #takeSuspects(first: Run, available: readonly Run[], maxCount: number): void {
+    const isLastAttempt = (run: Run) => this.#deliveryLimit > 2 && run.deliveryCount >= this.#deliveryLimit - 1
+    const halved = Math.floor(sizeOf(first.delivery) / 2 ** (first.deliveryCount - this.#suspectFrom + 1))
+    const count = isLastAttempt(first) ? 1 : Math.max(1, this.#demand.isStrict ? Math.min(halved, maxCount) : halved)
+    for (const run of available) {
+      if (this.#count >= count || run.delivery !== first.delivery || (run !== first && isLastAttempt(run))) return
+      this.#lock(run, count - this.#count)
+    }
+  }
+
+  /** Takes records that were never delivered, in ranges that end with batches of the log. */
+  #takeNew({ firstOffset, lastOffset: limit }: OffsetRange, maxCount: number): void {
+    const { isStrict, batchSize } = this.#demand
+    const wanted = firstOffset + maxCount - this.#count - 1
+    const cut = isStrict
+      ? undefined
+      : this.#batches.find((one) => one.firstOffset <= wanted && wanted <= one.lastOffset)
+    const lastOffset = Math.min(cut?.lastOffset ?? wanted, limit)
+    this.#records.extendTo(lastOffset + 1)
+    let from = firstOffset
+    const deliver = (to: number) => {
+      const delivery = { firstOffset: from, lastOffset: to }
+      for (const run of to < from ? [] : this.#records.isolate(delivery)) {
+        run.delivery = delivery
+        if (isAvailable(run)) this.#lock(run, sizeOf(run))
+      }
+      from = Math.max(from, to + 1)
+    }
+    for (const batch of this.#batches) {
+      if (batch.lastOffset < from || batch.firstOffset > lastOffset) continue
+      if (batch.isAborted) archive(this.#records, { ...batch, lastOffset: Math.min(batch.lastOffset, lastOffset) })
+      if (!isStrict && batch.firstOffset - from >= batchSize) deliver(batch.firstOffset - 1)
+    }
+    deliver(lastOffset)
+  }
+
+  /** Locks the first `count` offsets of a run, or all of them. */
+  #lock(run: Run, count: number): void {
+    if (count < sizeOf(run)) this.#records.isolate({ ...run, lastOffset: run.firstOffset + count - 1 })
+    run.deliveryState = DELIVERY_STATE.ACQUIRED
+    run.deliveryCount++
+    run.owner = this.#demand.memberId
+    run.lockedUntilMs = this.#lockedUntilMs
+    const { firstOffset, lastOffset, deliveryCount } = run
+    const last = this.ranges.at(-1)
+    const continues = run.delivery === this.#delivery && last?.lastOffset === firstOffset - 1
+    if (continues && last.deliveryCount === deliveryCount) last.lastOffset = lastOffset
+    else this.ranges.push({ firstOffset, lastOffset, deliveryCount })
+    this.#delivery = run.delivery
+    this.#count += sizeOf(run)
+  }
+}

@@ -1,0 +1,140 @@
+import { ProtocolError } from '../../../protocol/errors.ts'
+import { BATCH_OVERHEAD, type BatchView } from '../../../protocol/records/batch.ts'
+import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
+import type { ShareKey, StateBatch } from '../../../protocol/share/state.ts'
+import { AssertionFailure } from '../../base/assert.ts'
+import type { Partition } from '../partition.ts'
+import { sizeOf } from './in-flight.ts'
+import { LogBatches } from './log-batches.ts'
+import type { ShareContext } from './ports.ts'
+
+/** Limit of a batch that is written, also if the topic allows more. */
+const MAX_BATCH_BYTES = 4 * 1024 * 1024
+/** Records of a batch that is larger when decompressed are not copied. */
+const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
+/** More than the lengths, deltas and header names of a dead letter take. */
+const RECORD_OVERHEAD = 200
+
+interface Source {
+  readonly key: ShareKey
+  readonly partition: Partition
+  readonly ended: object | undefined
+}
+
+type Content = Pick<RecordInput, 'key' | 'value'>
+const NO_CONTENT: Content = { key: null, value: null }
+
+/**
+ * Writes a record to the group's dead-letter topic for each offset of the ranges (KIP-1191). Its headers say where the
+ * original is. A failure is logged, and ends the writing.
+ */
+export async function writeDeadLetters(
+  context: ShareContext,
+  source: Source,
+  ranges: readonly StateBatch[],
+): Promise<void> {
+  const { deadLetters, counters, logger } = context
+  const { groupId, partition } = source.key
+  const topic = context.settingsOf(groupId).deadLetterTopic
+  let unwritten = ranges.reduce((sum, range) => sum + sizeOf(range), 0)
+  try {
+    const maxBytes = Math.min(await deadLetters.prepare(topic), MAX_BATCH_BYTES) - BATCH_OVERHEAD
+    for await (const records of deadLetterBatches(context, source, ranges, maxBytes)) {
+      if (source.ended) return
+      await deadLetters.produce(topic, partition, buildBatch({ records }))
+      counters.deadLetters += records.length
+      unwritten -= records.length
+    }
+  } catch (error) {
+    if (error instanceof AssertionFailure) throw error
+    if (source.ended) return
+    counters.failedDeadLetters += unwritten
+    const what = `${unwritten} records of ${source.partition.topic}-${partition} in share group ${groupId}`
+    logger.warn(`${what} are archived without a dead letter in ${topic}: ${(error as Error).message}`)
+  }
+}
+
+async function* deadLetterBatches(
+  context: ShareContext,
+  source: Source,
+  ranges: readonly StateBatch[],
+  maxBytes: number,
+) {
+  const { groupId, partition } = source.key
+  const { deliveryLimit, copiesDeadLetters } = context.settingsOf(groupId)
+  const originals = copiesDeadLetters ? new Originals(context, source.partition) : undefined
+  let records: RecordInput[] = []
+  let bytes = 0
+  for (const { firstOffset, lastOffset, deliveryCount } of ranges) {
+    const message =
+      deliveryCount < deliveryLimit ? 'Offset rejected by client.' : 'Offset delivery count exceeded the threshold.'
+    for (let offset = firstOffset; offset <= lastOffset; offset++) {
+      const fields = {
+        topic: source.partition.topic,
+        partition,
+        offset,
+        group: groupId,
+        'delivery.count': deliveryCount,
+        message,
+      }
+      const headers = Object.entries(fields).map(([name, value]) => ({
+        key: `__dlq.errors.${name}`,
+        value: Buffer.from(String(value)),
+      }))
+      const bare = headers.reduce((sum, { value }) => sum + value.length, RECORD_OVERHEAD)
+      const original = (await originals?.at(offset)) ?? NO_CONTENT
+      // A record that is too large for the topic still gets its headers there.
+      const content = bare + bytesOf(original) <= maxBytes ? original : NO_CONTENT
+      if (records.length > 0 && bytes + bare + bytesOf(content) > maxBytes) {
+        yield records
+        records = []
+        bytes = 0
+      }
+      records.push({ timestamp: context.clock.wallMs(), ...content, headers })
+      bytes += bare + bytesOf(content)
+    }
+  }
+  if (records.length > 0) yield records
+}
+
+const bytesOf = ({ key, value }: Content): number => (key?.length ?? 0) + (value?.length ?? 0)
+
+/** Finds the keys and values of records at ascending offsets. Reads each batch once. */
+class Originals {
+  readonly #context: ShareContext
+  readonly #partition: Partition
+  #contents = new Map<number, Content>()
+  #nextOffset = 0
+
+  constructor(context: ShareContext, partition: Partition) {
+    this.#context = context
+    this.#partition = partition
+  }
+
+  /** Returns undefined for a record that was deleted or cannot be read. */
+  async at(offset: number): Promise<Content | undefined> {
+    if (offset >= this.#nextOffset) await this.#read(offset)
+    return this.#contents.get(offset)
+  }
+
+  async #read(offset: number): Promise<void> {
+    const read = new LogBatches(this.#context.replicas, this.#partition, offset)
+    try {
+      if (await read.read(1, false)) this.#contents = contentsOf(read.batches[0]!.view)
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error
+    } finally {
+      this.#nextOffset = read.nextOffset
+      read.release()
+    }
+  }
+}
+
+/** The contents are copies, since the memory of the batch is reused. */
+function contentsOf(batch: BatchView): Map<number, Content> {
+  if (batch.magic !== 2 || batch.isControl) return new Map()
+  const copy = (bytes: Buffer | null) => bytes && Buffer.from(bytes)
+  const records = readRecords(batch, { maxBytes: MAX_DECOMPRESSED_BYTES, headers: false })
+  return new Map(Array.from(records, ({ offset, key, value }) => [offset, { key: copy(key), value: copy(value) }]))
+}

@@ -1,0 +1,265 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { ACKNOWLEDGE_TYPE, DELIVERY_STATE, type ShareKey, type StateResult } from '../../../protocol/share/state.ts'
+import type { Timer } from '../../base/time.ts'
+import type { Partition } from '../partition.ts'
+import { type AcknowledgementBatch, byType, checkAcknowledgements, type Failure, failure } from './acknowledgements.ts'
+import { type AcquiredRange, acquire, type Demand, type LogBatch, roomFor } from './acquire.ts'
+import { writeDeadLetters } from './dead-letters.ts'
+import { InFlightRecords, type Run, sizeOf } from './in-flight.ts'
+import type { ShareContext, ShareSettings } from './ports.ts'
+import { firstOffsetOf } from './start-offset.ts'
+
+const { AVAILABLE, ACQUIRED, ACKNOWLEDGED, ARCHIVING, ARCHIVED } = DELIVERY_STATE
+
+/** Errors of the share coordinator as clients get them. Others are UNKNOWN_SERVER_ERROR. */
+const CLIENT_ERRORS: ReadonlyMap<number, ErrorCode> = new Map<number, ErrorCode>([
+  [ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+  [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+  [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE],
+  [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
+  [ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.NOT_LEADER_OR_FOLLOWER],
+  [ErrorCode.FENCED_STATE_EPOCH, ErrorCode.NOT_LEADER_OR_FOLLOWER],
+])
+
+const failureOf = ({ errorCode, errorMessage }: StateResult): Failure =>
+  failure(CLIENT_ERRORS.get(errorCode) ?? ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage)
+
+/**
+ * A partition as one share group reads it, on the partition's leader and for one leader epoch (KIP-932). It locks records
+ * for members, and tells the share coordinator how their deliveries ended. Locks are only here: the next leader delivers
+ * all records again that are not done.
+ */
+export class SharePartition {
+  readonly key: ShareKey
+  readonly partition: Partition
+  /** The fetch that reads the log for this group now. Other fetches wait, since they would read the same records. */
+  reader: object | undefined
+  /** Average size of the records that were last read, to choose the size of the next read. */
+  bytesPerRecord = 128
+  readonly #context: ShareContext
+  readonly #leaderEpoch: number
+  /** Undefined until the state is loaded. */
+  #records: InFlightRecords | undefined
+  #stateEpoch = 0
+  #ended: Failure | undefined
+  #lockTimer: { readonly dueMs: number; readonly timer: Timer } | undefined
+  #isArchiving = false
+  /** Number of requests to the share coordinator that have no response yet. */
+  #writes = 0
+  readonly #onIdle: () => void
+
+  /** @param onIdle called whenever `isIdle` may have become true */
+  constructor(context: ShareContext, groupId: string, partition: Partition, onIdle: () => void) {
+    this.#context = context
+    this.key = { groupId, topicId: partition.topicId, partition: partition.index }
+    this.partition = partition
+    this.#leaderEpoch = partition.leaderEpoch
+    this.#onIdle = onIdle
+    void this.#load()
+  }
+
+  /** Why this object serves no more; undefined while it does. */
+  get ended(): Failure | undefined {
+    if (this.#ended) return this.#ended
+    const code = this.partition.check(-1, true)
+    if (code !== ErrorCode.NONE) return failure(code)
+    return this.partition.leaderEpoch === this.#leaderEpoch ? undefined : failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  }
+
+  /** Whether the share coordinator has all that has happened here. */
+  get isIdle(): boolean {
+    return this.#writes === 0 && !this.#isArchiving
+  }
+
+  get inFlightCount(): number {
+    return this.#records ? this.#records.endOffset - this.#records.startOffset : 0
+  }
+
+  end(why: Failure): void {
+    this.#ended ??= why
+    this.#lockTimer?.timer.cancel()
+    this.wake()
+  }
+
+  /** Lets waiting fetches look at this partition again. */
+  wake(): void {
+    this.#context.replicas.fetches.check(this.partition)
+  }
+
+  async #load(): Promise<void> {
+    const { states, replicas } = this.#context
+    const stored = await states.read(this.key, { leaderEpoch: this.#leaderEpoch })
+    if (stored.errorCode !== ErrorCode.NONE) return this.end(failureOf(stored))
+    this.#stateEpoch = stored.stateEpoch
+    const { start } = this.#settings
+    const startOffset =
+      stored.startOffset < 0 ? await firstOffsetOf(replicas, this.partition, start) : stored.startOffset
+    if (typeof startOffset !== 'number') return this.end(startOffset)
+    if (this.ended) return
+    const records = new InFlightRecords(startOffset, stored.stateBatches)
+    // A start that depends on the time is stored at once, or the next leader would skip what has arrived in between.
+    const problem = stored.startOffset < 0 && start !== 'earliest' ? await this.#write(records, []) : undefined
+    if (problem) return this.end(problem)
+    this.#records = records
+    this.#changed(records)
+  }
+
+  get #settings(): ShareSettings {
+    return this.#context.settingsOf(this.key.groupId)
+  }
+
+  /** Returns where the next fetch reads, and how many records; undefined if there is nothing to deliver now. */
+  nextRead(maxRecords: number, settings: ShareSettings): { offset: number; count: number } | undefined {
+    const records = this.#records
+    if (!records || this.ended) return undefined
+    records.dropBefore(this.partition.log.logStartOffset)
+    const offset = records.nextOffset(settings.maxLocks)
+    if (offset === undefined || offset >= this.readableEnd(settings)) return undefined
+    return { offset, count: roomFor(records, offset, maxRecords, settings.maxLocks).count }
+  }
+
+  readableEnd({ isReadCommitted }: ShareSettings): number {
+    return isReadCommitted ? this.partition.lastStableOffset : this.partition.highWatermark
+  }
+
+  /** Locks records of the batches that were read at `fetchOffset`. */
+  acquire(fetchOffset: number, batches: readonly LogBatch[], demand: Demand, settings: ShareSettings): AcquiredRange[] {
+    if (!this.#records || this.ended) return []
+    const lockedUntilMs = this.#context.clock.monotonicMs() + settings.lockMs
+    const ranges = acquire(this.#records, fetchOffset, batches, demand, settings, lockedUntilMs)
+    if (ranges.length > 0) this.#watchLock(lockedUntilMs)
+    return ranges
+  }
+
+  /** Takes back records that were acquired but not sent. They do not count as delivered. */
+  unacquire(memberId: string, ranges: readonly AcquiredRange[]): void {
+    for (const run of ranges.flatMap((range) => this.#records?.isolate(range) ?? [])) {
+      if (run.deliveryState !== ACQUIRED || run.owner !== memberId) continue
+      run.deliveryState = AVAILABLE
+      run.deliveryCount--
+    }
+    this.wake()
+  }
+
+  /** Applies all acknowledgements or none. Resolves when the share coordinator has them. */
+  async acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Promise<Failure | undefined> {
+    const settings = this.#settings
+    const records = this.#records ?? new InFlightRecords(0)
+    const problem = this.ended ?? checkAcknowledgements(records, memberId, batches, settings.mayRenew)
+    if (problem) return problem
+    const { clock, counters } = this.#context
+    const changed: Run[] = []
+    for (const range of byType(batches)) {
+      for (const run of records.isolate(range)) {
+        counters.acknowledged[range.type]! += sizeOf(run)
+        if (range.type === ACKNOWLEDGE_TYPE.RENEW) {
+          run.lockedUntilMs = clock.monotonicMs() + settings.lockMs
+          this.#watchLock(run.lockedUntilMs)
+        } else {
+          run.pending = stateAfter(range.type, run, settings)
+          changed.push(run)
+        }
+      }
+    }
+    return this.#commit(records, changed)
+  }
+
+  /** Gives back all records of a member whose session has ended. */
+  async release(memberId: string): Promise<void> {
+    const records = this.#records
+    if (!records || this.ended) return
+    const settings = this.#settings
+    const held = records.runs.filter((run) => isLocked(run) && run.owner === memberId)
+    for (const run of held) run.pending = stateAfter(ACKNOWLEDGE_TYPE.RELEASE, run, settings)
+    await this.#commit(records, held)
+  }
+
+  /** Writes the pending states of runs, and applies them. After a failure the runs are locked as before. */
+  async #commit(records: InFlightRecords, runs: readonly Run[]): Promise<Failure | undefined> {
+    if (runs.length === 0) return undefined
+    const problem = await this.#write(records, runs)
+    for (const run of runs) {
+      if (problem) this.#watchLock(run.lockedUntilMs)
+      else run.deliveryState = run.pending!
+      run.pending = undefined
+    }
+    this.#changed(records)
+    return problem
+  }
+
+  async #write(records: InFlightRecords, runs: readonly Run[]): Promise<Failure | undefined> {
+    const epochs = { stateEpoch: this.#stateEpoch, leaderEpoch: this.#leaderEpoch }
+    this.#writes++
+    const result = await this.#context.states.write(this.key, { ...epochs, ...records.progress(runs) })
+    this.#writes--
+    if (result.errorCode === ErrorCode.NONE) return undefined
+    const problem = failureOf(result)
+    // The state has another writer, was reset or is gone. The next fetch loads it again.
+    const isOutdated =
+      problem.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ||
+      result.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
+      result.errorCode === ErrorCode.INVALID_REQUEST
+    if (isOutdated) this.end(problem)
+    return problem
+  }
+
+  #changed(records: InFlightRecords): void {
+    records.advance()
+    if (!this.#isArchiving && !this.ended && records.runs.some(isArchiving)) void this.#archive(records)
+    this.wake()
+    this.#onIdle()
+  }
+
+  /** Copies records to the dead-letter topic, and archives them even if that fails (KIP-1191). */
+  async #archive(records: InFlightRecords): Promise<void> {
+    const runs = records.runs.filter(isArchiving)
+    this.#isArchiving = true
+    for (const run of runs) run.pending = ARCHIVING
+    await writeDeadLetters(this.#context, this, runs)
+    for (const run of runs) Object.assign(run, { deliveryState: ARCHIVED, pending: undefined })
+    if (!this.ended) await this.#write(records, runs)
+    this.#isArchiving = false
+    this.#changed(records)
+  }
+
+  /** One timer serves all locks: it is due no later than the first of them. */
+  #watchLock(dueMs: number): void {
+    if (this.#ended || (this.#lockTimer && this.#lockTimer.dueMs <= dueMs)) return
+    const { clock, timers } = this.#context
+    this.#lockTimer?.timer.cancel()
+    const timer = timers.after(Math.max(0, dueMs - clock.monotonicMs()), () => void this.#expireLocks())
+    this.#lockTimer = { dueMs, timer }
+  }
+
+  /** The records are available at once. If the write fails, only their delivery counts may be too low later on. */
+  async #expireLocks(): Promise<void> {
+    const records = this.#records
+    this.#lockTimer = undefined
+    if (!records || this.ended) return
+    const { clock, counters } = this.#context
+    const settings = this.#settings
+    const nowMs = clock.monotonicMs()
+    const locked = records.runs.filter(isLocked)
+    const expired = locked.filter(({ lockedUntilMs }) => lockedUntilMs <= nowMs)
+    for (const { lockedUntilMs } of locked) if (lockedUntilMs > nowMs) this.#watchLock(lockedUntilMs)
+    if (expired.length === 0) return
+    for (const run of expired) {
+      counters.expiredLocks += sizeOf(run)
+      run.deliveryState = stateAfter(ACKNOWLEDGE_TYPE.RELEASE, run, settings)
+    }
+    const written = this.#write(records, expired)
+    this.wake()
+    await written
+    this.#changed(records)
+  }
+}
+
+const isLocked = (run: Run): boolean => run.deliveryState === ACQUIRED && run.pending === undefined
+
+const isArchiving = (run: Run): boolean => run.deliveryState === ARCHIVING
+
+function stateAfter(type: number, { deliveryCount }: Run, { deliveryLimit, deadLetterTopic }: ShareSettings): number {
+  if (type === ACKNOWLEDGE_TYPE.ACCEPT) return ACKNOWLEDGED
+  if (type === ACKNOWLEDGE_TYPE.RELEASE && deliveryCount < deliveryLimit) return AVAILABLE
+  return type === ACKNOWLEDGE_TYPE.GAP || deadLetterTopic === '' ? ARCHIVED : ARCHIVING
+}

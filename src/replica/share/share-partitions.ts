@@ -1,0 +1,105 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { idOf, type PartitionId } from '../../../protocol/share/state.ts'
+import { type AcknowledgementBatch, type Failure, failure, isWellFormed } from './acknowledgements.ts'
+import type { ShareContext } from './ports.ts'
+import { type SharedRecords, ShareFetch, type ShareFetchOptions } from './share-fetch.ts'
+import { SharePartition } from './share-partition.ts'
+import { type ShareSession, ShareSessions } from './share-sessions.ts'
+
+export type { AcknowledgementBatch, Failure, SharedRecords, ShareSession }
+
+/** What this broker does for share groups as the leader of partitions: sessions, deliveries and acknowledgements. */
+export class SharePartitions {
+  readonly sessions: ShareSessions
+  readonly context: ShareContext
+  /** By group id, then by partition. A group is here while it has a session, or writes to the share coordinator. */
+  readonly #groups = new Map<string, Map<string, SharePartition>>()
+
+  constructor(context: ShareContext, maxSessions: number) {
+    this.context = context
+    this.sessions = new ShareSessions(maxSessions, (session) => this.#release(session))
+  }
+
+  *all(): Iterable<SharePartition> {
+    for (const shares of this.#groups.values()) yield* shares.values()
+  }
+
+  /** Acquires records for a member, waiting for them if necessary. Has a result for each partition, in their order. */
+  fetch(
+    session: ShareSession,
+    partitions: readonly PartitionId[],
+    options: ShareFetchOptions,
+  ): Promise<SharedRecords[]> {
+    const shares = partitions.map((id) => this.#loaded(session.groupId, id))
+    return new ShareFetch(this.context, session, shares, options).run()
+  }
+
+  /** @param isRenewal whether the request has announced renewals (KIP-1222) */
+  async acknowledge(
+    { groupId, memberId }: ShareSession,
+    id: PartitionId,
+    batches: readonly AcknowledgementBatch[],
+    isRenewal: boolean,
+  ): Promise<Failure | undefined> {
+    if (!isWellFormed(batches, isRenewal)) return failure(ErrorCode.INVALID_REQUEST, null)
+    const share = this.#groups.get(groupId)?.get(idOf(id))
+    if (share) return share.acknowledge(memberId, batches)
+    const partition = this.#led(id)
+    return failure(typeof partition === 'number' ? partition : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  }
+
+  /** Takes back the records of a fetch that are not sent after all. */
+  unacquire({ groupId, memberId }: ShareSession, id: PartitionId, { acquiredRecords }: SharedRecords): void {
+    this.#groups.get(groupId)?.get(idOf(id))?.unacquire(memberId, acquiredRecords)
+  }
+
+  /** Forgets the share partitions whose leadership has ended. */
+  leadersChanged(): void {
+    for (const share of this.all()) if (share.ended) this.#drop(share)
+  }
+
+  shutdown(): void {
+    for (const share of this.all()) this.#drop(share)
+  }
+
+  #led({ topicId, partition }: PartitionId) {
+    const found = this.context.replicas.find({ topic: '', topicId, partition })
+    if (typeof found === 'number') return found
+    const code = found.check(-1, true)
+    return code === ErrorCode.NONE ? found : code
+  }
+
+  /** Returns the share partition, which begins to load its state if it is new. */
+  #loaded(groupId: string, id: PartitionId): SharePartition | Failure {
+    const known = this.#groups.get(groupId)?.get(idOf(id))
+    if (known && !known.ended) return known
+    if (known) this.#drop(known)
+    const partition = this.#led(id)
+    if (typeof partition === 'number') return failure(partition)
+    const share: SharePartition = new SharePartition(this.context, groupId, partition, () => this.#maybeDrop(share))
+    this.#groups.set(groupId, (this.#groups.get(groupId) ?? new Map()).set(idOf(id), share))
+    return share
+  }
+
+  async #release({ groupId, memberId }: ShareSession): Promise<void> {
+    const releases = [...(this.#groups.get(groupId)?.values() ?? [])].map(async (share) => {
+      await share.release(memberId)
+      share.wake()
+      this.#maybeDrop(share)
+    })
+    await Promise.all(releases)
+  }
+
+  /** An admin may change the state of a group without members, so the next member must load it again. */
+  #maybeDrop(share: SharePartition): void {
+    if (share.isIdle && !this.sessions.hasGroup(share.key.groupId)) this.#drop(share)
+  }
+
+  #drop(share: SharePartition): void {
+    const { key } = share
+    const shares = this.#groups.get(key.groupId)
+    if (shares?.get(idOf(key)) === share) shares.delete(idOf(key))
+    if (shares?.size === 0) this.#groups.delete(key.groupId)
+    share.end(share.ended ?? failure(ErrorCode.NOT_LEADER_OR_FOLLOWER))
+  }
+}

@@ -1,0 +1,25 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Partition } from '../partition.ts'
+import type { ReplicaManager } from '../replica-manager.ts'
+import { SPECIAL_TIMESTAMP } from '../serve/list-offsets.ts'
+import { type Failure, failure } from './acknowledgements.ts'
+import type { ShareSettings } from './ports.ts'
+
+const AS_CONSUMER = { replicaId: -1, isolationLevel: 0, apiVersion: 5 }
+
+/** Returns where a group starts in a partition for which it has no start offset. */
+export async function firstOffsetOf(
+  replicas: ReplicaManager,
+  partition: Partition,
+  start: ShareSettings['start'],
+): Promise<number | Failure> {
+  const named = { earliest: SPECIAL_TIMESTAMP.EARLIEST, latest: SPECIAL_TIMESTAMP.LATEST }
+  const timestamp = typeof start === 'number' ? Math.max(0, Math.round(replicas.clock.wallMs() - start)) : named[start]
+  // If no record is young enough, the group starts with the records that arrive from now on.
+  const { highWatermark } = partition
+  const entry = { topic: partition.topic, partition: partition.index, currentLeaderEpoch: -1, timestamp }
+  const { errorCode, offset } = (await replicas.listOffsets(AS_CONSUMER, [entry]))[0]!
+  if (errorCode === ErrorCode.NONE) return offset < 0 ? highWatermark : offset
+  // A new leader does not know the end of the log yet. Share consumers retry only after the second of these errors.
+  return failure(errorCode === ErrorCode.OFFSET_NOT_AVAILABLE ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode)
+}
