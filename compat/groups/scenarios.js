@@ -2,7 +2,9 @@
 // been read. At its end it checks that no partition ever had two owners.
 import assert from 'node:assert/strict'
 import { API_KEY } from '../../dist/protocol/api/index.js'
+import { startBroker } from '../../dist/src/index.js'
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
+import { Wire } from '../../dist/test/api/harness.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
 import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
@@ -11,6 +13,7 @@ import { Members } from './members.js'
 
 const PARTITIONS = 6
 const OFFSETS = '__consumer_offsets'
+const CLIENT_METRICS = 16
 const STEP_MS = 60_000
 const CONFIG = {
   ...SOAK_TIMES,
@@ -172,5 +175,35 @@ groupScenario('a group moves to Apache Kafka and back without a rebalance', MIXE
   await stopThird()
   await moves(APACHE, 2)
 })
+
+scenario(
+  'Java, librdkafka and franz-go report the metrics that a subscription asks for',
+  async ({ note }) => {
+    const broker = await startBroker({ topics: { events: { partitions: PARTITIONS } }, controls: 0 })
+    const [members, wire] = [new Members([broker.bootstrapServers]), await Wire.open(broker.port)]
+    try {
+      const configs = Object.entries({ metrics: '*', 'interval.ms': '500' }).map(([name, value]) => ({ name, value }))
+      const resources = [{ resourceType: CLIENT_METRICS, resourceName: 'all', configs }]
+      await wire.send(API_KEY.ALTER_CONFIGS, 2, { resources, validateOnly: false })
+      for (const client of ['java', 'librdkafka', 'franz-go']) members.start(client)
+      let text = ''
+      const hasAll = async () => {
+        text = await (await fetch(`${broker.controlsUrl}/metrics`)).text()
+        return text.includes('odradek_telemetry_clients 3\n')
+      }
+      await eventually(() => `no three reports:\n${members.describe()}`, hasAll, STEP_MS)
+      assert.match(
+        text,
+        /^org_apache_kafka_consumer_connection_creation_total\{.*client_id="consumer-readers-1".*\} [1-9]/m,
+      )
+      note(`${text.match(/client_instance_id=/g).length} series`)
+    } finally {
+      await members.kill()
+      wire.close()
+      await broker.stop()
+    }
+  },
+  { deadlineMs: 120_000 },
+)
 
 await run('groups', { ownNodes: true })

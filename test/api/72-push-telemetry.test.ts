@@ -86,7 +86,7 @@ t.test('client telemetry', async (t) => {
     const { subscription, push } = await connect('orders-2')
     const metrics = report(
       sum('org.apache.kafka.producer.record.send.total', point(7, { topic: 'a"b', client_id: 'forged' })),
-      gauge('app.queue-size', point(-1.5, { 'node.id': '1', __name__: 'up' }), point(Number.NaN)),
+      gauge('app.queue-size', point(-1.5, { 'node.id': '1', __name__: 'up' }), point(Number.NaN), point(1 / 0)),
       gauge('org.apache.kafka.consumer.lag', point(1)),
     )
     t.equal(await push(compress(Codec.ZSTD, metrics), { compressionType: Codec.ZSTD }), NONE)

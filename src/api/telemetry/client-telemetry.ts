@@ -146,6 +146,8 @@ export class ClientTelemetry {
     try {
       const metricsData = decompress(request.compressionType, request.metrics, { maxBytes })
       for (const point of dataPoints(metricsData, (name) => isWanted(client.wanted, name))) {
+        // Java clients report NaN for an average without samples.
+        if (Number.isNaN(point.value)) continue
         const series = freeBytes > 0 ? seriesOf(point, ofClient) : undefined
         freeBytes -= series?.bytes ?? 0
         if (series !== undefined && freeBytes >= 0) kept.push(series)
