@@ -4,7 +4,7 @@ import type { Client } from '../client/client.ts'
 import { clusterInfo } from '../client/cluster-info.ts'
 import { quorumLeader } from '../client/quorum-info.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
-import { unregisterBroker, unregisterOptions } from './unregister.ts'
+import { unregister, unregisterOptions } from './unregister.ts'
 import { withClient } from './with-client.ts'
 
 /** `odradek cluster` describes the cluster; `odradek cluster unregister ID` removes a broker from it. */
@@ -16,9 +16,9 @@ export const clusterCommand: CommandModule = {
       .options(bootstrapServer)
       .command(
         'unregister <id>',
-        'remove a stopped broker from the cluster for good',
+        'remove a stopped broker or controller from the cluster for good',
         unregisterOptions,
-        unregisterBroker,
+        unregister,
       ),
   handler: async (args) => {
     const { bootstrapServer } = args as unknown as BootstrapArguments

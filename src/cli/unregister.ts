@@ -7,11 +7,27 @@ import type { BootstrapArguments } from './options.ts'
 import { withClient } from './with-client.ts'
 
 export const unregisterOptions = (yargs: Argv) =>
-  yargs.positional('id', { type: 'number', demandOption: true, describe: 'node.id of the broker' })
+  yargs
+    .positional('id', { type: 'number', demandOption: true, describe: 'node.id of the broker or controller' })
+    .option('controller', { type: 'boolean', default: false, describe: 'unregister a controller instead of a broker' })
 
-/** `odradek cluster unregister ID`: removes a broker that was drained and stopped. */
-export async function unregisterBroker(args: unknown): Promise<void> {
-  const { bootstrapServer, id } = args as BootstrapArguments & { id: number }
+type UnregisterArguments = BootstrapArguments & { id: number; controller: boolean }
+
+/** `odradek cluster unregister ID`: removes a broker that was drained and stopped, or a controller that was stopped. */
+export function unregister(args: unknown): Promise<void> {
+  const parsed = args as UnregisterArguments
+  return parsed.controller ? unregisterController(parsed) : unregisterBroker(parsed)
+}
+
+async function unregisterController({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
+  await withClient(bootstrapServer, async (client) => {
+    const { errorCode, errorMessage } = await client.send(API_KEY.UNREGISTER_CONTROLLER, { controllerId: id })
+    check(errorCode, `Controller ${id}`, errorMessage)
+  })
+  process.stdout.write(`Controller ${id} is unregistered.\n`)
+}
+
+async function unregisterBroker({ bootstrapServer, id }: UnregisterArguments): Promise<void> {
   await withClient(bootstrapServer, async (client) => {
     const broker = (await clusterInfo(client)).brokers.find((one) => one.id === id)
     if (broker === undefined) throw new CommandError(`Broker ${id} is not registered.`)

@@ -1,7 +1,8 @@
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { TestBroker, versionsOf } from './harness.ts'
+import { GuardedNode } from './authorization.ts'
+import { SOFTWARE, TestBroker, versionsOf } from './harness.ts'
 
 t.test('DescribeCluster', async (t) => {
   const broker = await TestBroker.start(t, { config: { 'broker.rack': 'east' } })
@@ -23,4 +24,24 @@ t.test('DescribeCluster', async (t) => {
       t.equal(await codeOf(3), ErrorCode.UNSUPPORTED_ENDPOINT_TYPE)
     })
   }
+})
+
+t.test('a controller listener describes the controllers, and compares no ids in ApiVersions', async (t) => {
+  const node = await GuardedNode.start(t, { 'allow.everyone.if.no.acl.found': 'true' })
+  const describe = (version: number, endpointType: number) =>
+    node.ask(
+      API_KEY.DESCRIBE_CLUSTER,
+      version,
+      { includeClusterAuthorizedOperations: false, endpointType },
+      'controller',
+    )
+  let answer = await describe(2, 2)
+  // The controller registers after its start.
+  while (answer.errorCode === ErrorCode.NONE && answer.brokers.length === 0) answer = await describe(2, 2)
+  const { port } = node.broker.controllerEndpoint!
+  t.match(answer, { errorCode: ErrorCode.NONE, endpointType: 2, controllerId: 1, brokers: [{ brokerId: 1, port }] })
+  t.equal((await describe(1, 1)).errorCode, ErrorCode.MISMATCHED_ENDPOINT_TYPE)
+  t.equal((await describe(0, 1)).errorCode, ErrorCode.INVALID_REQUEST)
+  const versions = await node.ask(API_KEY.API_VERSIONS, 5, { ...SOFTWARE, clusterId: 'other', nodeId: 9 }, 'controller')
+  t.equal(versions.errorCode, ErrorCode.NONE)
 })
