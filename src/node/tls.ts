@@ -54,6 +54,8 @@ export class NodeTls {
   readonly #loaded = new Map<string, Loaded>()
   /** State of each listener's files when they were last read, successfully or not. */
   readonly #stamps = new Map<string, string>()
+  /** Wall clock from which a certificate that was refused as too early is valid, by listener. */
+  readonly #validFromMs = new Map<string, number>()
   #dynamic: Texts = new Map()
   #timer: Timer | undefined
 
@@ -158,14 +160,16 @@ export class NodeTls {
     this.#timer = this.#options.system.timers.after(WATCH_MS, () => {
       for (const use of this.#options.uses) {
         const { config } = this.#loaded.get(use.name)!
-        if (this.#reader.stamp(config) !== this.#stamps.get(use.name)) this.#reload(use, false)
+        const isDue = this.#options.system.clock.wallMs() >= (this.#validFromMs.get(use.name) ?? Number.NaN)
+        if (isDue || this.#reader.stamp(config) !== this.#stamps.get(use.name)) this.#reload(use, false)
       }
       this.#watch()
     })
   }
 
   #reload(use: TlsUse, isStarting: boolean): void {
-    const { logger } = this.#options
+    const { logger, system } = this.#options
+    this.#validFromMs.delete(use.name)
     const before = this.#loaded.get(use.name)!
     this.#stamps.set(use.name, this.#reader.stamp(before.config))
     try {
@@ -174,6 +178,8 @@ export class NodeTls {
       const stamp = this.#reader.stamp(config)
       const after = this.#load(use, config)
       const isNew = !isSame(before, after)
+      const validFromMs = Date.parse(after.stores.identities[0]?.chain[0].validFrom ?? '')
+      if (validFromMs > system.clock.wallMs()) this.#validFromMs.set(use.name, validFromMs)
       if (isNew && !isStarting) this.#checkChange(use, before, after)
       this.#loaded.set(use.name, after)
       this.#stamps.set(use.name, stamp)

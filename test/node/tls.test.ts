@@ -15,8 +15,9 @@ import { Connector } from '../../src/net/connector.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { clientSecurity } from '../../src/node/connectors.ts'
 import { Node } from '../../src/node/node.ts'
-import { clientTls } from '../../src/node/tls.ts'
+import { clientTls, NodeTls } from '../../src/node/tls.ts'
 import type { KeyAndCertificate } from '../../src/security/tls/local-ca.ts'
+import { ManualTime } from '../../src/testing/manual-time.ts'
 import { testCa } from '../security/tls/certificates.ts'
 
 type Texts = Record<string, string>
@@ -157,6 +158,27 @@ t.test('a store changes by its config or its file; a bad one keeps the old certi
   t.notMatch(JSON.stringify(results), /hush/)
   peer.close()
   await node.stop()
+})
+
+t.test('a new certificate that is not valid yet is used from the time when it is', async (t) => {
+  const ca = testCa(t.testdir())
+  const time = new ManualTime(Date.parse('2019-12-31T23:59:50Z'))
+  const given = new Map([['ssl.keystore.location', ca.keyStore('node.pem')]])
+  const uses = [{ name: 'SSL', listens: true, isBetweenNodes: false, namesClients: true }]
+  const own = new NodeTls({
+    system: { disk: system.disk, clock: time, timers: time },
+    logger: silentLogger,
+    given,
+    uses,
+  })
+  const chain = () => own.listener('SSL')!.server.context().chain
+  const first = chain()
+  ca.keyStore('node.pem', { hosts: ['localhost', '127.0.0.1', '::1', 'longer.example'] })
+  await time.run(5000)
+  t.equal(chain(), first)
+  await time.run(6000)
+  t.not(chain(), first)
+  own.close()
 })
 
 t.test("cipher suites have Java's names, and HTTP can use TLS", async (t) => {
