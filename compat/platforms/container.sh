@@ -74,6 +74,11 @@ check '--brokers: healthy' is_healthy
 check '--brokers: a sibling' serves 172.17.0.2:9092 "${from_sibling[@]}"
 check '--brokers: the host' serves localhost:9092
 
+start 1000 --tls --sasl plain=alice:secret --client-dir /dev/shm/clients
+check '--tls --sasl: healthy' is_healthy
+check '--tls --sasl: a sibling accepts the certificate' ip netns exec sibling chroot "$root" env -i "${variables[@]}" \
+  "${odradek[@]}" topics list -b 172.17.0.2:9092 --command-config /dev/shm/clients/client.properties
+
 settings='KAFKA_CFG_LISTENERS=PLAINTEXT://:7000 KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:17000' start 1000 && publish 17000 7000
 check 'variables: healthy' is_healthy
 check 'variables: the host, on another port' serves localhost:17000

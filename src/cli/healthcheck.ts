@@ -2,6 +2,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import type { CommandModule } from 'yargs'
 import { createSystem } from '../base/system/create-system.ts'
 import { formatHostPort } from '../net/listener.ts'
+import { readPropertiesFile } from '../node/config/config.ts'
+import { clientSecurity } from '../node/connectors.ts'
 import type { HealthTarget } from '../process/container.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer as bootstrapOption } from './options.ts'
@@ -28,13 +30,18 @@ export const healthcheckCommand: CommandModule = {
     const { bootstrapServer, container } = args as unknown as BootstrapArguments & { container?: boolean }
     const timeoutMs = bootstrapServer.timeoutMs ?? TIMEOUT_MS
     const target = container ? await containerTarget() : undefined
-    if (target?.isOpen === false) {
+    const properties = target?.clientProperties
+    if (target?.isOpen === false && properties === undefined) {
       // Without credentials, an accepted connection is all that a secured listener shows.
       const socket = await createSystem().network.connect(target, { timeoutMs })
       socket.destroy()
     } else {
       const servers = target ? formatHostPort(target) : bootstrapServer.servers
-      await withClient({ ...bootstrapServer, servers, timeoutMs }, (client) => client.topics([]))
+      const security =
+        properties === undefined
+          ? bootstrapServer.security
+          : await clientSecurity(createSystem(), readPropertiesFile(properties))
+      await withClient({ servers, security, timeoutMs }, (client) => client.topics([]))
     }
     process.stdout.write('healthy\n')
   },

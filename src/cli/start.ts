@@ -150,10 +150,8 @@ async function secured(options: ProcessOptions, args: StartArguments): Promise<P
     if (clientDir !== undefined) throw new CommandError('--client-dir needs --tls or --sasl.')
     return options
   }
-  if (processes !== undefined)
-    throw new CommandError('--tls and --sasl cannot be combined with --processes: set ssl.* and sasl.* in --config.')
   const { withLocalSecurity } = await import('../process/client-files.ts')
-  return withLocalSecurity(options, { tls, sasl, clientDir, isCluster: brokers > 1 })
+  return withLocalSecurity(options, { tls, sasl, clientDir, brokers, hasProcesses: processes !== undefined })
 }
 
 const machineProcesses = () => import('../process/machine-processes.ts')

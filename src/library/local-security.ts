@@ -1,9 +1,9 @@
 // Loaded only for the options `tls` and `sasl`, and for --tls and --sasl.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { hostname } from 'node:os'
+import { hostname, networkInterfaces } from 'node:os'
 import { systemRandom } from '../base/system/random.ts'
-import { isWildcard, parseListeners } from '../net/listener.ts'
-import { ConfigError, resolveConfig } from '../node/config/config.ts'
+import { isWildcard } from '../net/listener.ts'
+import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/config.ts'
 import type { StartOptions } from '../node/config/options.ts'
 import { type KeyAndCertificate, makeCertificate } from '../security/tls/local-ca.ts'
 import { CLIENT_LISTENER, CONTROLLER_LISTENER, NODE_LISTENER } from './cluster.ts'
@@ -54,8 +54,7 @@ export function localSecurity({ tls, sasl, isCluster, ca }: LocalSecurityOptions
   if (given.has(MAP)) throw new ConfigError(`tls and sasl choose the protocol of the listener: leave out ${MAP}.`)
   const protocol = tls ? (sasl ? 'SASL_SSL' : 'SSL') : 'SASL_PLAINTEXT'
   const issuer = tls ? (ca ?? newCa()) : undefined
-  const advertised = parseListeners({ ...values, listeners: values['advertised.listeners'] ?? values.listeners })
-  const hosts = [sources.host ?? 'localhost', ...advertised.listeners.map(({ host }) => host)]
+  const hosts = [sources.host ?? 'localhost', ...hostsIn(values)]
   const flags = {
     [MAP]: `${CLIENT_LISTENER}:${protocol}`,
     ...(issuer && tlsSettings(tls === true ? {} : (tls as TlsOptions), issuer, hosts, sasl !== undefined)),
@@ -143,9 +142,21 @@ function nodeSettings(clientProtocol: string, ca: KeyAndCertificate | undefined,
 
 const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`
 
-const namesOf = (hosts: readonly string[]): string[] => [
-  ...new Set([...LOOPBACK, ...hosts.map((host) => (isWildcard(host) ? hostname() : host))]),
-]
+/** Returns the hosts of all addresses of a node, each given as NAME://host:port or id@host:port. */
+function hostsIn(config: BrokerConfig): string[] {
+  const quorum = [...config['controller.quorum.voters'], ...config['controller.quorum.bootstrap.servers']]
+  const addresses = [...config.listeners, ...(config['advertised.listeners'] ?? []), ...quorum]
+  return addresses.map((address) => address.replace(/^.*(:\/\/|@)|:\d+$|[[\]]/g, ''))
+}
+
+/** A listener on all interfaces is reached by the name of the machine, and by each of its addresses. */
+function namesOf(hosts: readonly string[]): string[] {
+  const ofMachine = () => [
+    hostname(),
+    ...Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+  ]
+  return [...new Set([...LOOPBACK, ...hosts.flatMap((host) => (isWildcard(host) ? ofMachine() : host))])]
+}
 
 const keyStore = (prefix: string, { key, cert }: KeyAndCertificate): Texts => ({
   [`${prefix}ssl.keystore.type`]: 'PEM',

@@ -1,9 +1,14 @@
 // Loaded only for --tls and --sasl.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { loopbackHost } from '../base/loopback.ts'
 import { makeTemporaryDirectory } from '../base/system/temporary-directory.ts'
+import { NODE_LISTENER } from '../library/cluster.ts'
 import { isLocalCa, type LocalSecurity, localSecurity, loginModule, newCa, quoted } from '../library/local-security.ts'
-import { ConfigError } from '../node/config/config.ts'
+import { formatHostPort } from '../net/listener.ts'
+import { ConfigError, resolveConfig } from '../node/config/config.ts'
+import { isController } from '../node/config/listeners.ts'
+import { withContainerDefaults } from './container.ts'
 import type { ProcessOptions } from './process.ts'
 
 export interface SecurityFlags {
@@ -12,7 +17,8 @@ export interface SecurityFlags {
   readonly sasl: readonly string[]
   /** Directory for the files of clients, which keeps the CA from one start to the next. Default: a temporary one. */
   readonly clientDir: string | undefined
-  readonly isCluster: boolean
+  readonly brokers: number
+  readonly hasProcesses: boolean
 }
 
 interface Login {
@@ -23,7 +29,8 @@ interface Login {
 
 /** Applies --tls and --sasl to the options of a start, and writes the files that clients need. @throws ConfigError */
 export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags): ProcessOptions {
-  const { tls, clientDir, isCluster } = flags
+  const { tls, clientDir, brokers, hasProcesses } = flags
+  const ownListener = hasProcesses ? listenerForProcesses(options) : {}
   const logins = flags.sasl.map(parseLogin)
   const users = Object.fromEntries(logins.map(({ user, password }) => [user, password]))
   const twice = logins.find(({ user, password }) => users[user] !== password)
@@ -32,9 +39,27 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
   const dir = clientDir === undefined ? makeTemporaryDirectory() : resolve(clientDir)
   const ca = tls ? inDirectory(dir, () => keptCa(dir)) : undefined
   const sasl = logins.length === 0 ? undefined : { users, mechanisms }
-  const security = localSecurity({ tls, sasl, isCluster, ca }, options)
+  const security = localSecurity(
+    { tls, sasl, isCluster: brokers > 1 || hasProcesses, ca },
+    withContainerDefaults(options, brokers > 1),
+  )
   inDirectory(dir, () => writeClientFiles(dir, security, logins[0]))
-  return { ...options, ...security.start, clientDir: dir }
+  return { ...options, ...security.start, flags: { ...security.start.flags, ...ownListener }, clientDir: dir }
+}
+
+/** Adds the listener at which the processes reach each other. Other machines would have other secrets. */
+function listenerForProcesses(options: ProcessOptions): { listeners: string } {
+  const { values } = resolveConfig(withContainerDefaults(options, false))
+  const quorum = Math.max(
+    values['controller.quorum.voters'].length,
+    values['controller.quorum.bootstrap.servers'].length,
+  )
+  if (quorum > 1 || !isController(values))
+    throw new ConfigError(
+      '--tls and --sasl make secrets for this machine alone, but the quorum has other nodes: set ssl.* and sasl.* in --config.',
+    )
+  const own = `${NODE_LISTENER}://${formatHostPort({ host: loopbackHost(), port: 0 })}`
+  return { listeners: [...values.listeners, own].join() }
 }
 
 function parseLogin(text: string): Login {

@@ -1,5 +1,6 @@
 // What differs in the Docker image, which sets ODRADEK_CONTAINER_DATA.
 import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Logger } from '../base/logger.ts'
 import { isLoopback } from '../base/loopback.ts'
 import type { HostPort, Socket } from '../base/network.ts'
@@ -17,6 +18,8 @@ export const HEALTH_FILE = '/dev/shm/odradek-listener.json'
 export interface HealthTarget extends HostPort {
   /** Whether the listener answers a client without TLS and credentials. */
   readonly isOpen: boolean
+  /** The file with the properties of a client, if --tls or --sasl has written one. */
+  readonly clientProperties: string | undefined
 }
 
 /** The image's advertised address of a listener. Port 0 is the port that the listener has bound. */
@@ -77,11 +80,20 @@ export function inContainer(system: System, config: BrokerConfig, logger: Logger
 }
 
 /** Tells the health check of the image where a node that is ready listens. */
-export function noteListener({ listeners, controllerEndpoint }: Node, logger: Logger): void {
+export function noteListener(
+  { listeners, controllerEndpoint }: Node,
+  logger: Logger,
+  clientDir: string | undefined,
+): void {
   if (volume() === undefined) return
   const open = listeners.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT')
   const { host, port } = (open ?? listeners[0])?.bound[0] ?? controllerEndpoint!
-  const target: HealthTarget = { host: isWildcard(host) ? '127.0.0.1' : host, port, isOpen: open !== undefined }
+  const target: HealthTarget = {
+    host: isWildcard(host) ? '127.0.0.1' : host,
+    port,
+    isOpen: open !== undefined,
+    clientProperties: clientDir && join(clientDir, 'client.properties'),
+  }
   try {
     writeFileSync(HEALTH_FILE, JSON.stringify(target))
   } catch (error) {

@@ -20,6 +20,7 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)
   const { first, others, unused } = machineNodes(withContainerDefaults(options, false), count)
+  const { clientDir } = options
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
   for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
@@ -32,7 +33,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   const reports = await Promise.all(
     others.map((other) => children.start({ options: other, clusterId: node.clusterId })),
   )
-  noteListener(node, logger)
+  noteListener(node, logger, clientDir)
   await node.createTopics(first.topics).catch((error) => {
     end.begin()
     throw error
@@ -40,7 +41,9 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
   warnOfOtherTopics(node, first.topics, logger)
   const own = nodeAddresses(node, first.config.values)
   const all = [own, ...reports.map(({ addresses }) => addresses)]
-  announce(options.owned ? readyLine(node.clusterId, all) : banner(node, own, first, reports))
+  announce(
+    options.owned ? readyLine(node.clusterId, all, clientDir) : banner(node, own, { ...first, clientDir }, reports),
+  )
 }
 
 /** Runs a node as a child of `start --processes`, with the options that the parent sends. */

@@ -42,7 +42,7 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
   const node = await runNode(setup, logger, end)
-  noteListener(node, logger)
+  noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values)
   const { owned, clientDir } = options
@@ -122,7 +122,7 @@ export async function startClusterProcess(given: ProcessOptions & { brokers: num
     () => cluster.flushedLogs,
   )
   await starting
-  noteListener(cluster.nodes[0]!.broker!, logger)
+  noteListener(cluster.nodes[0]!.broker!, logger, clientDir)
   warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
   const nodes = cluster.nodes.map(({ broker }, place) =>
     nodeAddresses(broker!, { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) }),

@@ -1,14 +1,7 @@
-import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
-import net from 'node:net'
-import type tls from 'node:tls'
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
 import { Kafka, type KafkaConfig, logLevel, Partitioners } from 'kafkajs'
 import t from 'tap'
-import { silentLogger } from '../../src/base/logger.ts'
-import type { Network } from '../../src/base/network.ts'
-import { createSystem } from '../../src/base/system/create-system.ts'
-import { Cluster } from '../../src/library/cluster.ts'
-import { localSecurity } from '../../src/library/local-security.ts'
 import { startBroker } from '../../src/library/start-broker.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
 
@@ -49,66 +42,44 @@ t.test('a cluster can show clients an expired certificate, and a broker one for 
   await t.rejects(startBroker({ sasl: {} }), /sasl needs users/)
 })
 
-/** Returns a network whose listeners are behind relays, which keep the bytes of each connection in each direction. */
-function tapped(network: Network, seen: Buffer[][]): Network {
-  return {
-    connect: (address, options) => network.connect(address, options),
-    listen: async (address, onSocket, options) => {
-      const inner = await network.listen({ ...address, port: 0 }, onSocket, options)
-      const relay = net.createServer((outside) => {
-        const inside = net.connect(inner.bound)
-        for (const [from, to] of [[outside, inside] as const, [inside, outside] as const]) {
-          const chunks: Buffer[] = []
-          seen.push(chunks)
-          from.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', () => to.destroy())
-          from.on('close', () => to.end()).pipe(to)
-        }
-      })
-      await once(relay.listen(address), 'listening')
-      const { port } = relay.address() as net.AddressInfo
-      return { bound: { host: address.host, port }, close: () => inner.close().then(() => void relay.close()) }
-    },
-  }
-}
+t.test('fast failover and the test controls work with TLS and SASL', async (t) => {
+  const config = { 'broker.session.timeout.ms': 3_600_000 }
+  const cluster = await startCluster({ tls: true, sasl: { users }, topics: ['orders'], config })
+  t.teardown(() => cluster.stop())
+  const client = { ssl: cluster.tls!, sasl: { mechanism: 'scram-sha-256', ...alice } as const, clientId: 'shop' }
+  const values = async () => (await cluster.messages('orders')).map(({ value }) => value)
+  await cluster.produce('orders', ['first'])
+  await cluster.snapshot()
+  cluster.faults.error('Produce', 'POLICY_VIOLATION', { times: 1 })
+  await t.rejects(produce(cluster.bootstrapServers, client), /policy/i)
+  await cluster.clock.advance('2h', { keepSessions: true })
+  await produce(cluster.bootstrapServers, client)
+  t.equal(cluster.activity.requests({ clientId: 'shop', api: 'Produce' }).length, 2)
+  await cluster.restore()
+  t.strictSame(await values(), ['first'])
+  await cluster.reset()
+  await cluster.moveLeader('orders', 0, 3)
+  await cluster.node(3).kill()
+  // Without fast failover, node 3 would stay the leader for an hour.
+  const living = [1, 2].map((id) => cluster.node(id).bootstrapServers).join()
+  await produce(living, { ...client, retry: { retries: 100, initialRetryTime: 50, maxRetryTime: 200 } }, 'last')
+  t.equal((await values()).at(-1), 'last')
+})
 
-/** Returns whether the bytes are TLS records and nothing else. The last record may be cut off. */
-function isTls(bytes: Buffer): boolean {
-  for (let at = 0; at + 5 <= bytes.length; at += 5 + bytes.readUInt16BE(at + 3))
-    if (bytes[at]! < 20 || bytes[at]! > 23 || bytes[at + 1] !== 3) return false
-  return true
-}
-
-t.test('no record and no password is on the wire of clients, followers, the quorum or forwarding', async (t) => {
-  const secret = 'a record that must stay secret'
-  const wireOf = async (hasTls: boolean) => {
-    const seen: Buffer[][] = []
-    const system = createSystem()
-    const security = localSecurity({ tls: hasTls, sasl: { users }, isCluster: true }, {})
-    const dataDir = `${dir}/${hasTls}`
-    const setup = {
-      brokers: 3,
-      port: 0,
-      host: '127.0.0.1',
-      dataDir,
-      logLevel: 'error' as const,
-      options: security.start,
-    }
-    const cluster = new Cluster({ ...system, network: tapped(system.network, seen) }, setup, silentLogger, (error) =>
-      t.error(error),
-    )
-    await cluster.start([{ name: 'orders', partitions: 1, replicationFactor: 3, configs: {} }])
-    const ssl: tls.ConnectionOptions | false = security.tls ?? false
-    // Small and large writes take different ways to a socket.
-    for (const value of [secret, secret + randomBytes(300_000).toString('hex')])
-      await produce(`127.0.0.1:${cluster.nodes[0]!.port}`, { ssl, sasl: { mechanism: 'plain', ...alice } }, value)
-    await cluster.stop()
-    return seen.map((chunks) => Buffer.concat(chunks))
-  }
-  const dir = t.testdir()
-  const words = [secret, users.alice, 'orders', 'raft-client', '-fetcher', 'broker-']
-  const found = (wire: Buffer[]) => words.filter((word) => wire.some((bytes) => bytes.includes(word)))
-  t.strictSame(found(await wireOf(false)), words, 'the relays see all of this without TLS')
-  const wire = await wireOf(true)
-  t.strictSame(found(wire), [])
-  t.ok(wire.every(isTls), `all ${wire.length / 2} connections carry only TLS records`)
+t.test('a start without TLS and SASL loads no code for them', async (t) => {
+  const script = `import { Session } from 'node:inspector'
+    const broker = await (await import('./dist/src/index.js')).startBroker()
+    const session = new Session()
+    session.connect()
+    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url))
+    session.post('Debugger.enable')
+    await broker.stop()`
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])
+  const loaded = stdout.split('\n')
+  t.ok(loaded.includes('node:net') && loaded.some((url) => url.endsWith('/src/net/server.js')))
+  const ofSecurity = /[:/_]tls(_wrap|\.js|$|\/(?!config\.js))|^node:https|node-forge|jks-js|jose|local-security/
+  t.strictSame(
+    loaded.filter((url) => ofSecurity.test(url)),
+    [],
+  )
 })

@@ -15,8 +15,8 @@ const blocksIn = (page: string, heading: string): string[] => {
   return [...section.matchAll(/^```\w*\n(.*?)^```/gms)].map(([, block]) => block!)
 }
 
-async function run(args: string[], input = ''): Promise<string> {
-  const running = promisify(execFile)(process.execPath, [PROGRAM, ...args])
+async function run(args: string[], input = '', env = {}): Promise<string> {
+  const running = promisify(execFile)(process.execPath, [PROGRAM, ...args], { env: { ...process.env, ...env } })
   running.child.stdin!.end(input)
   return (await running).stdout
 }
@@ -28,7 +28,7 @@ async function start(t: Test, args: string[]) {
   child.stderr.on('data', (text) => t.comment(String(text)))
   t.teardown(() => void child.kill('SIGKILL'))
   const [line] = await Promise.race([once(child.stdout, 'data'), ended])
-  return { ...(JSON.parse(String(line)) as { bootstrap: string; clientDir: string }), child, ended }
+  return { ...(JSON.parse(String(line)) as { bootstrap: string; clientDir: string; controls: string }), child, ended }
 }
 
 async function freePorts(count: number): Promise<number[]> {
@@ -76,11 +76,56 @@ for (let at = 0; at < blocks.length; at += 2) {
 t.test('--tls and --sasl write the properties of clients, and --client-dir keeps the CA', SLOW, async (t) => {
   const dir = t.testdir()
   const flags = ['--port', '0', '--tls', '--sasl', 'scram-sha-512=alice:a "b\\ é', '--client-dir', dir]
-  const { bootstrap, clientDir } = await start(t, flags)
+  const { bootstrap, clientDir, controls } = await start(t, [...flags, '--controls', 'https://127.0.0.1:0'])
   await roundTrip(t, ['-b', bootstrap, '--command-config', `${clientDir}/client.properties`])
+  t.match(
+    await run(['control', 'messages', 'orders', '--at', controls], '', { NODE_EXTRA_CA_CERTS: `${dir}/ca.pem` }),
+    /hello/,
+  )
   await t.rejects(run(['healthcheck', '-b', bootstrap]), /uses TLS|closed/)
   const ca = readFileSync(`${dir}/ca.pem`, 'utf8')
   const cluster = await start(t, [...flags, '--brokers', '2'])
   t.equal(readFileSync(`${dir}/ca.pem`, 'utf8'), ca)
   await roundTrip(t, ['-b', cluster.bootstrap, '--command-config', `${dir}/client.properties`])
 })
+
+for (const security of [
+  ['--tls', '--sasl', 'scram-sha-256=alice:secret'],
+  ['--sasl', 'scram-sha-512=alice:secret'],
+]) {
+  t.test(`--processes works with ${security.join(' ')}`, SLOW, async (t) => {
+    const [port] = await freePorts(1)
+    const settings = (voters: string) =>
+      [
+        `controller.quorum.voters=${voters}`,
+        `listeners=PLAINTEXT://localhost:0,CONTROLLER://127.0.0.1:${port}`,
+        'controller.listener.names=CONTROLLER',
+      ].flatMap((one) => ['-c', one])
+    const flags = [...security, '--processes', '2', '--topic', 'both:2:2']
+    await t.rejects(
+      run(['start', ...flags, ...settings(`1@127.0.0.1:${port},2@127.0.0.1:1`)]),
+      /for this machine alone/,
+    )
+    const { bootstrap, clientDir, child, ended } = await start(t, [...flags, ...settings(`1@127.0.0.1:${port}`)])
+    const client = ['-b', bootstrap.split(',')[1]!, '--command-config', `${clientDir}/client.properties`]
+    for (const partition of ['0', '1']) await run(['produce', 'both', '--partition', partition, ...client], 'x\n')
+    const commands = {
+      'consume both --from-beginning --max-messages 2 --group readers': /^x\nx\n$/,
+      'topics describe both': /1001/,
+      'groups describe readers': /both/,
+      'transactions list': /^/,
+      'configs describe broker 1001': /^/,
+      'users list': /^/,
+      'quotas set --client-id a producer_byte_rate=5': /^/,
+      cluster: /1001/,
+      'quorum status': /1001/,
+      'features list': /metadata\.version/,
+      'reassign status': /^/,
+      'elect --preferred --all': /^/,
+    }
+    for (const [command, output] of security[0] === '--tls' ? Object.entries(commands) : [])
+      t.match(await run([...command.split(' '), ...client]), output, command)
+    child.stdin.end()
+    t.same(await ended, [0, null])
+  })
+}

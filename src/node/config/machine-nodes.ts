@@ -26,7 +26,7 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
   const configured = setUp(options)
   check(configured)
   const { values } = configured.config
-  const { environment = {}, file = {} } = options
+  const { environment = {}, file = {}, scramUsers } = options
   const { logLevel, logFormat, temporary, topics } = configured
   const nodes = Array.from({ length: count }, (_, place): StartOptions => {
     const nodeId = values['node.id'] + place * ID_STEP
@@ -36,7 +36,7 @@ export function machineNodes(options: StartOptions, count: number): MachineNodes
       ...directories(configured, nodeId),
       ...(place === 0 ? {} : furtherBroker(values, place)),
     }
-    return { nodeId, flags, environment, file, logLevel, logFormat }
+    return { nodeId, flags, environment, file, scramUsers, logLevel, logFormat }
   })
   const setups = nodes.map(setUp)
   for (const { config } of setups) nodeListeners(config.values)

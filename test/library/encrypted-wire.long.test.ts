@@ -1,0 +1,119 @@
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import http from 'node:http'
+import https from 'node:https'
+import net from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import t, { type Test } from 'tap'
+import { silentLogger } from '../../src/base/logger.ts'
+import type { HostPort, Network } from '../../src/base/network.ts'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { Cluster } from '../../src/library/cluster.ts'
+import { localSecurity } from '../../src/library/local-security.ts'
+
+const HOST = '127.0.0.1'
+const RECORD = 'a record that must stay secret'
+const PASSWORD = 'a password that must stay secret'
+/** Parts of the client ids of all connections that a node opens to send requests. */
+const LINKS = ['raft-client', '-fetcher', '-to-controller', '-transactions', '-rebalancer']
+const WORDS = [RECORD, PASSWORD, 'orders', 'GET /metrics', 'odradek-node', ...LINKS]
+
+/** Listens at `address`, passes connections on to `target`, and keeps their bytes in each direction. */
+async function relay(address: HostPort, target: HostPort, seen: Buffer[][]) {
+  const server = net.createServer((outside) => {
+    const inside = net.connect(target)
+    for (const [from, to] of [[outside, inside] as const, [inside, outside] as const]) {
+      const chunks: Buffer[] = []
+      seen.push(chunks)
+      from.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', () => to.destroy())
+      from.on('close', () => to.end()).pipe(to)
+    }
+  })
+  await once(server.listen(address), 'listening')
+  return { server, bound: { host: address.host, port: (server.address() as net.AddressInfo).port } }
+}
+
+const behindRelays = (network: Network, seen: Buffer[][]): Network => ({
+  connect: (address, options) => network.connect(address, options),
+  listen: async (address, onSocket, options) => {
+    const inner = await network.listen({ ...address, port: 0 }, onSocket, options)
+    const { server, bound } = await relay(address, inner.bound, seen)
+    return { bound, close: () => inner.close().then(() => void server.close()) }
+  },
+})
+
+/** Returns whether the bytes are TLS records and nothing else. The last record may be cut off. */
+function isTls(bytes: Buffer): boolean {
+  for (let at = 0; at + 5 <= bytes.length; at += 5 + bytes.readUInt16BE(at + 3))
+    if (bytes[at]! < 20 || bytes[at]! > 23 || bytes[at + 1] !== 3) return false
+  return true
+}
+
+/** Returns the bytes of all connections of a cluster whose nodes reach each other by this protocol. */
+async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' | 'SASL_SSL'): Promise<Buffer[]> {
+  const seen: Buffer[][] = []
+  const secured = (tls: boolean) => localSecurity({ tls, sasl: { users: { alice: PASSWORD } }, isCluster: true }, {})
+  const { start, tls, protocol: ofClients } = secured(protocol !== 'SASL_PLAINTEXT')
+  const flags = {
+    ...secured(false).start.flags,
+    ...start.flags,
+    'listener.security.protocol.map': `PLAINTEXT:${ofClients},NODES:${protocol},CONTROLLER:${protocol}`,
+    'odradek.admin.listener': `${tls ? 'https://' : ''}${HOST}:0`,
+    'odradek.rebalance.enable': 'true',
+    'odradek.rebalance.delay.ms': '0',
+    'transaction.state.log.num.partitions': '1',
+    'transaction.state.log.min.isr': '1',
+  }
+  const system = createSystem()
+  const setup = { brokers: 3, port: 0, host: HOST, dataDir: `${dir}/${protocol}`, options: { ...start, flags } }
+  const cluster = new Cluster(
+    { ...system, network: behindRelays(system.network, seen) },
+    { ...setup, logLevel: 'error', controlsLogger: silentLogger },
+    silentLogger,
+    (error) => t.error(error),
+  )
+  await cluster.start([{ name: 'orders', partitions: 2, replicationFactor: 2, configs: {} }])
+
+  const producer = new Kafka({
+    brokers: [`${HOST}:${cluster.nodes[0]!.port}`],
+    ssl: tls ?? false,
+    sasl: { mechanism: 'plain', username: 'alice', password: PASSWORD },
+    logLevel: logLevel.NOTHING,
+  }).producer({ transactionalId: 'billing', createPartitioner: Partitioners.DefaultPartitioner })
+  await producer.connect()
+  const transaction = await producer.transaction()
+  // Small and large writes take different ways to a socket.
+  const values = [RECORD, RECORD + randomBytes(300_000).toString('hex')]
+  await transaction.send({ topic: 'orders', messages: values.map((value, partition) => ({ value, partition })) })
+  await transaction.commit()
+  await producer.disconnect()
+
+  const { server, bound } = await relay({ host: HOST, port: 0 }, cluster.nodes[0]!.broker!.adminAddress!, seen)
+  const request = (tls ? https : http).get({ ...bound, path: '/metrics', ca: tls?.ca, agent: false })
+  t.match(String(await buffer((await once(request, 'response'))[0])), /orders/)
+  server.close()
+
+  // The rebalancer asks for the sizes of replicas when a broker has gone.
+  const { leader } = cluster.nodes[0]!.broker!.components!.quorum
+  await cluster.nodes.find(({ id }) => id !== leader.id)!.stop({ handOver: false })
+  const isUsed = (link: string) => cluster.controls!.activity.requests().some(({ clientId }) => clientId.includes(link))
+  while (!isUsed('-rebalancer')) await sleep(50)
+  t.ok(isUsed('-transactions'))
+  await cluster.stop()
+  return seen.map((chunks) => Buffer.concat(chunks))
+}
+
+const foundIn = (wire: Buffer[]) => WORDS.filter((word) => wire.some((bytes) => bytes.includes(word)))
+
+t.test('no record and no password is in clear on any listener, on HTTPS, or on any link between nodes', async (t) => {
+  const dir = t.testdir()
+  const protocols = ['SASL_PLAINTEXT', 'SSL', 'SASL_SSL'] as const
+  const [plain, ...encrypted] = await Promise.all(protocols.map((protocol) => wireOf(t, dir, protocol)))
+  t.strictSame(foundIn(plain!), WORDS, 'the relays see all of this without TLS')
+  for (const wire of encrypted) {
+    t.strictSame(foundIn(wire), [])
+    t.ok(wire.every(isTls), `all ${wire.length / 2} connections carry only TLS records`)
+  }
+})
