@@ -175,6 +175,7 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
   '4.4': {
     apis: {
       API_VERSIONS: 5, TXN_OFFSET_COMMIT: 6, DELETE_GROUPS: 3, STREAMS_GROUP_HEARTBEAT: 1, STREAMS_GROUP_DESCRIBE: 1,
+      STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE: 0,
       UNREGISTER_CONTROLLER: 0,
     },
     features: { 'metadata.version': 33, 'share.version': 2 },

@@ -1,5 +1,5 @@
 import { message } from '../schema/message.ts'
-import { array, boolean, int8, int16, int32, int53, string, struct, uint16 } from '../schema/types.ts'
+import { array, boolean, int8, int16, int32, int64, string, struct, uint16 } from '../schema/types.ts'
 
 /**
  * StreamsGroupHeartbeat: joins a streams group, keeps the member's session, and leaves the group; carries topology and
@@ -17,13 +17,13 @@ const TopicInfo = {
 
 const TaskIds = { subtopologyId: string, partitions: array(int32) }
 
-const TaskOffset = { subtopologyId: string, partition: int32, offset: int53 }
+const TaskOffset = { subtopologyId: string, partition: int32, offset: int64 }
 
 const TopicPartition = { topic: string, partitions: array(int32) }
 
 export const StreamsGroupHeartbeatRequest = message(
   'StreamsGroupHeartbeatRequest',
-  { key: 88, versions: [0, 0], flexible: 0 },
+  { key: 88, versions: [0, 1], flexible: 0 },
   {
     groupId: string,
     memberId: string,
@@ -65,7 +65,7 @@ export type StreamsGroupHeartbeatRequest = typeof StreamsGroupHeartbeatRequest.T
 
 export const StreamsGroupHeartbeatResponse = message(
   'StreamsGroupHeartbeatResponse',
-  { key: 88, versions: [0, 0], flexible: 0 },
+  { key: 88, versions: [0, 1], flexible: 0 },
   {
     throttleTimeMs: int32,
     errorCode: int16,
@@ -73,12 +73,14 @@ export const StreamsGroupHeartbeatResponse = message(
     memberId: string,
     memberEpoch: int32,
     heartbeatIntervalMs: int32,
-    acceptableRecoveryLag: int32,
+    acceptableRecoveryLagLegacy: int32.until(0),
     taskOffsetIntervalMs: int32,
+    acceptableRecoveryLag: int64.since(1).default(-1n).ignorable(),
     status: array({ statusCode: int8, statusDetail: string }).nullable(),
     activeTasks: array(TaskIds).nullable().default(null),
     standbyTasks: array(TaskIds).nullable().default(null),
     warmupTasks: array(TaskIds).nullable().default(null),
+    topologyDescriptionRequired: boolean.since(1).default(false),
     endpointInformationEpoch: int32,
     partitionsByUserEndpoint: array({
       userEndpoint: struct({ host: string, port: uint16 }),

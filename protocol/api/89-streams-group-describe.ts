@@ -1,5 +1,6 @@
 import { message } from '../schema/message.ts'
-import { array, boolean, int16, int32, int53, string, struct, uint16 } from '../schema/types.ts'
+import { array, boolean, int8, int16, int32, int64, string, struct, uint16 } from '../schema/types.ts'
+import { TopologyDescription } from './93-streams-group-topology-description-update.ts'
 
 /** StreamsGroupDescribe: state, topology and members of streams groups (KIP-1071). */
 
@@ -12,7 +13,7 @@ const TopicInfo = {
   topicConfigs: array(KeyValue),
 }
 
-const TaskOffset = { subtopologyId: string, partition: int32, offset: int53 }
+const TaskOffset = { subtopologyId: string, partition: int32, offset: int64 }
 
 const TaskIds = { subtopologyId: string, partitions: array(int32) }
 
@@ -24,17 +25,18 @@ const Assignment = {
 
 export const StreamsGroupDescribeRequest = message(
   'StreamsGroupDescribeRequest',
-  { key: 89, versions: [0, 0], flexible: 0 },
+  { key: 89, versions: [0, 1], flexible: 0 },
   {
     groupIds: array(string),
     includeAuthorizedOperations: boolean,
+    includeTopologyDescription: boolean.since(1).default(false),
   },
 )
 export type StreamsGroupDescribeRequest = typeof StreamsGroupDescribeRequest.T
 
 export const StreamsGroupDescribeResponse = message(
   'StreamsGroupDescribeResponse',
-  { key: 89, versions: [0, 0], flexible: 0 },
+  { key: 89, versions: [0, 1], flexible: 0 },
   {
     throttleTimeMs: int32,
     groups: array({
@@ -76,6 +78,9 @@ export const StreamsGroupDescribeResponse = message(
         isClassic: boolean,
       }),
       authorizedOperations: int32.default(-2147483648),
+      topologyDescription: struct(TopologyDescription).since(1).nullable().default(null),
+      topologyDescriptionStatus: int8.since(1).default(0),
+      assignorName: string.since(1).nullable().default(null).ignorable(),
     }),
   },
 )

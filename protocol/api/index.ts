@@ -112,6 +112,10 @@ import {
 } from './90-describe-share-group-offsets.ts'
 import { AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse } from './91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse } from './92-delete-share-group-offsets.ts'
+import {
+  StreamsGroupTopologyDescriptionUpdateRequest,
+  StreamsGroupTopologyDescriptionUpdateResponse,
+} from './93-streams-group-topology-description-update.ts'
 import { UnregisterControllerRequest, UnregisterControllerResponse } from './94-unregister-controller.ts'
 
 /**
@@ -225,6 +229,7 @@ export const API_KEY = {
   DESCRIBE_SHARE_GROUP_OFFSETS: 90,
   ALTER_SHARE_GROUP_OFFSETS: 91,
   DELETE_SHARE_GROUP_OFFSETS: 92,
+  STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE: 93,
   UNREGISTER_CONTROLLER: 94,
 } as const
 
@@ -319,6 +324,7 @@ export const API_TABLE = [
   { key: API_KEY.DESCRIBE_SHARE_GROUP_OFFSETS, name: 'DescribeShareGroupOffsets', request: DescribeShareGroupOffsetsRequest, response: DescribeShareGroupOffsetsResponse, listeners: BROKER },
   { key: API_KEY.ALTER_SHARE_GROUP_OFFSETS, name: 'AlterShareGroupOffsets', request: AlterShareGroupOffsetsRequest, response: AlterShareGroupOffsetsResponse, listeners: BROKER },
   { key: API_KEY.DELETE_SHARE_GROUP_OFFSETS, name: 'DeleteShareGroupOffsets', request: DeleteShareGroupOffsetsRequest, response: DeleteShareGroupOffsetsResponse, listeners: BROKER },
+  { key: API_KEY.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, name: 'StreamsGroupTopologyDescriptionUpdate', request: StreamsGroupTopologyDescriptionUpdateRequest, response: StreamsGroupTopologyDescriptionUpdateResponse, listeners: BROKER },
   { key: API_KEY.UNREGISTER_CONTROLLER, name: 'UnregisterController', request: UnregisterControllerRequest, response: UnregisterControllerResponse, listeners: BOTH },
 ] as const satisfies readonly Api[]
 

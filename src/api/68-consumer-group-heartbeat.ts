@@ -18,7 +18,7 @@ import {
 } from '../../protocol/api/68-consumer-group-heartbeat.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { demand, rightTo } from './authorize.ts'
-import { groupContext, whyNoConsumerGroups } from './group-context.ts'
+import { groupContext, whyNoGroups } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -28,7 +28,7 @@ export const consumerGroupHeartbeat = (services: Services) => {
     versions: [0, 1],
     requiredClusterAccess: 'per resource',
     handle(request, context) {
-      const why = whyNoConsumerGroups(services)
+      const why = whyNoGroups(services, 'consumer')
       if (why !== undefined) {
         // Some clients show only the error code.
         if (!hasWarned) services.logger.warn(`refused a consumer with group.protocol=consumer. ${why}`)

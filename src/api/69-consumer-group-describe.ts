@@ -16,7 +16,7 @@ import {
 } from '../../protocol/api/69-consumer-group-describe.ts'
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { describeModernGroups, refuseModernGroups } from './describe-modern-groups.ts'
-import { whyNoConsumerGroups } from './group-context.ts'
+import { whyNoGroups } from './group-context.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
 
@@ -25,7 +25,7 @@ export const consumerGroupDescribe = (services: Services) =>
     versions: [0, 1],
     requiredClusterAccess: 'per resource',
     handle(request, context) {
-      if (whyNoConsumerGroups(services) !== undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
+      if (whyNoGroups(services, 'consumer') !== undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
       return describeModernGroups(
         services,
         context,

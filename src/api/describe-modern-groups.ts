@@ -9,9 +9,13 @@ interface DescribeRequest {
   readonly includeAuthorizedOperations: boolean
 }
 
+const HIDDEN_TOPICS = 'The group has described topic(s) that the client is not authorized to describe.'
+
 /**
- * Answers ConsumerGroupDescribe or ShareGroupDescribe, as far as the client may describe the groups and their topics.
+ * Answers the describe request of consumer, share or streams groups, as far as the client may describe the groups and
+ * their topics.
  * @param topicsOf returns the topics that a description names
+ * @param hiddenTopics the message for a group with a topic that the client may not describe
  */
 export function describeModernGroups<Group extends { readonly errorCode: number }>(
   services: Services,
@@ -19,13 +23,13 @@ export function describeModernGroups<Group extends { readonly errorCode: number 
   { groupIds, includeAuthorizedOperations }: DescribeRequest,
   describe: (groupId: string) => Group,
   topicsOf: (group: Group) => readonly { readonly topicName: string }[],
+  hiddenTopics = HIDDEN_TOPICS,
 ) {
   const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')
   const visible = (groupId: string) => {
     const group = describe(groupId)
     if (!topicsOf(group).every(({ topicName }) => mayDescribe(topicName))) {
-      const errorMessage = 'The group has described topic(s) that the client is not authorized to describe.'
-      return undescribedGroup(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage)
+      return undescribedGroup(groupId, ErrorCode.TOPIC_AUTHORIZATION_FAILED, hiddenTopics)
     }
     if (!includeAuthorizedOperations || group.errorCode !== ErrorCode.NONE) return group
     return { ...group, authorizedOperations: authorizedOperations(services, context, 'GROUP', groupId) }

@@ -11,11 +11,14 @@ export function groupContext(
   return { apiVersion, clientId, clientHost: `/${connection.remote.host}`, now: clock.wallMs() }
 }
 
-/** Returns why consumer groups (KIP-848) are switched off, and what to do; undefined if they are on. */
-export function whyNoConsumerGroups({ config, image }: Services): string | undefined {
-  if (!config['group.coordinator.rebalance.protocols'].includes('consumer')) {
-    return 'The consumer protocol is switched off: add consumer to group.coordinator.rebalance.protocols.'
+const FEATURE_OF = { consumer: FEATURE.GROUP_VERSION, streams: FEATURE.STREAMS_VERSION } as const
+
+/** Returns why the groups of a protocol are switched off, and what to do; undefined if they are on. */
+export function whyNoGroups({ config, image }: Services, protocol: keyof typeof FEATURE_OF): string | undefined {
+  if (!config['group.coordinator.rebalance.protocols'].includes(protocol)) {
+    return `The ${protocol} protocol is switched off: add ${protocol} to group.coordinator.rebalance.protocols.`
   }
-  if (image().features.levels.has(FEATURE.GROUP_VERSION)) return undefined
-  return 'The consumer protocol is switched off in this cluster: run `odradek features set group.version=1`.'
+  const feature = FEATURE_OF[protocol]
+  if (image().features.levels.has(feature)) return undefined
+  return `The ${protocol} protocol is switched off in this cluster: run \`odradek features set ${feature}=1\`.`
 }

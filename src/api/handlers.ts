@@ -84,9 +84,12 @@ import { readShareGroupState } from './84-read-share-group-state.ts'
 import { writeShareGroupState } from './85-write-share-group-state.ts'
 import { deleteShareGroupState } from './86-delete-share-group-state.ts'
 import { readShareGroupStateSummary } from './87-read-share-group-state-summary.ts'
+import { streamsGroupHeartbeat } from './88-streams-group-heartbeat.ts'
+import { streamsGroupDescribe } from './89-streams-group-describe.ts'
 import { describeShareGroupOffsets } from './90-describe-share-group-offsets.ts'
 import { alterShareGroupOffsets } from './91-alter-share-group-offsets.ts'
 import { deleteShareGroupOffsets } from './92-delete-share-group-offsets.ts'
+import { streamsGroupTopologyDescriptionUpdate } from './93-streams-group-topology-description-update.ts'
 import { unregisterController } from './94-unregister-controller.ts'
 import type { Handler, ListenerKind } from './handler.ts'
 import { fetchMetadata } from './metadata-fetch.ts'
@@ -101,10 +104,6 @@ export interface HandlerDispatcher {
   handleForwarded(frame: Buffer, connection: ClientConnection): Promise<Buffer>
 }
 
-/** APIs of Apache Kafka that this node does not serve. They are not advertised; a request closes the connection. */
-const NOT_SERVED = [API_KEY.STREAMS_GROUP_HEARTBEAT, API_KEY.STREAMS_GROUP_DESCRIBE] as const
-type ServedKey = Exclude<ApiKey, (typeof NOT_SERVED)[number]>
-
 /** Creates the handlers for the dispatcher's kind of listener. */
 export function createHandlers(services: Services, dispatcher: HandlerDispatcher): Handler[] {
   const handlers: Handler[] = Object.values(handlersByKey(services, dispatcher))
@@ -113,8 +112,8 @@ export function createHandlers(services: Services, dispatcher: HandlerDispatcher
   return handlers.filter(({ listeners }) => listeners.includes(dispatcher.kind))
 }
 
-/** An API that is missing both here and in NOT_SERVED is a compile error. */
-function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Record<ServedKey, Handler> {
+/** An API that is missing here is a compile error. */
+function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Record<ApiKey, Handler> {
   return {
     [API_KEY.PRODUCE]: produce(services),
     [API_KEY.FETCH]: fetch(services),
@@ -180,6 +179,9 @@ function handlersByKey(services: Services, dispatcher: HandlerDispatcher): Recor
     [API_KEY.BROKER_REGISTRATION]: brokerRegistration(services),
     [API_KEY.BROKER_HEARTBEAT]: brokerHeartbeat(services),
     [API_KEY.UNREGISTER_BROKER]: unregisterBroker(services),
+    [API_KEY.STREAMS_GROUP_HEARTBEAT]: streamsGroupHeartbeat(services),
+    [API_KEY.STREAMS_GROUP_DESCRIBE]: streamsGroupDescribe(services),
+    [API_KEY.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE]: streamsGroupTopologyDescriptionUpdate(services),
     [API_KEY.UNREGISTER_CONTROLLER]: unregisterController(services),
     [API_KEY.DESCRIBE_TRANSACTIONS]: describeTransactions(services),
     [API_KEY.LIST_TRANSACTIONS]: listTransactions(services),

@@ -15,7 +15,7 @@ const DURATION = /^by_duration:P(?=\d|T\d)(\d+D)?(?:T(?=\d)(\d+H)?(\d+M)?(\d+(?:
 const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000]
 const KINDS = ['consumer', 'share', 'streams']
 
-/** For configs of share groups (KIP-932) and streams groups (KIP-1071), which this broker does not serve. */
+/** For configs that are stored and have no effect. */
 const STORED_ONLY = { update: 'cluster-wide', inert: true } as const
 
 /** Configs of a single group. The default is the broker key with the same meaning. */
@@ -129,7 +129,7 @@ export const groupKeys = configTable({
     doc: 'Milliseconds without a heartbeat after which a member leaves.',
   }),
   'streams.acceptable.recovery.lag': long({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 10000,
     min: 0,
     synonyms: ['group.streams.acceptable.recovery.lag'],
@@ -137,7 +137,7 @@ export const groupKeys = configTable({
     doc: 'Lag in records up to which a task counts as caught up.',
   }),
   'streams.assignment.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 1000,
     min: 0,
     synonyms: ['group.streams.assignment.interval.ms'],
@@ -157,21 +157,21 @@ export const groupKeys = configTable({
     doc: 'Whether assignments are computed apart from the coordinator.',
   }),
   'streams.heartbeat.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 5000,
     min: 1,
     synonyms: ['group.streams.heartbeat.interval.ms'],
     doc: 'Heartbeat interval of the members.',
   }),
   'streams.initial.rebalance.delay.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 3000,
     min: 0,
     synonyms: ['group.streams.initial.rebalance.delay.ms'],
     doc: 'Milliseconds that the first members wait for more members.',
   }),
   'streams.num.standby.replicas': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 0,
     min: 0,
     synonyms: ['group.streams.num.standby.replicas'],
@@ -186,20 +186,20 @@ export const groupKeys = configTable({
     doc: 'Maximum number of warm-up tasks at a time.',
   }),
   'streams.rack.aware.assignment.tags': list({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: [],
     synonyms: ['group.streams.rack.aware.assignment.tags'],
-    doc: 'Keys of the Kafka Streams client tags by which standby tasks are spread.',
+    doc: 'Client tags that each member should have. The assignor does not use them.',
   }),
   'streams.session.timeout.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 45000,
     min: 1,
     synonyms: ['group.streams.session.timeout.ms'],
     doc: 'Milliseconds without a heartbeat after which a member leaves.',
   }),
   'streams.task.offset.interval.ms': int({
-    ...STORED_ONLY,
+    update: 'cluster-wide',
     default: 60000,
     min: 1,
     synonyms: ['group.streams.task.offset.interval.ms'],
@@ -237,6 +237,19 @@ export function durationMs(text: string): number | undefined {
   return parts?.reduce((sum, part, place) => sum + Number.parseFloat(part ?? '0') * DURATION_UNITS_MS[place]!, 0)
 }
 
+const TAGS = 'streams.rack.aware.assignment.tags'
+
+/** Returns the value of a list for a group: the group's own, or else the broker's. */
+export function groupListSetting(
+  name: typeof TAGS,
+  overrides: ReadonlyMap<string, string>,
+  broker: Readonly<Record<string, unknown>>,
+): readonly string[] {
+  const raw = overrides.get(name)
+  const parsed = raw === undefined ? undefined : parseValue(groupKeys, name, raw)
+  return (parsed?.ok ? parsed.value : broker[`group.${name}`]) as readonly string[]
+}
+
 /** Returns the limits of consumer.x: group.consumer.min.x and group.consumer.max.x, if the broker has them. */
 function boundsOf(name: string, broker: Readonly<Record<string, unknown>>): (number | undefined)[] {
   const [, kind, key = ''] = /^([a-z]+)\.(?:num\.)?(.+)$/.exec(name) ?? []
@@ -259,6 +272,8 @@ export function problemOfGroupConfig(
     if (!parsed.ok) return parsed.error
     const problem = problemOfBounds(name, parsed.value, broker)
     if (problem !== undefined) return problem
+    if (name === TAGS && raw.trim() !== '' && raw.split(',').length > (parsed.value as readonly string[]).length)
+      return `${name}=${raw}: each tag may be named only once`
     values.set(name, parsed.value)
   }
   for (const kind of KINDS) {

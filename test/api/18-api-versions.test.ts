@@ -25,6 +25,7 @@ t.test('ApiVersions', async (t) => {
         'eligible.leader.replicas.version': 1,
         'group.version': 1,
         'share.version': 2,
+        'streams.version': 1,
         'transaction.version': 2,
         'kraft.version': 1,
       },

@@ -1,42 +1,21 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { ConsumerGroupPlayer, RACK } from './consumer-group-player.ts'
-import { TestBroker, Wire } from './harness.ts'
+import { compareTranscripts } from './consumer-group-player.ts'
+import { TestBroker } from './harness.ts'
 
-/**
- * The transcripts are responses and records of Apache Kafka 4.4.0. To record them again, start a new Apache Kafka with
- * CONFIG and give its port on 127.0.0.1 as APACHE_KAFKA in the environment.
- */
-const CONFIG = {
-  'broker.rack': RACK,
-  'offsets.topic.num.partitions': 1,
-  'group.initial.rebalance.delay.ms': 0,
-  'group.consumer.assignment.interval.ms': 0,
-  'group.consumer.heartbeat.interval.ms': 5000,
-  'group.consumer.max.size': 3,
-}
-const folder = new URL('../../../test/api/consumer-group-transcripts/', import.meta.url)
-const kafkaPort = process.env.APACHE_KAFKA
-
-t.test('responses and records are those of Apache Kafka', async (t) => {
-  const wire = kafkaPort ? await Wire.open(Number(kafkaPort)) : (await TestBroker.start(t, { config: CONFIG })).wire
-  t.teardown(() => wire.close())
-  const pause = async () => kafkaPort && setTimeout(1000)
-  await wire.send(API_KEY.FIND_COORDINATOR, 3, { key: 'any' })
-  await pause()
-  const player = new ConsumerGroupPlayer(wire, pause)
-  await player.play('no-group', ['topic orders 4', 'topic payments 1'])
-  for (const file of readdirSync(folder)) {
-    const expected = readFileSync(new URL(file, folder), 'utf8')
-    const commands = expected.split('\n').flatMap((line) => (line.startsWith('> ') ? [line.slice(2)] : []))
-    const found = await player.play(file, commands)
-    if (kafkaPort) writeFileSync(new URL(file, folder), found)
-    else t.equal(found, expected, file.replace('.txt', '').replaceAll('-', ' '))
-  }
-})
+t.test('responses and records are those of Apache Kafka', (t) =>
+  compareTranscripts(
+    t,
+    'consumer-group-transcripts',
+    {},
+    {
+      'group.consumer.assignment.interval.ms': 0,
+      'group.consumer.heartbeat.interval.ms': 5000,
+      'group.consumer.max.size': 3,
+    },
+  ),
+)
 
 const JOIN = { groupId: 'g', memberId: 'a', memberEpoch: 0, rebalanceTimeoutMs: 1000, topicPartitions: [] }
 

@@ -5,6 +5,7 @@ import type { ListenerKind } from '../../src/api/handler.ts'
 import { encodePrincipal, userPrincipal } from '../../src/security/principal.ts'
 import { aclOf, EVERY_ACL, type Grant, onCluster, onGroup, onTopic, onTransactionalId } from './authorization.ts'
 import { batchOf, type RequestOf, SOFTWARE } from './harness.ts'
+import { joinOf } from './streams-commands.ts'
 
 const {
   TOPIC_AUTHORIZATION_FAILED: TOPIC,
@@ -240,6 +241,18 @@ export const CASES: readonly Case[] = [
     { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] },
   ),
   of(
+    API_KEY.STREAMS_GROUP_HEARTBEAT,
+    1,
+    { groupId: 'g', ...joinOf('m', '0:t'), memberEpoch: 1 },
+    { refusal: GROUP, grants: [[onGroup('READ', 'g'), onTopic('DESCRIBE', 't')]] },
+  ),
+  of(
+    API_KEY.STREAMS_GROUP_DESCRIBE,
+    1,
+    { groupIds: ['g'], includeAuthorizedOperations: false },
+    { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] },
+  ),
+  of(
     API_KEY.SHARE_FETCH,
     2,
     { ...inShareSession, maxWaitMs: 0, minBytes: 0, maxRecords: 1, batchSize: 1, forgottenTopicsData: [] },
@@ -268,6 +281,12 @@ export const CASES: readonly Case[] = [
     0,
     { groupId: 'g', topics: [{ topicName: 't' }] },
     { refusal: GROUP, grants: [[onGroup('DELETE', 'g')]] },
+  ),
+  of(
+    API_KEY.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE,
+    0,
+    { groupId: 'g', memberId: 'm', topologyEpoch: 0, topologyDescription: { subtopologies: [], globalStores: [] } },
+    { refusal: GROUP, grants: [[onGroup('READ', 'g')]] },
   ),
   of(API_KEY.DESCRIBE_GROUPS, 5, { groups: ['g'] }, { refusal: GROUP, grants: [[onGroup('DESCRIBE', 'g')]] }),
   of(

@@ -1,3 +1,6 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
+import type { Test } from 'tap'
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 import { errorName } from '../../protocol/errors.ts'
 import { ConsumerProtocolAssignment } from '../../protocol/group/consumer-protocol-assignment.ts'
@@ -8,34 +11,71 @@ import { readRecords } from '../../protocol/records/record.ts'
 import type { AnyMessage } from '../../protocol/schema/message.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
 import { metadataHash, topicHash } from '../../src/coordinator/group/metadata-hash.ts'
-import type { RequestOf, ResponseOf, Wire } from './harness.ts'
+import { type RequestOf, type ResponseOf, TestBroker, Wire } from './harness.ts'
 
 type Options = Readonly<Record<string, string | undefined>>
 
+/** Further commands by their verb. Each returns a response. */
+export type Commands = Readonly<
+  Record<
+    string,
+    (wire: Wire, command: { groupId: string; memberId: string; epoch: number; options: Options }) => Promise<unknown>
+  >
+>
+
 /** Rack of the broker. */
-export const RACK = 'north'
+const RACK = 'north'
 const OFFSETS_TOPIC = '__consumer_offsets'
 /** Fields whose value depends on the time or on the metadata log. */
 const VARYING = /timestamp$|^version$/i
+
+const CONFIG = { 'broker.rack': RACK, 'offsets.topic.num.partitions': 1, 'group.initial.rebalance.delay.ms': 0 }
+
+/**
+ * Plays the transcripts of a folder, which are responses and records of Apache Kafka 4.4.0. To record them again, start a
+ * new Apache Kafka with CONFIG and `config`, and give its port on 127.0.0.1 as APACHE_KAFKA in the environment.
+ */
+export async function compareTranscripts(t: Test, name: string, commands: Commands, config: object): Promise<void> {
+  const folder = new URL(`../../../test/api/${name}/`, import.meta.url)
+  const kafkaPort = process.env.APACHE_KAFKA
+  const wire = kafkaPort
+    ? await Wire.open(Number(kafkaPort))
+    : (await TestBroker.start(t, { config: { ...CONFIG, ...config } })).wire
+  t.teardown(() => wire.close())
+  const pause = async () => kafkaPort && setTimeout(1000)
+  await wire.send(API_KEY.FIND_COORDINATOR, 3, { key: 'any' })
+  await pause()
+  const player = new ConsumerGroupPlayer(wire, pause, commands)
+  await player.play('no-group', ['topic orders 4', 'topic payments 1'])
+  for (const file of readdirSync(folder)) {
+    const expected = readFileSync(new URL(file, folder), 'utf8')
+    const lines = expected.split('\n').flatMap((line) => (line.startsWith('> ') ? [line.slice(2)] : []))
+    const found = await player.play(file, lines)
+    if (kafkaPort) writeFileSync(new URL(file, folder), found)
+    else t.equal(found, expected, file.replace('.txt', '').replaceAll('-', ' '))
+  }
+}
 
 /**
  * Sends the commands of a transcript to a broker whose offsets topic has one partition, and returns the transcript: after
  * each `> command member epoch key=value` its response as `<`, and the records that it wrote as `+`. Partitions are written
  * `orders:0,1;payments:0`. Ids that the broker chose are replaced by names.
  */
-export class ConsumerGroupPlayer {
+class ConsumerGroupPlayer {
   readonly #wire: Wire
   readonly #topics = new Map<string, { topicId: string; partitions: number }>()
   /** Ids of classic members by their names. */
   readonly #memberIds = new Map<string, string>()
   readonly #aliases = new Map<string, string>()
   readonly #afterTopicChange: () => Promise<unknown>
+  readonly #commands: Commands
   #groupId = ''
   #nextOffset = 0
 
   /** @param afterTopicChange resolves when the coordinator knows of the change */
-  constructor(wire: Wire, afterTopicChange: () => Promise<unknown>) {
+  constructor(wire: Wire, afterTopicChange: () => Promise<unknown>, commands: Commands = {}) {
     this.#wire = wire
+    this.#commands = commands
     this.#afterTopicChange = afterTopicChange
   }
 
@@ -66,6 +106,10 @@ export class ConsumerGroupPlayer {
     switch (verb) {
       case 'topic':
         return this.#setTopic(name, epoch)
+      case 'await-topic':
+        return this.#awaitTopic(name)
+      case 'config':
+        return this.#setConfig(name, options.value!)
       case 'beat':
         return this.#beat(name, memberId, epoch, options)
       case 'join':
@@ -116,7 +160,8 @@ export class ConsumerGroupPlayer {
       case 'delete':
         return this.#send(API_KEY.DELETE_GROUPS, 2, { groupsNames: [groupId] })
       default:
-        throw new Error(`unknown command ${verb}`)
+        if (!this.#commands[verb]) throw new Error(`unknown command ${verb}`)
+        return this.#commands[verb](this.#wire, { groupId, memberId, epoch, options })
     }
   }
 
@@ -142,6 +187,28 @@ export class ConsumerGroupPlayer {
       this.#aliases.set(topicId, `id-of-${name}`)
     }
     await this.#afterTopicChange()
+  }
+
+  /** Waits for a topic that the broker creates. */
+  async #awaitTopic(name: string): Promise<{ partitions: number }> {
+    for (let tries = 0; tries < 20_000; tries++) {
+      const { topics } = await this.#send(API_KEY.METADATA, 12, { topics: [{ name }], allowAutoTopicCreation: false })
+      const { topicId, partitions } = topics[0]!
+      if (partitions.length === 0) continue
+      this.#topics.set(name, { topicId, partitions: partitions.length })
+      await this.#afterTopicChange()
+      return { partitions: partitions.length }
+    }
+    throw new Error(`topic ${name} was not created`)
+  }
+
+  async #setConfig(name: string, value: string): Promise<{ errorCode: number }> {
+    const resources = [
+      { resourceType: 32, resourceName: this.#groupId, configs: [{ name, configOperation: 0, value }] },
+    ]
+    const { responses } = await this.#send(API_KEY.INCREMENTAL_ALTER_CONFIGS, 1, { resources, validateOnly: false })
+    await this.#afterTopicChange()
+    return { errorCode: responses[0]!.errorCode }
   }
 
   async #beat(name: string, memberId: string, memberEpoch: number, options: Options) {

@@ -84,9 +84,12 @@ export const SERVED: Readonly<Record<number, readonly [oldest: number, newest: n
   85: [0, 1],
   86: [0, 0],
   87: [0, 1],
+  88: [0, 1],
+  89: [0, 1],
   90: [0, 1],
   91: [0, 0],
   92: [0, 0],
+  93: [0, 0],
 }
 
 export const versionsOf = (key: ApiKey): number[] => {

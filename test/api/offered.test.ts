@@ -13,8 +13,6 @@ const FROM_V0 = new RegExp(
   '^(Fetch|ListOffsets|Offset(Commit|Fetch|ForLeaderEpoch)|(Create|Delete)Topics|WriteTxnMarkers|\\w+Acls|' +
     'DescribeConfigs|AlterReplicaLogDirs|DescribeLogDirs|\\w+DelegationToken)$',
 )
-/** Names of APIs and features that are not built yet. */
-const NOT_YET = /streams/i
 
 t.test('ApiVersions lists what Apache Kafka 4.4 lists, and older versions', async (t) => {
   const node = await GuardedNode.start(t)
@@ -32,13 +30,12 @@ t.test('ApiVersions lists what Apache Kafka 4.4 lists, and older versions', asyn
     const listed = answer.apiKeys.map(
       ({ apiKey, minVersion, maxVersion }) => `${apiKey} ${apiByKey(apiKey)!.name} ${minVersion}-${maxVersion}`,
     )
-    const isBuilt = (text: string) => !NOT_YET.test(text)
-    t.strictSame(listed.filter(isBuilt), expected.filter(isBuilt), `APIs of the ${listener}`)
+    t.strictSame(listed, expected, `APIs of the ${listener}`)
 
     const finalized = new Map(answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
     const features = answer.supportedFeatures.map(({ name, minVersion, maxVersion }) => [
       name,
-      [minVersion, maxVersion, isBuilt(name) ? finalized.get(name) : maxVersion],
+      [minVersion, maxVersion, finalized.get(name)],
     ])
     t.strictSame(Object.fromEntries(features), FEATURES, `features of the ${listener}`)
   }

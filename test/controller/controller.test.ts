@@ -38,6 +38,7 @@ t.test('a new cluster gets its feature levels in one transaction', async (t) => 
       ['FeatureLevelRecord', 'eligible.leader.replicas.version', 1],
       ['FeatureLevelRecord', 'group.version', 1],
       ['FeatureLevelRecord', 'share.version', 2],
+      ['FeatureLevelRecord', 'streams.version', 1],
       ['FeatureLevelRecord', 'transaction.version', 2],
       ['ConfigRecord', 4, '', 'min.insync.replicas', '1'],
       ['EndTransactionRecord'],

@@ -39,12 +39,6 @@ interface Fact {
 /** From the oldest release to the newest: later definitions replace earlier ones. */
 const SOURCES = ['messages', 'messages-4.x', 'messages-4.x/4.3', 'messages-4.x/4.4'] as const
 
-/** Requests with versions that are new in 4.4 and served. */
-const SERVED_AS_IN_4_4 = /^(TxnOffsetCommit|ApiVersions|DeleteGroups|UnregisterController|.*Share)/
-/** Other requests are served as in 4.3, but records are those of 4.4. */
-const isServed = (source: string, folder: string, file: string) =>
-  !(source.endsWith('/4.4') && folder === 'clients') || SERVED_AS_IN_4_4.test(file)
-
 /** Messages of Apache Kafka that have no definition here on purpose. */
 const LEFT_OUT = [
   // Removed in 4.0.
@@ -53,6 +47,8 @@ const LEFT_OUT = [
   /^ListClientMetricsResources(Request|Response)$/,
   // Early access, never in a release of 4.x.
   /^ShareGroupPartitionMetadata(Key|Value)$/,
+  // An entry of a transaction index, which src/log reads and writes.
+  /^AbortedTxn$/,
   // JSON on disk: protocol/checkpoint.
   /^QuorumStateData$/,
   // Inside the opaque user data of streams clients; no broker reads it.
@@ -61,8 +57,9 @@ const LEFT_OUT = [
   /^ControlRecordTypeSchema$/,
 ]
 
-/** In older sources these have other field names (Vote, TxnOffsetCommit), or the layouts of early access (share groups). */
-const SUPERSEDED = /^(VoteRequest|TxnOffsetCommitRequest|Share.*|ReadShareGroupStateSummaryResponse)$/
+/** In older sources these have other field names (Vote, TxnOffsetCommit, streams), or the layouts of early access (share groups). */
+const SUPERSEDED =
+  /^(VoteRequest|TxnOffsetCommitRequest|StreamsGroupHeartbeatResponse|Share.*|ReadShareGroupStateSummaryResponse)$/
 
 /** Tagged fields from this number on are Odradek's own; Apache Kafka skips them. */
 const FIRST_OWN_TAG = 10_000
@@ -84,7 +81,6 @@ function readFacts(source: string): Map<string, Fact> {
     if (!entry.isDirectory() || /^4\.\d$/.test(entry.name)) continue
     const folder = join(FACTS, source, entry.name)
     for (const file of readdirSync(folder)) {
-      if (!isServed(source, entry.name, file)) continue
       const fact = JSON.parse(readFileSync(join(folder, file), 'utf8')) as Fact
       facts.set(fact.name, fact)
     }
@@ -277,11 +273,10 @@ tap.test('the API table agrees with that of Apache Kafka', { skip }, (t) => {
     message: string
     listeners?: string[]
     flexibleFrom?: number
-    '4.3'?: Versions | null
     '4.4'?: Versions | null
   }
   const rows = JSON.parse(readFileSync(join(FACTS, 'messages-4.x/api-versions.json'), 'utf8')) as Row[]
-  const served = rows.filter((row) => row['4.3'] || SERVED_AS_IN_4_4.test(row.message))
+  const served = rows.filter((row) => row['4.4'])
   t.strictSame(
     API_TABLE.map(({ key, name, listeners, request, response }) => ({
       key,
@@ -293,7 +288,7 @@ tap.test('the API table agrees with that of Apache Kafka', { skip }, (t) => {
       pair: [response.key, request.key, response.oldest, response.newest],
     })),
     served.map(({ key, message, listeners, flexibleFrom, ...releases }) => {
-      const range = releases[SERVED_AS_IN_4_4.test(message) ? '4.4' : '4.3']
+      const range = releases['4.4']
       const newest = range!.unstable === undefined ? range!.max : range!.unstable - 1
       const request = API_TABLE.find((api) => api.key === key)!.request
       return {

@@ -1,4 +1,5 @@
 import { boolean, type ConfigOf, configTable, int, list, long, short, string } from '../../base/config.ts'
+import { streamsConfig } from './streams/config.ts'
 
 const INT_MAX = 2147483647
 const MIGRATION_POLICIES = ['bidirectional', 'upgrade', 'downgrade', 'disabled']
@@ -26,7 +27,7 @@ export const groupConfig = configTable({
     default: ['classic', 'consumer', 'streams'],
     values: ['consumer', 'classic', 'share', 'streams', 'unknown'],
     notEmpty: true,
-    doc: 'Protocols that clients may use. Without consumer, KIP-848 is switched off. share has no effect: share.version decides.',
+    doc: 'Protocols that clients may use: consumer is KIP-848, streams is KIP-1071. share has no effect: share.version decides.',
     validate: (protocols) => (protocols.includes('classic') ? undefined : 'must contain classic'),
   }),
   'group.coordinator.threads': int({
@@ -308,85 +309,7 @@ export const groupConfig = configTable({
     doc: 'Longest assignment interval that may be set for a share group.',
   }),
 
-  'group.streams.session.timeout.ms': int({
-    default: 45000,
-    min: 1,
-    inert: true,
-    doc: 'Session timeout of members of streams groups.',
-  }),
-  'group.streams.min.session.timeout.ms': int({
-    default: 45000,
-    min: 1,
-    inert: true,
-    doc: 'Shortest session timeout that may be set for a streams group.',
-  }),
-  'group.streams.max.session.timeout.ms': int({
-    default: 60000,
-    min: 1,
-    inert: true,
-    doc: 'Longest session timeout that may be set for a streams group.',
-  }),
-  'group.streams.heartbeat.interval.ms': int({
-    default: 5000,
-    min: 1,
-    inert: true,
-    doc: 'Milliseconds between two heartbeats of a member of a streams group.',
-  }),
-  'group.streams.min.heartbeat.interval.ms': int({
-    default: 5000,
-    min: 1,
-    inert: true,
-    doc: 'Shortest heartbeat interval that may be set for a streams group.',
-  }),
-  'group.streams.max.heartbeat.interval.ms': int({
-    default: 15000,
-    min: 1,
-    inert: true,
-    doc: 'Longest heartbeat interval that may be set for a streams group.',
-  }),
-  'group.streams.max.size': int({
-    default: INT_MAX,
-    min: 1,
-    inert: true,
-    doc: 'Largest number of members of a streams group.',
-  }),
-  'group.streams.num.standby.replicas': int({
-    default: 0,
-    min: 0,
-    inert: true,
-    doc: 'Standby replicas of each task of a streams group.',
-  }),
-  'group.streams.max.standby.replicas': int({
-    default: 2,
-    min: 0,
-    inert: true,
-    doc: 'Largest number of standby replicas that may be set for a streams group.',
-  }),
-  'group.streams.initial.rebalance.delay.ms': int({
-    default: 3000,
-    min: 0,
-    inert: true,
-    doc: 'Milliseconds that the first members of an empty streams group wait for others.',
-  }),
-  'group.streams.assignment.interval.ms': int({
-    default: 1000,
-    min: 0,
-    update: 'cluster-wide',
-    inert: true,
-    doc: 'Shortest time between two target assignments of a streams group.',
-  }),
-  'group.streams.min.assignment.interval.ms': int({
-    default: 0,
-    min: 0,
-    inert: true,
-    doc: 'Shortest assignment interval that may be set for a streams group.',
-  }),
-  'group.streams.max.assignment.interval.ms': int({
-    default: 15000,
-    min: 0,
-    inert: true,
-    doc: 'Longest assignment interval that may be set for a streams group.',
-  }),
+  ...streamsConfig,
 })
 
 export type GroupConfig = ConfigOf<typeof groupConfig>

@@ -17,7 +17,12 @@ export interface GroupEnvironment {
   /** Names of the assignors for consumer groups; the first is the default. */
   readonly assignors: readonly string[]
   /** Counted since the start of this node. */
-  readonly counters: { consumerRebalances: number; shareRebalances: number; topicCreations: number }
+  readonly counters: {
+    consumerRebalances: number
+    shareRebalances: number
+    streamsRebalances: number
+    topicCreations: number
+  }
   /** Returns the value of a group config: the group's own, or else the broker's. */
   setting(groupId: string, name: GroupSetting): number
   /** Wall clock, for timestamps in records. */

@@ -22,6 +22,7 @@ import { AdminRequests } from './requests/admin.ts'
 import { ConsumerRequests } from './requests/consumer.ts'
 import { MembershipRequests } from './requests/membership.ts'
 import { OffsetRequests } from './requests/offsets.ts'
+import { StreamsRequests } from './requests/streams.ts'
 import { TransactionRequests } from './requests/transactions.ts'
 import type { SharePorts } from './share/ports.ts'
 import { ShareRequests } from './share/requests.ts'
@@ -51,6 +52,7 @@ interface GroupCounts {
   readonly offsets: number
   readonly consumerRebalances: number
   readonly shareRebalances: number
+  readonly streamsRebalances: number
 }
 
 /**
@@ -64,6 +66,8 @@ export class GroupCoordinator {
   readonly consumers: ConsumerRequests
   /** ShareGroupHeartbeat, ShareGroupDescribe, and the offsets of share groups. */
   readonly shares: ShareRequests
+  /** StreamsGroupHeartbeat and StreamsGroupDescribe. */
+  readonly streams: StreamsRequests
   /** OffsetCommit, OffsetFetch and OffsetDelete. */
   readonly offsets: OffsetRequests
   /** TxnOffsetCommit and WriteTxnMarkers. */
@@ -96,6 +100,7 @@ export class GroupCoordinator {
     this.membership = new MembershipRequests(deps)
     this.consumers = new ConsumerRequests(deps)
     this.shares = new ShareRequests(deps, options.shares)
+    this.streams = new StreamsRequests(deps)
     this.offsets = new OffsetRequests(deps)
     this.transactions = new TransactionRequests(deps)
     this.admin = new AdminRequests(deps, this.shares.offsets)
@@ -171,6 +176,7 @@ export class GroupCoordinator {
       offsets,
       consumerRebalances: this.#counters.consumerRebalances,
       shareRebalances: this.#counters.shareRebalances,
+      streamsRebalances: this.#counters.streamsRebalances,
     }
   }
 
@@ -191,7 +197,7 @@ function environmentOf(options: GroupCoordinatorOptions): Omit<GroupEnvironment,
     config,
     topics,
     assignors,
-    counters: { consumerRebalances: 0, shareRebalances: 0, topicCreations: 0 },
+    counters: { consumerRebalances: 0, shareRebalances: 0, streamsRebalances: 0, topicCreations: 0 },
     setting: (groupId, name) => groupSetting(name, topics.configsOfGroup(groupId), config),
     nowMs: () => clock.wallMs(),
     uuid: () => javaUuid(random),

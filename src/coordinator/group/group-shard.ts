@@ -12,7 +12,6 @@ import { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
 import { awaitRevocation, renewSession } from './consumer/sessions.ts'
 import { type GroupEnvironment, NOTHING } from './environment.ts'
-import { ForeignGroups } from './foreign-groups.ts'
 import type { Group } from './group.ts'
 import { OffsetStore } from './offsets/offset-store.ts'
 import { expireOffsets } from './offsets/removal.ts'
@@ -20,6 +19,9 @@ import type { GroupMetadataRecord, GroupRecord, StoredGroup } from './records.ts
 import { renewShareSession } from './share/change.ts'
 import { ShareGroups } from './share/share-groups.ts'
 import { simpleGroup } from './simple-group.ts'
+import type { StreamsRecord } from './streams/records.ts'
+import { resumeStreamsGroup } from './streams/sessions.ts'
+import { StreamsGroup } from './streams/streams-group.ts'
 
 /**
  * State of the groups of one partition of `__consumer_offsets`.
@@ -32,10 +34,10 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly env: GroupEnvironment
   readonly offsets: OffsetStore
   readonly shares: ShareGroups
-  readonly foreign: ForeignGroups
   readonly #stored: TimelineMap<string, StoredGroup>
   readonly #live = new Map<string, ClassicGroup>()
   readonly #consumers: TimelineMap<string, ConsumerGroup>
+  readonly #streams: TimelineMap<string, StreamsGroup>
   readonly #timeline: Timeline
 
   constructor({ timeline, timers }: ShardContext<GroupRecord>, env: Omit<GroupEnvironment, 'timers'>) {
@@ -44,8 +46,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     this.shares = new ShareGroups(timeline)
     this.#stored = new TimelineMap(timeline)
     this.#consumers = new TimelineMap(timeline)
+    this.#streams = new TimelineMap(timeline)
     this.#timeline = timeline
-    this.foreign = new ForeignGroups(timeline)
   }
 
   replay(record: GroupRecord, origin: RecordOrigin): void {
@@ -59,11 +61,11 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
       case 'share':
         this.shares.replay(record)
         break
+      case 'streams':
+        this.#replayStreams(record)
+        break
       case 'consumer':
         this.#replayConsumer(record)
-        break
-      case 'foreign':
-        this.foreign.replay(record)
     }
   }
 
@@ -83,12 +85,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     for (const { groupId, members } of this.shares.values()) {
       for (const member of members.values()) renewShareSession(this, groupId, member)
     }
+    for (const group of this.#streams.values()) resumeStreamsGroup(this, group)
     this.#scheduleExpiry()
-    if (!this.foreign.hasMembers) return
-    this.env.timers.schedule('foreign sessions', this.env.config['group.consumer.max.session.timeout.ms'], () => {
-      this.foreign.endSessions()
-      return NOTHING
-    })
   }
 
   /**
@@ -111,8 +109,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
 
   /** Returns the group with this id, of any type. */
   group(groupId: string): Group | undefined {
-    const group =
-      this.#live.get(groupId) ?? this.consumer(groupId) ?? this.shares.get(groupId) ?? this.foreign.get(groupId)
+    const group = this.#live.get(groupId) ?? this.consumer(groupId) ?? this.shares.get(groupId) ?? this.streams(groupId)
     return group ?? (this.offsets.hasAny(groupId) ? simpleGroup(groupId) : undefined)
   }
 
@@ -122,7 +119,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
       this.committedClassic(groupId) ??
       this.committedConsumer(groupId) ??
       this.shares.getCommitted(groupId) ??
-      this.foreign.getCommitted(groupId)
+      this.committedStreams(groupId)
     return group ?? (this.offsets.hasAnyCommitted(groupId) ? simpleGroup(groupId) : undefined)
   }
 
@@ -146,6 +143,14 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return this.#consumers.getCommitted(groupId)
   }
 
+  streams(groupId: string): StreamsGroup | undefined {
+    return this.#streams.get(groupId)
+  }
+
+  committedStreams(groupId: string): StreamsGroup | undefined {
+    return this.#streams.getCommitted(groupId)
+  }
+
   /** Adds a classic group, and starts the sessions of its members. */
   addClassic(group: ClassicGroup): void {
     this.#live.set(group.groupId, group)
@@ -158,8 +163,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
       ...this.#live.keys(),
       ...this.#consumers.keys(),
       ...this.shares.keys(),
+      ...this.#streams.keys(),
       ...this.offsets.groupIds(),
-      ...this.foreign.groupIds(),
     ])
   }
 
@@ -175,7 +180,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return (
       !this.#consumers.has(groupId) &&
       !this.shares.has(groupId) &&
-      this.foreign.get(groupId) === undefined &&
+      !this.#streams.has(groupId) &&
       this.offsets.hasAny(groupId)
     )
   }
@@ -200,6 +205,14 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     }
     if (part === 'group' && value === null) this.#consumers.delete(groupId)
     else this.#consumers.get(groupId)?.replay(record)
+  }
+
+  #replayStreams(record: StreamsRecord): void {
+    const { groupId, part, value } = record
+    if (value !== null && !this.#streams.has(groupId))
+      this.#streams.set(groupId, new StreamsGroup(groupId, this.#timeline))
+    if (part === 'group' && value === null) this.#streams.delete(groupId)
+    else this.#streams.get(groupId)?.replay(record)
   }
 
   #restore(groupId: string, value: StoredGroup): void {

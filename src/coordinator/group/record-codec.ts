@@ -1,20 +1,16 @@
 import { decodeGroupRecord, encodeGroupRecord } from '../../../protocol/group/index.ts'
-import { Reader } from '../../../protocol/wire/reader.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { EncodedRecord, RecordCodec } from '../runtime/ports.ts'
 import { fromWire, toWire } from './consumer/record-codec.ts'
-import { decodeForeign, encodeForeign } from './foreign-keys.ts'
 import type { GroupRecord, StoredGroup } from './records.ts'
 import { shareFromWire, shareToWire } from './share/record-codec.ts'
+import { streamsFromWire, streamsToWire } from './streams/record-codec.ts'
 
 /** Versions of written values, those of Apache Kafka 4.1 and later. */
 const GROUP_VALUE_VERSION = 3
 const OFFSET_VALUE_VERSION = 4
 /** The only version with an expire timestamp, for requests with a retention time. */
 const EXPIRING_OFFSET_VALUE_VERSION = 1
-
-/** Key types of offsets (0 and 1), classic groups (2) and consumer groups (3 to 8, 10 to 15, 16). */
-const OWN_TYPES: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 11, 12, 13, 14, 15, 16])
 
 /** Codec for the records of `__consumer_offsets`. */
 export const groupRecordCodec: RecordCodec<GroupRecord> = { encode, decode }
@@ -43,16 +39,15 @@ function encode(record: GroupRecord): EncodedRecord {
     }
     case 'share':
       return encodeGroupRecord(shareToWire(record))
+    case 'streams':
+      return encodeGroupRecord(streamsToWire(record))
     case 'consumer':
       return encodeGroupRecord(toWire(record))
-    case 'foreign':
-      return encodeForeign(record)
   }
 }
 
-/** @throws DecodeError for damaged records and for value versions that are too new */
+/** Returns undefined for an unknown record type. @throws DecodeError for damaged records and for value versions that are too new */
 function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
-  if (!OWN_TYPES.has(new Reader(key).int16())) return decodeForeign(key, value)
   const record = decodeGroupRecord(key, value)
   switch (record?.type) {
     case 'LegacyOffsetCommit':
@@ -64,7 +59,7 @@ function decode(key: Buffer, value: Buffer | null): GroupRecord | undefined {
     case 'GroupMetadata':
       return { type: 'group', groupId: record.key.group, value: record.value && ownBytes(record.value) }
     default:
-      return record && (fromWire(record) ?? shareFromWire(record))
+      return record && (fromWire(record) ?? shareFromWire(record) ?? streamsFromWire(record))
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import type { ConsumerRecord } from './consumer/records.ts'
 import type { ShareGroupRecord } from './share/records.ts'
+import type { StreamsRecord } from './streams/records.ts'
 
 /** Value of a GroupMetadata record. */
 export interface StoredGroup {
@@ -52,20 +53,4 @@ export interface OffsetRecord {
   readonly value: StoredOffset | null
 }
 
-/**
- * Record of a group type that this coordinator does not serve. Only tombstones are written, when such a group is
- * deleted or replaced by a classic one.
- */
-export interface ForeignRecord {
-  readonly type: 'foreign'
-  readonly kind: ForeignKind
-  readonly part: ForeignPart
-  readonly groupId: string
-  /** '' for parts that do not belong to a member. */
-  readonly memberId: string
-  readonly exists: boolean
-}
-
-export type ForeignKind = 'share' | 'streams'
-export type ForeignPart = 'group' | 'topology' | 'assignment' | 'member' | 'member target' | 'member assignment'
-export type GroupRecord = GroupMetadataRecord | OffsetRecord | ConsumerRecord | ShareGroupRecord | ForeignRecord
+export type GroupRecord = GroupMetadataRecord | OffsetRecord | ConsumerRecord | ShareGroupRecord | StreamsRecord

@@ -18,7 +18,8 @@ const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${
 const THREADS = inert('one event loop does the work of those threads')
 const TLS = inert('TLS is that of OpenSSL, not of a Java provider')
 const LOGINS = inert('Kerberos, assertions for OAuth and login classes are not supported')
-const NEW_GROUPS = inert('consumer groups of KIP-848 and streams groups are not served')
+const ASSIGNORS = inert('assignments are computed on the event loop')
+const WARM_UPS = inert('no warm-up tasks are assigned, as in Apache Kafka 4.4')
 const REMOTE_STORAGE = inert('there is no remote storage')
 const METRICS = inert('metrics are served at odradek.admin.listener')
 const PLUGINS = inert('Java classes are not loaded')
@@ -113,22 +114,18 @@ export function acceptedKeys(): ConfigTable {
       default: true,
       update: 'cluster-wide',
       internal: true,
-      ...NEW_GROUPS,
+      ...ASSIGNORS,
     }),
-    'group.streams.acceptable.recovery.lag': long({ default: 10000, min: 0, internal: true, ...NEW_GROUPS }),
     'group.streams.assignor.offload.enable': boolean({
       default: true,
       update: 'cluster-wide',
       internal: true,
-      ...NEW_GROUPS,
+      ...ASSIGNORS,
     }),
-    'group.streams.assignors': list({ default: ['sticky'], ...NEW_GROUPS }),
-    'group.streams.max.warmup.replicas': int({ default: 20, min: 0, internal: true, ...NEW_GROUPS }),
-    'group.streams.min.task.offset.interval.ms': int({ default: 15000, min: 1, internal: true, ...NEW_GROUPS }),
-    'group.streams.num.warmup.replicas': int({ default: 2, min: 0, internal: true, ...NEW_GROUPS }),
-    'group.streams.rack.aware.assignment.tags': list({ default: [], ...NEW_GROUPS }),
-    'group.streams.task.offset.interval.ms': int({ default: 60000, min: 1, internal: true, ...NEW_GROUPS }),
-    'group.streams.topology.description.plugin.class': className({ default: null, ...NEW_GROUPS }),
+    'group.streams.assignors': list({ default: ['sticky'], ...PLUGINS }),
+    'group.streams.max.warmup.replicas': int({ default: 20, min: 0, internal: true, ...WARM_UPS }),
+    'group.streams.num.warmup.replicas': int({ default: 2, min: 0, internal: true, ...WARM_UPS }),
+    'group.streams.topology.description.plugin.class': className({ default: null, ...PLUGINS }),
 
     'follower.fetch.last.tiered.offset.enable': boolean({ default: false, update: 'cluster-wide', ...REMOTE_STORAGE }),
     'remote.fetch.max.wait.ms': int({ default: 500, min: 1, update: 'cluster-wide', ...REMOTE_STORAGE }),

@@ -1,7 +1,7 @@
 import type { BrokerConfig, ResolvedConfig } from './config.ts'
 
 /**
- * Defaults of a node that a test controls. A member of a consumer group (KIP-848) learns of a rebalance with its next
+ * Defaults of a node that a test controls. A member of a consumer or streams group learns of a rebalance with its next
  * heartbeat, for which Apache Kafka makes it wait 5 seconds. Each interval must stay within its bounds, so an entry
  * applies only if the user has set none of its keys.
  */
@@ -10,6 +10,9 @@ const TEST_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.consumer.assignment.interval.ms': 0, 'group.consumer.min.assignment.interval.ms': 0 },
   { 'group.share.heartbeat.interval.ms': 200, 'group.share.min.heartbeat.interval.ms': 200 },
   { 'group.share.assignment.interval.ms': 0, 'group.share.min.assignment.interval.ms': 0 },
+  { 'group.streams.heartbeat.interval.ms': 200, 'group.streams.min.heartbeat.interval.ms': 200 },
+  { 'group.streams.assignment.interval.ms': 0, 'group.streams.min.assignment.interval.ms': 0 },
+  { 'group.streams.initial.rebalance.delay.ms': 0 },
 ]
 
 export function withTestDefaults(config: ResolvedConfig): ResolvedConfig {

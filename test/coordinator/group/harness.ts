@@ -348,13 +348,9 @@ export function summaryOf(record: GroupRecord): string {
     const { groupId, topic, partition, value } = record
     return `offset ${groupId} ${topic}-${partition} ${value ? value.offset : 'deleted'}`
   }
-  if (record.type === 'consumer' || record.type === 'share') {
+  if (record.type !== 'group') {
     const { groupId, part, value } = record
     return `${record.type} ${groupId} ${part}${'memberId' in record ? ` ${record.memberId}` : ''}${value ? '' : ' deleted'}`
-  }
-  if (record.type === 'foreign') {
-    const { kind, part, groupId, memberId, exists } = record
-    return `${kind} ${groupId} ${part}${memberId && ` ${memberId}`}${exists ? '' : ' deleted'}`
   }
   const { groupId, value } = record
   if (!value) return `group ${groupId} deleted`

@@ -1,4 +1,4 @@
-import { Tally } from '../modern/tally.ts'
+import { PartitionTally, Tally } from '../modern/tally.ts'
 import type { CurrentAssignment, Member, MemberMetadata } from './member.ts'
 
 /** The keys that a member adds to each tally of the index. */
@@ -20,8 +20,8 @@ export class MemberIndex {
   /** Member ids by instance id. */
   readonly instances = new Map<string, string>()
   classicMembers = 0
-  /** Partitions that are assigned or being revoked, by topic id. */
-  readonly #owned = new Map<string, Tally<number>>()
+  /** Partitions that are assigned or being revoked. */
+  readonly #owned = new PartitionTally()
 
   constructor(members: Iterable<Member>) {
     for (const member of members) this.replace(undefined, member)
@@ -39,7 +39,7 @@ export class MemberIndex {
   }
 
   isOwned(topicId: string, partition: number): boolean {
-    return this.#owned.get(topicId)?.has(partition) === true
+    return this.#owned.has(topicId, partition)
   }
 
   #countMetadata({ memberId, metadata }: Member, change: 1 | -1): void {
@@ -51,11 +51,7 @@ export class MemberIndex {
   }
 
   #countPartitions({ assigned, revoking }: CurrentAssignment, change: 1 | -1): void {
-    for (const [topicId, epochs] of [...assigned, ...revoking]) {
-      const partitions = this.#owned.get(topicId) ?? new Tally()
-      partitions.count(epochs.keys(), change)
-      if (partitions.size > 0) this.#owned.set(topicId, partitions)
-      else this.#owned.delete(topicId)
-    }
+    this.#owned.count(assigned, change)
+    this.#owned.count(revoking, change)
   }
 }

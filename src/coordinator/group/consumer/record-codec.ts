@@ -1,7 +1,7 @@
 import type { ConsumerGroupCurrentMemberAssignmentValue } from '../../../../protocol/group/consumer-group-current-member-assignment.ts'
 import type { ConsumerGroupMemberMetadataValue } from '../../../../protocol/group/consumer-group-member-metadata.ts'
 import type { GroupRecordInput, GroupRecord as WireRecord } from '../../../../protocol/group/index.ts'
-import { ascending, fromList, type OwnedPartitions, toList } from '../modern/partitions.ts'
+import { ascending, fromList, type OwnedPartitions, ownedFromList, toList } from '../modern/partitions.ts'
 import { type CurrentAssignment, type MemberMetadata, sortedNames } from './member.ts'
 import { type ConsumerPart, type ConsumerRecord, consumerRecord } from './records.ts'
 
@@ -120,22 +120,11 @@ const ownedToWire = (owned: OwnedPartitions) =>
   })
 
 function assignmentFromWire(value: ConsumerGroupCurrentMemberAssignmentValue): CurrentAssignment {
-  // Before Apache Kafka 4.3 the record had no epoch for each partition.
-  const fallback = Math.max(value.memberEpoch, 0)
-  const owned = (list: typeof value.assignedPartitions): OwnedPartitions =>
-    new Map(
-      list
-        .filter(({ partitions }) => partitions.length > 0)
-        .map(({ topicId, partitions, assignmentEpochs }) => [
-          topicId,
-          new Map(partitions.map((partition, i) => [partition, assignmentEpochs?.[i] ?? fallback])),
-        ]),
-    )
   return {
     epoch: value.memberEpoch,
     previousEpoch: value.previousMemberEpoch,
     state: value.state,
-    assigned: owned(value.assignedPartitions),
-    revoking: owned(value.partitionsPendingRevocation),
+    assigned: ownedFromList(value.assignedPartitions, value.memberEpoch),
+    revoking: ownedFromList(value.partitionsPendingRevocation, value.memberEpoch),
   }
 }

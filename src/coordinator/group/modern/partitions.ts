@@ -21,6 +21,20 @@ export const fromList = (list: PartitionList): Partitions =>
     ),
   )
 
+/** Reads partitions of a record. Older releases of Apache Kafka wrote no epoch for each partition. */
+export const ownedFromList = (
+  list: readonly (PartitionList[number] & { readonly assignmentEpochs: readonly number[] | null })[],
+  memberEpoch: number,
+): OwnedPartitions =>
+  new Map(
+    list
+      .filter(({ partitions }) => partitions.length > 0)
+      .map(({ topicId, partitions, assignmentEpochs }) => [
+        topicId,
+        new Map(partitions.map((partition, i) => [partition, assignmentEpochs?.[i] ?? Math.max(memberEpoch, 0)])),
+      ]),
+  )
+
 export const withoutEpochs = (owned: OwnedPartitions): Partitions =>
   new Map([...owned].map(([topicId, epochs]) => [topicId, ascending(epochs.keys())]))
 

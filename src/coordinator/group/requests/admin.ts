@@ -45,7 +45,8 @@ export class AdminRequests {
   /** Lists the groups of all partitions that this node leads. Fails while one of them is loading. */
   async listGroups(request: ListGroupsRequest): Promise<typeof ListGroupsResponse.Input> {
     const { runtime } = this.#deps
-    const states = new Set(request.statesFilter.map((state) => state.toLowerCase()))
+    // Apache Kafka knows the state NotReady in this filter as not_ready.
+    const states = new Set(request.statesFilter.map((state) => state.toLowerCase().replace('not_ready', 'notready')))
     const types = new Set(request.typesFilter.map((type) => type.toLowerCase()))
     const groups: ListedGroup[] = []
     for (const { partition, availability } of runtime.shards()) {

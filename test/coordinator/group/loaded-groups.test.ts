@@ -2,6 +2,7 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { encodeGroupRecord, type GroupRecordInput } from '../../../protocol/group/index.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { topologyOf } from '../../api/streams-commands.ts'
 import { commitOf, Harness, summaryOf } from './harness.ts'
 
 /** Returns a coordinator that has loaded these records. */
@@ -34,6 +35,12 @@ const streamsMember = (groupId: string, memberId: string): GroupRecordInput => (
     processId: 'p',
     clientTags: [],
   },
+})
+const streamsTopology = (groupId: string): GroupRecordInput => ({
+  type: 'StreamsGroupTopology',
+  key: { groupId },
+  version: 0,
+  value: topologyOf('0:orders'),
 })
 const streamsGroup = (groupId: string): GroupRecordInput => ({
   type: 'StreamsGroupMetadata',
@@ -90,23 +97,15 @@ t.test('a streams group stays if its replacement cannot be written', async (t) =
   t.match(await g.now(g.join(4, { groupId: 'c' })), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
 })
 
-t.test('a streams group stays if its tombstones do not fit into one batch', async (t) => {
-  const members = Array.from({ length: 12 }, (_, i) => streamsMember('c', `${i}${'m'.repeat(30_000)}`))
-  const g = await harnessWith(streamsGroup('c'), ...members)
-  await g.time.run(60_000)
-  t.match(await g.now(g.join(3, { groupId: 'c' })), { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupType: 'streams' }] })
-})
-
 t.test('a streams group with members refuses classic members and admin clients', async (t) => {
-  const g = await harnessWith(streamsGroup('c'), streamsMember('c', 'm'), offsetOf('c'))
+  const g = await harnessWith(streamsGroup('c'), streamsTopology('c'), streamsMember('c', 'm'), offsetOf('c'))
   t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
   t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.NON_EMPTY_GROUP }] })
   t.equal(await codeOfCommit(g, 'c'), ErrorCode.UNKNOWN_MEMBER_ID)
   const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
   const deleted = await g.now(g.offsetDelete({ groupId: 'c', topics }))
   t.equal(deleted!.topics[0]!.partitions[0]!.errorCode, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Stable', groupType: 'streams' }] })
+  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'NotReady', groupType: 'streams' }] })
 
   await g.time.run(60_000)
   t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Empty' }] }, 'sessions expired')
@@ -114,8 +113,10 @@ t.test('a streams group with members refuses classic members and admin clients',
   t.same(g.newRecords().map(summaryOf), [
     'streams c member assignment m deleted',
     'streams c member target m deleted',
-    'streams c assignment deleted',
     'streams c member m deleted',
+    'streams c group',
+    'streams c assignment',
+    'streams c assignment deleted',
     'streams c group deleted',
     'streams c topology deleted',
     'group c gen=0 type= []',

@@ -1,0 +1,51 @@
+/**
+ * StreamsGroupDescribe: v0-1
+ *
+ * Behavior
+ * - Returns epochs, topology and members of streams groups (KIP-1071), each member with its tasks and its target.
+ * - GROUP_ID_NOT_FOUND for a group of another type.
+ * - Requires DESCRIBE on the group and on all topics of its topology.
+ * - UNSUPPORTED_VERSION if the protocol is switched off.
+ *
+ * Version notes
+ * - v1 names the assignor. A client may ask for a description of the topology (KIP-1331), and learns that none is stored.
+ */
+import {
+  StreamsGroupDescribeRequest,
+  StreamsGroupDescribeResponse,
+} from '../../protocol/api/89-streams-group-describe.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { describeModernGroups, refuseModernGroups } from './describe-modern-groups.ts'
+import { whyNoGroups } from './group-context.ts'
+import { handlerFor } from './handler.ts'
+import type { Services } from './services.ts'
+import { topicsOfTopology } from './streams-topics.ts'
+
+type Response = typeof StreamsGroupDescribeResponse.Input
+
+const DESCRIPTION_NOT_STORED = 1
+const HIDDEN_TOPICS = 'The described group uses topics that the client is not authorized to describe.'
+
+export const streamsGroupDescribe = (services: Services) =>
+  handlerFor(StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, {
+    versions: [0, 1],
+    requiredClusterAccess: 'per resource',
+    handle(request, context) {
+      if (whyNoGroups(services, 'streams') !== undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
+      const describe = (groupId: string) => {
+        const group = services.groups.streams.describe(groupId)
+        const isAsked = request.includeTopologyDescription && group.errorCode === ErrorCode.NONE
+        return isAsked ? { ...group, topologyDescriptionStatus: DESCRIPTION_NOT_STORED } : group
+      }
+      const topicsOf = ({ topology }: ReturnType<typeof describe>) =>
+        topicsOfTopology(topology).map((topicName) => ({ topicName }))
+      return withoutAssignors(describeModernGroups(services, context, request, describe, topicsOf, HIDDEN_TOPICS))
+    },
+    refuse: (request, errorCode) => withoutAssignors(refuseModernGroups(request, errorCode)),
+  })
+
+/** For a group with an error this API has null, where the others have an empty name. */
+const withoutAssignors = ({ groups, ...response }: Response): Response => ({
+  ...response,
+  groups: groups.map((group) => ({ ...group, assignorName: group.assignorName || null })),
+})

@@ -1,0 +1,31 @@
+/**
+ * StreamsGroupTopologyDescriptionUpdate: v0
+ *
+ * Behavior
+ * - Apache Kafka hands the description of a topology to a plug-in, and has none by default (KIP-1331). This broker
+ *   answers as Apache Kafka does without a plug-in: UNSUPPORTED_VERSION. Clients send the request only when the
+ *   response to a heartbeat asks for it.
+ * - Requires READ on the group.
+ */
+import {
+  StreamsGroupTopologyDescriptionUpdateRequest,
+  StreamsGroupTopologyDescriptionUpdateResponse,
+} from '../../protocol/api/93-streams-group-topology-description-update.ts'
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
+import { demand } from './authorize.ts'
+import { whyNoGroups } from './group-context.ts'
+import { handlerFor } from './handler.ts'
+import type { Services } from './services.ts'
+
+export const streamsGroupTopologyDescriptionUpdate = (services: Services) =>
+  handlerFor(StreamsGroupTopologyDescriptionUpdateRequest, StreamsGroupTopologyDescriptionUpdateResponse, {
+    versions: [0, 0],
+    requiredClusterAccess: 'per resource',
+    handle({ groupId }, context) {
+      if (whyNoGroups(services, 'streams') !== undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
+      demand(services, context, 'READ', 'GROUP', groupId)
+      const errorMessage = 'The broker has no streams group topology description plugin configured.'
+      return { throttleTimeMs: 0, errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
+    },
+    refuse: (_request, errorCode) => ({ throttleTimeMs: 0, errorCode }),
+  })

@@ -1,0 +1,26 @@
+import { ModernChange } from '../modern/change.ts'
+import type { StreamsEpoch, StreamsParts } from './member.ts'
+import { type StreamsPart, streamsRecord } from './records.ts'
+import type { StreamsGroup } from './streams-group.ts'
+import type { Topology } from './topology.ts'
+
+/** The records of one operation on a streams group. */
+export class StreamsChange extends ModernChange<StreamsParts, StreamsGroup> {
+  setTopology(topology: Topology): void {
+    this.write({ part: 'topology', value: topology })
+  }
+
+  /** Starts the next group epoch, for which a target assignment is due. */
+  rebalance(reason: string, changed: Partial<StreamsEpoch> = {}): void {
+    this.env.note({ groupId: this.group.groupId, event: 'rebalance', reason })
+    this.env.counters.streamsRebalances++
+    const { assignmentEpoch: _epoch, assignmentTimestamp: _timestamp, ...last } = this.header
+    const value = { ...last, ...changed, epoch: last.epoch + 1 }
+    this.updateHeader(value)
+    this.write({ part: 'group', value })
+  }
+
+  protected write(part: StreamsPart): void {
+    this.records.push(streamsRecord(this.group.groupId, part))
+  }
+}

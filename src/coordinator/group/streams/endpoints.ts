@@ -1,0 +1,28 @@
+import { mergeOwned, type OwnedPartitions, withoutEpochs } from '../modern/partitions.ts'
+import type { StreamsChange } from './change.ts'
+import { toTaskList } from './member.ts'
+import { inputsOf } from './subtopology.ts'
+import type { Topology } from './topology.ts'
+
+/** Returns the partitions that each member with an endpoint serves, for interactive queries. */
+export function partitionsByEndpoint({ members, env }: StreamsChange, topology: Topology) {
+  const partitionsOf = (tasks: OwnedPartitions) =>
+    toTaskList(withoutEpochs(tasks)).flatMap(({ subtopologyId, partitions: numbers }) => {
+      const subtopology = topology.subtopologies.get(subtopologyId)
+      return [...new Set(subtopology && inputsOf(subtopology))].flatMap((topic) => {
+        // A subtopology may read topics with fewer partitions than it has tasks.
+        const count = env.topics.partitionCountOf(topic)
+        const partitions = numbers.filter((partition) => partition < count)
+        return partitions.length > 0 ? [{ topic, partitions }] : []
+      })
+    })
+  return [...members.toMap().values()].flatMap(({ metadata: { userEndpoint }, current: { assigned } }) =>
+    userEndpoint
+      ? {
+          userEndpoint,
+          activePartitions: partitionsOf(assigned.activeTasks),
+          standbyPartitions: partitionsOf(mergeOwned(assigned.standbyTasks, assigned.warmupTasks)),
+        }
+      : [],
+  )
+}

@@ -1,0 +1,210 @@
+import type {
+  StreamsGroupHeartbeatRequest,
+  StreamsGroupHeartbeatResponse,
+} from '../../../../protocol/api/88-streams-group-heartbeat.ts'
+import { ErrorCode } from '../../../../protocol/errors.ts'
+import type { Outcome } from '../../runtime/ports.ts'
+import type { GroupEnvironment } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { findMember, notFound } from '../modern/member-checks.ts'
+import { samePartitions, withEpoch, withoutEpochs } from '../modern/partitions.ts'
+import { EPOCH } from '../modern/parts.ts'
+import { isRefusal, type Refusal } from '../modern/refusal.ts'
+import type { GroupRequestContext } from '../ports.ts'
+import type { GroupRecord } from '../records.ts'
+import { type Admitted, admit, reportOf } from './admission.ts'
+import { StreamsChange } from './change.ts'
+import { partitionsByEndpoint } from './endpoints.ts'
+import { STATUS, type Status } from './layout.ts'
+import {
+  assignedTasks,
+  byRole,
+  fromTaskList,
+  type Member,
+  type MemberMetadata,
+  NO_TASKS,
+  ROLES,
+  sameEndpoint,
+  sameMetadata,
+  samePairs,
+  samePlacement,
+  sameTasks,
+  sortedPairs,
+} from './member.ts'
+import { reconcile } from './reconcile.ts'
+import { awaitRevocation, deadlines, removeMember, renewSession } from './sessions.ts'
+import type { StreamsGroup } from './streams-group.ts'
+import type { InternalTopic } from './subtopology.ts'
+import { assignmentConfigs, delayFirstAssignment, maybeAssign, requiredTags } from './target.ts'
+import { NO_OFFSETS } from './task-offsets.ts'
+import type { Topology } from './topology.ts'
+
+/** A valid request. Null fields, and -1 for the timeout, are those of the member's last request. */
+export type HeartbeatCommand = StreamsGroupHeartbeatRequest & GroupRequestContext
+
+export interface HeartbeatResult {
+  readonly response: typeof StreamsGroupHeartbeatResponse.Input
+  /** Internal topics that the broker is to create for the client. */
+  readonly missingTopics: readonly InternalTopic[]
+}
+
+type HeartbeatOutcome = Outcome<GroupRecord, HeartbeatResult | Refusal>
+
+/** The fields of a response that only a member which stays gets a value for. */
+export const EMPTY_RESPONSE = {
+  throttleTimeMs: 0,
+  errorCode: ErrorCode.NONE,
+  memberId: '',
+  memberEpoch: 0,
+  heartbeatIntervalMs: 0,
+  taskOffsetIntervalMs: 0,
+  status: [],
+  endpointInformationEpoch: 0,
+} satisfies HeartbeatResult['response']
+
+const INT64_MAX = 2n ** 63n - 1n
+
+/**
+ * Handles a heartbeat of a member that joins or stays: stores what it says, computes a target assignment if one is due,
+ * and moves the member towards its target.
+ */
+export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
+  const admitted = admit(shard, command)
+  if (isRefusal(admitted)) return { records: [], response: admitted }
+  const { change, topology, layout, offsets } = admitted
+  const { group, env } = change
+  const { groupId, memberId } = command
+
+  const predecessor = command.memberEpoch === EPOCH.JOIN ? group.staticMember(command.instanceId) : undefined
+  if (predecessor) change.replaceMember(predecessor, memberId, NO_TASKS)
+  const before = change.member(memberId)
+  const memberChange = updateMember(change, command, predecessor !== undefined)
+  if (!group.topology) change.setTopology(topology)
+  maybeRebalance(admitted, memberChange)
+  if (offsets !== NO_OFFSETS) group.reportedOffsets.set(memberId, offsets)
+  if (command.shutdownApplication) group.shutdownRequester ??= memberId
+  if (group.isUnused) delayFirstAssignment(shard, groupId)
+  const delay = maybeAssign(change, topology, layout)
+  reconcile(change, memberId, reportOf(command))
+
+  const member = change.member(memberId)
+  renewSession(shard, groupId, member)
+  if (member.current !== before.current) awaitRevocation(shard, groupId, member)
+  const hasNewTasks = !sameTasks(before.current.assigned, member.current.assigned)
+  if (!sameEndpoint(before.metadata, member.metadata) || (hasNewTasks && member.metadata.userEndpoint)) {
+    group.endpointEpoch++
+  }
+  const knowsEndpoints = command.endpointInformationEpoch === group.endpointEpoch
+  const status = [staleness(topology, member), delay, layout.status, shutdown(group), missingTags(env, command, member)]
+  const lag = BigInt(env.setting(groupId, 'streams.acceptable.recovery.lag'))
+  const response = {
+    ...EMPTY_RESPONSE,
+    memberId,
+    memberEpoch: member.current.epoch,
+    heartbeatIntervalMs: env.setting(groupId, 'streams.heartbeat.interval.ms'),
+    taskOffsetIntervalMs: env.setting(groupId, 'streams.task.offset.interval.ms'),
+    acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
+    status: status.filter((one) => one !== undefined),
+    ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
+    // The group that the records create starts with epoch 0.
+    endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
+    partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
+  }
+  return { ...deadlines.decisionOf(shard, change), response: { response, missingTopics: layout.missingTopics } }
+}
+
+/** Handles the last heartbeat of a member. A static member with epoch -2 keeps its tasks for one session. */
+export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand): HeartbeatOutcome {
+  const { groupId, memberId, memberEpoch } = command
+  const group = shard.streams(groupId)
+  if (!group) return { records: [], response: notFound('streams', groupId, shard.group(groupId)) }
+  // A member that has failed may have lost its session before it asks the others to stop.
+  if (command.shutdownApplication && !group.isUnused) group.shutdownRequester ??= memberId
+  const member = findMember(group, command)
+  if (isRefusal(member)) return { records: [], response: member }
+  const response = { response: { ...EMPTY_RESPONSE, memberId, memberEpoch }, missingTopics: [] }
+  if (memberEpoch === EPOCH.LEAVE)
+    return { ...removeMember(shard, group, member, `left: member ${memberId}`), response }
+  const change = new StreamsChange(shard.env, group)
+  // The successor starts at epoch 0, and may commit for these tasks with any epoch that it has had since.
+  const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))
+  change.setCurrent(memberId, { ...member.current, epoch: memberEpoch, assigned, revoking: NO_TASKS })
+  return { records: change.records, response }
+}
+
+/** Stores what a member says about itself. Returns the reason for a group epoch, if the change needs one. */
+function updateMember(change: StreamsChange, command: HeartbeatCommand, isSuccessor: boolean): string | undefined {
+  const { groupId, memberId, instanceId, rebalanceTimeoutMs, clientTags } = command
+  const isJoining = command.memberEpoch === EPOCH.JOIN
+  const old = change.member(memberId).metadata
+  const metadata: MemberMetadata = {
+    instanceId: instanceId ?? old.instanceId,
+    rackId: command.rackId ?? old.rackId,
+    clientId: command.clientId,
+    clientHost: command.clientHost,
+    rebalanceTimeoutMs: rebalanceTimeoutMs === -1 ? old.rebalanceTimeoutMs : rebalanceTimeoutMs,
+    topologyEpoch: command.topology?.epoch ?? old.topologyEpoch,
+    processId: command.processId ?? old.processId,
+    userEndpoint: command.userEndpoint ?? (isJoining ? null : old.userEndpoint),
+    clientTags: clientTags ? sortedPairs(clientTags) : old.clientTags,
+  }
+  const joined = isSuccessor ? `static member ${instanceId} started again` : `member ${memberId} joined`
+  if (isJoining) change.env.note({ groupId, event: 'join', reason: joined })
+  if (sameMetadata(old, metadata)) return undefined
+  change.setMetadata(memberId, metadata)
+  // A static member may come back at another address.
+  if (instanceId !== null && samePlacement(old, metadata)) return undefined
+  return isJoining ? joined : `member ${memberId} changed its process, endpoint or tags`
+}
+
+function maybeRebalance({ change, topology, metadataHash, layout }: Admitted, memberChange: string | undefined): void {
+  const { header } = change
+  const validatedTopologyEpoch = layout.status ? -1 : topology.epoch
+  const configs = assignmentConfigs(change.env, change.group.groupId)
+  let reason = memberChange
+  if (validatedTopologyEpoch !== header.validatedTopologyEpoch) {
+    reason ??= layout.status?.statusDetail ?? 'all topics of the topology are ready'
+  }
+  if (metadataHash !== header.metadataHash) reason ??= 'topics of the topology or their racks changed'
+  if (!samePairs(configs, header.lastAssignmentConfigs)) {
+    reason ??= `the group's configs changed: ${configs.map(({ key, value }) => `${key}=${value}`).join(', ')}`
+  }
+  if (reason) change.rebalance(reason, { metadataHash, validatedTopologyEpoch, lastAssignmentConfigs: configs })
+}
+
+/**
+ * After a lost response a client repeats which tasks it has. Apache Kafka sends an assignment only once, so there the
+ * member then waits for the next rebalance.
+ */
+function mayLackAssignment(command: HeartbeatCommand, { current }: Member): boolean {
+  if (command.memberEpoch === EPOCH.JOIN) return true
+  const report = reportOf(command)
+  if (report === null) return false
+  return ROLES.some((role) => !samePartitions(fromTaskList(report[role]), withoutEpochs(current.assigned[role])))
+}
+
+function staleness({ epoch }: Topology, { metadata: { topologyEpoch } }: Member): Status | undefined {
+  if (topologyEpoch >= epoch) return undefined
+  const statusDetail = `The member's topology epoch ${topologyEpoch} is behind the group's topology epoch ${epoch}.`
+  return { statusCode: STATUS.STALE_TOPOLOGY, statusDetail }
+}
+
+function shutdown({ shutdownRequester }: StreamsGroup): Status | undefined {
+  if (shutdownRequester === undefined) return undefined
+  const statusDetail =
+    `Streams group member ${shutdownRequester} encountered a fatal error and requested a shutdown for the entire ` +
+    'application.'
+  return { statusCode: STATUS.SHUTDOWN_APPLICATION, statusDetail }
+}
+
+/** Clients before v1 do not know this status. */
+function missingTags(env: GroupEnvironment, command: HeartbeatCommand, { metadata }: Member): Status | undefined {
+  const missing = requiredTags(env, command.groupId).filter(
+    (tag) => !metadata.clientTags.some(({ key }) => key === tag),
+  )
+  if (missing.length === 0 || command.apiVersion < 1) return undefined
+  const statusDetail =
+    `Missing required client tags for rack-aware standby assignment: [${missing.join(', ')}]. Configure them via ` +
+    "'client.tag.<tagKey>' in your Streams config."
+  return { statusCode: STATUS.MISSING_CLIENT_TAGS, statusDetail }
+}

@@ -1,0 +1,121 @@
+import type { StreamsGroupMemberMetadataValue } from '../../../../protocol/group/streams-group-member-metadata.ts'
+import {
+  fromList,
+  NO_PARTITIONS,
+  type OwnedPartitions,
+  type Partitions,
+  samePartitions,
+  withoutEpochs,
+} from '../modern/partitions.ts'
+import {
+  EPOCH,
+  type GroupEpoch,
+  MEMBER_STATE,
+  type MemberOf,
+  type Progress,
+  type TargetEpoch,
+} from '../modern/parts.ts'
+
+/** A member has a task in at most one role. This coordinator assigns no warm-up tasks, like Apache Kafka 4.4. */
+export const ROLES = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const
+export type Role = (typeof ROLES)[number]
+export type ByRole<T> = Readonly<Record<Role, T>>
+
+export const byRole = <T>(of: (role: Role) => T): ByRole<T> => ({
+  activeTasks: of('activeTasks'),
+  standbyTasks: of('standbyTasks'),
+  warmupTasks: of('warmupTasks'),
+})
+
+/** Tasks as requests, responses and records have them. A task is one partition number of a subtopology. */
+export type TaskList = readonly { readonly subtopologyId: string; readonly partitions: readonly number[] }[]
+
+export const NO_TASKS = byRole(() => NO_PARTITIONS)
+
+export const byKey = <T>([one]: readonly [string, T], [other]: readonly [string, T]): number => (one < other ? -1 : 1)
+
+export const toTaskList = (tasks: Partitions) =>
+  [...tasks].sort(byKey).map(([subtopologyId, partitions]) => ({ subtopologyId, partitions: [...partitions] }))
+
+export const fromTaskList = (list: TaskList): Partitions =>
+  fromList(list.map(({ subtopologyId, partitions }) => ({ topicId: subtopologyId, partitions })))
+
+export interface KeyValue {
+  readonly key: string
+  readonly value: string
+}
+
+/** Sorts by key. Of equal keys the last one counts. */
+export const sortedPairs = (pairs: readonly KeyValue[]): KeyValue[] =>
+  [...new Map(pairs.map(({ key, value }) => [key, value]))].sort(byKey).map(([key, value]) => ({ key, value }))
+
+export const samePairs = (one: readonly KeyValue[], other: readonly KeyValue[]): boolean =>
+  one === other ||
+  (one.length === other.length && one.every(({ key, value }, i) => key === other[i]!.key && value === other[i]!.value))
+
+/** What a member says about itself. A member is one thread of an application; the threads of a process share its disk. */
+export type MemberMetadata = StreamsGroupMemberMetadataValue
+
+/** Tasks are kept by subtopology id, like partitions by topic id. Records have the epochs of active tasks only. */
+export interface CurrentAssignment extends Progress {
+  readonly assigned: ByRole<OwnedPartitions>
+  /** Tasks that the member was told to give up. It owns them until it confirms. */
+  readonly revoking: ByRole<OwnedPartitions>
+}
+
+export interface StreamsEpoch extends GroupEpoch {
+  /** The epoch of the topology if all its topics exist and fit together; else -1. */
+  readonly validatedTopologyEpoch: number
+  /** The configs for which the group epoch is valid, sorted. */
+  readonly lastAssignmentConfigs: KeyValue[]
+  /** Kept for brokers of Apache Kafka with a plug-in for descriptions of topologies (KIP-1331). */
+  readonly storedDescriptionTopologyEpoch: number
+  readonly failedDescriptionTopologyEpoch: number
+}
+
+export interface StreamsParts {
+  readonly header: StreamsEpoch & TargetEpoch
+  readonly metadata: MemberMetadata
+  readonly current: CurrentAssignment
+  readonly target: ByRole<Partitions>
+}
+
+export type Member = MemberOf<StreamsParts>
+
+export const NEW_MEMBER: Omit<Member, 'memberId'> = {
+  metadata: {
+    instanceId: null,
+    rackId: null,
+    clientId: '',
+    clientHost: '',
+    rebalanceTimeoutMs: -1,
+    topologyEpoch: -1,
+    processId: '',
+    userEndpoint: null,
+    clientTags: [],
+  },
+  current: { epoch: EPOCH.JOIN, previousEpoch: 0, state: MEMBER_STATE.STABLE, assigned: NO_TASKS, revoking: NO_TASKS },
+}
+
+export const assignedTasks = ({ current }: Member) =>
+  byRole((role) => toTaskList(withoutEpochs(current.assigned[role])))
+
+export const sameTasks = (one: ByRole<OwnedPartitions>, other: ByRole<OwnedPartitions>): boolean =>
+  ROLES.every(
+    (role) => one[role] === other[role] || samePartitions(withoutEpochs(one[role]), withoutEpochs(other[role])),
+  )
+
+export const sameEndpoint = ({ userEndpoint: one }: MemberMetadata, { userEndpoint: other }: MemberMetadata): boolean =>
+  one?.host === other?.host && one?.port === other?.port
+
+/** Compares what an assignor may use. */
+export const samePlacement = (one: MemberMetadata, other: MemberMetadata): boolean =>
+  one.topologyEpoch === other.topologyEpoch &&
+  one.rackId === other.rackId &&
+  one.processId === other.processId &&
+  samePairs(one.clientTags, other.clientTags)
+
+const CLIENT_FIELDS = ['instanceId', 'clientId', 'clientHost', 'rebalanceTimeoutMs'] as const
+
+export const sameMetadata = (one: MemberMetadata, other: MemberMetadata): boolean =>
+  samePlacement(one, other) && sameEndpoint(one, other) && CLIENT_FIELDS.every((field) => one[field] === other[field])

@@ -1,0 +1,108 @@
+import { filterOwned, mergeOwned, type OwnedPartitions, owns, withEpoch } from '../modern/partitions.ts'
+import { isReconciled, MEMBER_STATE } from '../modern/parts.ts'
+import type { StreamsChange } from './change.ts'
+import {
+  type ByRole,
+  byRole,
+  type CurrentAssignment,
+  type Member,
+  NO_TASKS,
+  ROLES,
+  type Role,
+  sameTasks,
+  type TaskList,
+} from './member.ts'
+import type { TaskIndex } from './task-index.ts'
+
+const { STABLE, UNREVOKED, UNRELEASED } = MEMBER_STATE
+
+/** The tasks that a client says it has; null if they are those of its last request. */
+export type Report = ByRole<TaskList> | null
+
+type Tasks = ByRole<OwnedPartitions>
+
+/**
+ * Moves a member one step towards its target. First it gives up the tasks that are not in its target, and keeps its
+ * epoch. When it has confirmed that, it gets the target's epoch, and each task as soon as the task is free.
+ */
+export function reconcile(change: StreamsChange, memberId: string, report: Report): void {
+  const member = change.member(memberId)
+  const { current } = member
+  if (isReconciled(member, change.header.assignmentEpoch)) return
+  if (current.state === UNREVOKED && ownsAny(report, current.revoking)) return
+  const next = towardsTarget(change, member, report)
+  const isSame =
+    next.epoch === current.epoch &&
+    next.previousEpoch === current.previousEpoch &&
+    next.state === current.state &&
+    sameTasks(next.assigned, current.assigned) &&
+    sameTasks(next.revoking, current.revoking)
+  if (!isSame) change.setCurrent(memberId, next)
+}
+
+/** A task that changes its role on the member keeps its local state: the member has it in some role at each step. */
+function towardsTarget(change: StreamsChange, member: Member, report: Report): CurrentAssignment {
+  const { assigned: had, epoch: previousEpoch, state } = member.current
+  const epoch = change.header.assignmentEpoch
+  const target = change.targets.get(member.memberId) ?? NO_TASKS
+  const wanted = byRole((role) => withEpoch(target[role], epoch))
+  const missing = filterTasks(wanted, (role, id, partition) => !owns(had[role], id, partition))
+  const free = filterTasks(missing, (role, id, partition) => isFree(change.group.index, member, role, id, partition))
+  const becomesReplica = (id: string, partition: number) =>
+    owns(free.standbyTasks, id, partition) || owns(free.warmupTasks, id, partition)
+
+  // A replica that is to become active goes on until the task is free.
+  const stays = (role: Role, id: string, partition: number) =>
+    owns(wanted[role], id, partition) || owns(wanted.activeTasks, id, partition)
+  const kept = filterTasks(had, stays)
+  const revoking = filterTasks(
+    had,
+    (role, id, partition) => !stays(role, id, partition) && (role === 'activeTasks' || !becomesReplica(id, partition)),
+  )
+  if (ownsAny(report, revoking)) {
+    const demoted = filterTasks(
+      free,
+      (role, id, partition) => role !== 'activeTasks' && ROLES.some((former) => owns(had[former], id, partition)),
+    )
+    // A member that has confirmed one revocation and gets the next one tells the two apart by its epoch.
+    const nextEpoch = state === UNREVOKED ? previousEpoch + 1 : previousEpoch
+    return { epoch: nextEpoch, previousEpoch, state: UNREVOKED, assigned: mergeTasks(kept, demoted), revoking }
+  }
+  const unpromoted = filterTasks(kept, (_role, id, partition) => !owns(free.activeTasks, id, partition))
+  return {
+    epoch,
+    previousEpoch,
+    state: ROLES.every((role) => free[role] === missing[role]) ? STABLE : UNRELEASED,
+    assigned: mergeTasks(unpromoted, free),
+    revoking: NO_TASKS,
+  }
+}
+
+/** The members of a process share a directory for each task, so only one of them may have the task. */
+function isFree(index: TaskIndex, { metadata, current }: Member, role: Role, id: string, partition: number): boolean {
+  if (role === 'activeTasks' && index.isActive(id, partition)) return false
+  return ROLES.every(
+    (held) =>
+      !index.isOnProcess(metadata.processId, held, id, partition) || owns(current.assigned[held], id, partition),
+  )
+}
+
+const filterTasks = (tasks: Tasks, keep: (role: Role, subtopologyId: string, partition: number) => boolean): Tasks =>
+  byRole((role) => filterOwned(tasks[role], (id, partition) => keep(role, id, partition)))
+
+const mergeTasks = (one: Tasks, other: Tasks): Tasks => byRole((role) => mergeOwned(one[role], other[role]))
+
+/** Returns whether the client may still have one of the tasks. */
+const ownsAny = (report: Report, tasks: Tasks): boolean =>
+  ROLES.some(
+    (role) =>
+      report?.[role].some((one) =>
+        one.partitions.some((partition) => owns(tasks[role], one.subtopologyId, partition)),
+      ) ?? tasks[role].size > 0,
+  )
+
+/** Returns whether all tasks that the client has are among these. */
+export const ownsOnly = (report: ByRole<TaskList>, tasks: Tasks): boolean =>
+  ROLES.every((role) =>
+    report[role].every((one) => one.partitions.every((partition) => owns(tasks[role], one.subtopologyId, partition))),
+  )

@@ -1,0 +1,17 @@
+import type { CommonPart } from '../modern/parts.ts'
+import type { StreamsEpoch, StreamsParts } from './member.ts'
+import type { Topology } from './topology.ts'
+
+/** A part of a streams group; a null value deletes the part. */
+export type StreamsPart =
+  | { readonly part: 'group'; readonly value: StreamsEpoch | null }
+  | { readonly part: 'topology'; readonly value: Topology | null }
+  | CommonPart<StreamsParts>
+
+export type StreamsRecord = { readonly type: 'streams'; readonly groupId: string } & StreamsPart
+
+export const streamsRecord = (groupId: string, part: StreamsPart): StreamsRecord => ({
+  type: 'streams',
+  groupId,
+  ...part,
+})

@@ -1,0 +1,40 @@
+import type { Decision } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { Deadlines } from '../modern/deadlines.ts'
+import { MEMBER_STATE } from '../modern/parts.ts'
+import { StreamsChange } from './change.ts'
+import type { Member, StreamsParts } from './member.ts'
+import type { StreamsGroup } from './streams-group.ts'
+
+export const deadlines = new Deadlines<StreamsParts, StreamsGroup>({
+  type: 'streams',
+  groupOf: (shard, groupId) => shard.streams(groupId),
+  remove: removeMember,
+})
+
+export function renewSession(shard: GroupShard, groupId: string, member: Member): void {
+  deadlines.set(shard, 'session', groupId, member, shard.env.setting(groupId, 'streams.session.timeout.ms'))
+}
+
+/** Limits the time for giving up tasks, if the member has to. */
+export function awaitRevocation(shard: GroupShard, groupId: string, member: Member): void {
+  if (member.current.state !== MEMBER_STATE.UNREVOKED) return
+  deadlines.set(shard, 'revocation', groupId, member, member.metadata.rebalanceTimeoutMs)
+}
+
+/** Gives the members of a group that was loaded one session to find this coordinator. */
+export function resumeStreamsGroup(shard: GroupShard, { groupId, members }: StreamsGroup): void {
+  for (const member of members.values()) {
+    renewSession(shard, groupId, member)
+    awaitRevocation(shard, groupId, member)
+  }
+}
+
+/** Removes a member, whose tasks are free at once. */
+export function removeMember(shard: GroupShard, group: StreamsGroup, member: Member, reason: string): Decision {
+  const change = new StreamsChange(shard.env, group)
+  change.removeMember(member.memberId)
+  change.rebalance(reason)
+  if (group.members.size === 1) change.endAssignment(0)
+  return deadlines.decisionOf(shard, change)
+}

@@ -1,0 +1,120 @@
+import type { ErrorCode } from '../../../../protocol/errors.ts'
+import { type Timeline, TimelineValue } from '../../runtime/timeline.ts'
+import type { Group } from '../group.ts'
+import { ModernGroup } from '../modern/modern-group.ts'
+import { checkCommit, checkFetch } from '../modern/offset-checks.ts'
+import { commonTombstones, FIRST_EPOCHS } from '../modern/parts.ts'
+import type { CommitCommand, OffsetToCommit } from '../offsets/commit.ts'
+import type { FetchCommand } from '../offsets/fetch.ts'
+import { type Member, NEW_MEMBER, type StreamsParts } from './member.ts'
+import { type StreamsPart, type StreamsRecord, streamsRecord } from './records.ts'
+import { TaskIndex } from './task-index.ts'
+import type { ReportedOffsets } from './task-offsets.ts'
+import type { Topology } from './topology.ts'
+
+const NEW_GROUP: StreamsParts['header'] = {
+  ...FIRST_EPOCHS,
+  validatedTopologyEpoch: -1,
+  lastAssignmentConfigs: [],
+  storedDescriptionTopologyEpoch: -1,
+  failedDescriptionTopologyEpoch: -1,
+}
+
+/**
+ * A streams group (KIP-1071): the members are the threads of a Kafka Streams application, and get tasks of its topology.
+ *
+ * Invariants: a task is active on at most one member, and at most one member of a process has it in any role. Both
+ * include tasks that are being revoked.
+ */
+export class StreamsGroup extends ModernGroup<StreamsParts> implements Group {
+  readonly type = 'streams'
+  readonly newMember = NEW_MEMBER
+  readonly #topology: TimelineValue<{ readonly value: Topology | null }>
+  readonly #timeline: Timeline
+  #index: TaskIndex | undefined
+
+  // As in Apache Kafka, these three are not in records. A new coordinator starts without them.
+
+  /** By member id. */
+  readonly reportedOffsets = new Map<string, ReportedOffsets>()
+  /** Grows when an endpoint or its tasks change. */
+  endpointEpoch = 0
+  /** The member that has asked all members to stop. */
+  shutdownRequester: string | undefined
+
+  constructor(groupId: string, timeline: Timeline) {
+    super(groupId, timeline, NEW_GROUP)
+    this.#topology = new TimelineValue(timeline, { value: null })
+    this.#timeline = timeline
+  }
+
+  get topology(): Topology | null {
+    return this.#topology.get().value
+  }
+
+  get committedTopology(): Topology | null {
+    return this.#topology.getCommitted().value
+  }
+
+  /** Built at its first use, so that loading does not maintain it. */
+  get index(): TaskIndex {
+    this.#index ??= new TaskIndex(this.members.values())
+    return this.#index
+  }
+
+  replay(record: StreamsRecord): void {
+    this.#timeline.noteBefore(this, undefined, undefined)
+    if (record.part === 'group') this.header.set({ ...this.header.get(), ...record.value })
+    else if (record.part === 'topology') this.#topology.set({ value: record.value })
+    else this.replayCommon(record)
+  }
+
+  /** Called by the timeline when records of this group are reverted. */
+  restore(): void {
+    this.#index = undefined
+  }
+
+  protected memberReplayed(old: Member | undefined, member: Member | undefined): void {
+    this.#index?.replace(old, member)
+    if (old && !member) this.reportedOffsets.delete(old.memberId)
+    if (this.isUnused) this.shutdownRequester = undefined
+  }
+
+  staticMember(instanceId: string | null): Member | undefined {
+    const memberId = instanceId === null ? undefined : this.index.instances.get(instanceId)
+    return memberId === undefined ? undefined : this.members.get(memberId)
+  }
+
+  override listed() {
+    const listed = super.listed()
+    const isReady = this.committedTopology?.epoch === this.header.getCommitted().validatedTopologyEpoch
+    return isReady || listed.groupState === 'Empty' ? listed : { ...listed, groupState: 'NotReady' }
+  }
+
+  ownedSince({ current }: Member, { topic, partition }: OffsetToCommit): number | undefined {
+    const id = this.topology?.readers.get(topic)
+    if (id === undefined) return undefined
+    return current.assigned.activeTasks.get(id)?.get(partition) ?? current.revoking.activeTasks.get(id)?.get(partition)
+  }
+
+  checkCommit(command: CommitCommand): ErrorCode {
+    return checkCommit<StreamsParts>(this, command)
+  }
+
+  checkFetch(command: FetchCommand): ErrorCode {
+    return checkFetch<StreamsParts>(this, command)
+  }
+
+  isSubscribedTo(topic: string): boolean {
+    return !this.isUnused && this.topology?.readers.has(topic) === true
+  }
+
+  tombstones(): StreamsRecord[] {
+    const parts: StreamsPart[] = [
+      ...commonTombstones<StreamsParts>([...this.members.keys()]),
+      { part: 'group', value: null },
+      { part: 'topology', value: null },
+    ]
+    return parts.map((part) => streamsRecord(this.groupId, part))
+  }
+}

@@ -1,0 +1,79 @@
+import { groupListSetting } from '../../../metadata/group-config.ts'
+import { type GroupEnvironment, NOTHING } from '../environment.ts'
+import type { GroupShard } from '../group-shard.ts'
+import { samePartitions } from '../modern/partitions.ts'
+import { isRefusal } from '../modern/refusal.ts'
+import { StreamsChange } from './change.ts'
+import { type Layout, STATUS, type Status } from './layout.ts'
+import { type KeyValue, ROLES } from './member.ts'
+import { assignSticky } from './sticky.ts'
+import { NO_OFFSETS } from './task-offsets.ts'
+import type { Topology } from './topology.ts'
+
+const STANDBYS = 'num.standby.replicas'
+
+const delayTimer = (groupId: string): string => `streams delay/${groupId}`
+
+const delayed = (cause: string): Status => ({
+  statusCode: STATUS.ASSIGNMENT_DELAYED,
+  statusDetail: `Assignment delayed due to the configured ${cause}.`,
+})
+
+/** Returns the keys of the client tags that each member should have. */
+export const requiredTags = ({ topics, config }: GroupEnvironment, groupId: string): readonly string[] =>
+  groupListSetting('streams.rack.aware.assignment.tags', topics.configsOfGroup(groupId), config)
+
+/** Returns the configs whose change starts a group epoch, as the group's record has them. */
+export function assignmentConfigs(env: GroupEnvironment, groupId: string): KeyValue[] {
+  const tags = requiredTags(env, groupId)
+  return [
+    { key: STANDBYS, value: String(env.setting(groupId, `streams.${STANDBYS}`)) },
+    ...(tags.length > 0 ? [{ key: 'rack.aware.assignment.tags', value: tags.join(',') }] : []),
+  ]
+}
+
+/** Lets the first member of a group wait for others, so that it does not restore state which it would hand over at once. */
+export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
+  const { env } = shard
+  const delayMs = env.setting(groupId, 'streams.initial.rebalance.delay.ms')
+  if (delayMs === 0 || env.timers.has(delayTimer(groupId))) return
+  env.timers.schedule(delayTimer(groupId), delayMs, () => {
+    const group = shard.streams(groupId)
+    if (!group?.topology || group.isUnused) return NOTHING
+    const { metadataHash, layout } = group.topology.configure(env.topics)
+    // The next heartbeat starts a group epoch for topics that have changed.
+    if (isRefusal(layout) || metadataHash !== group.header.get().metadataHash) return NOTHING
+    const change = new StreamsChange(env, group)
+    maybeAssign(change, group.topology, layout)
+    return { records: change.records, response: undefined }
+  })
+}
+
+/** Computes the target assignment if one is due. Returns a status if it has to wait. */
+export function maybeAssign(change: StreamsChange, topology: Topology, { taskCounts }: Layout): Status | undefined {
+  const { env, group } = change
+  if (env.timers.has(delayTimer(group.groupId))) return delayed('initial rebalance delay')
+  if (!change.needsAssignment) return undefined
+  const intervalMs = env.setting(group.groupId, 'streams.assignment.interval.ms')
+  if (change.isTooEarlyToAssign(intervalMs)) return delayed('assignment interval')
+
+  const members = [...change.members.toMap().values()].map(({ memberId, metadata, current }) => ({
+    memberId,
+    processId: metadata.processId,
+    assigned: current.assigned,
+    taskOffsets: (group.reportedOffsets.get(memberId) ?? NO_OFFSETS).taskOffsets,
+  }))
+  const ranges = [...taskCounts].map(([subtopologyId, count]) => ({
+    subtopologyId,
+    count,
+    isStateful: topology.subtopologies.get(subtopologyId)!.stateChangelogTopics.length > 0,
+  }))
+  const standbys = Number(change.header.lastAssignmentConfigs.find(({ key }) => key === STANDBYS)?.value ?? 0)
+  for (const [place, target] of assignSticky(members, ranges, standbys).entries()) {
+    const { memberId } = members[place]!
+    const old = change.targets.get(memberId)
+    if (!old || !ROLES.every((role) => samePartitions(old[role], target[role]))) change.setTarget(memberId, target)
+  }
+  change.endAssignment(env.nowMs())
+  return undefined
+}
