@@ -2,7 +2,7 @@
 # Runs the build on what stands in for other platforms. Needs Debian, and root for all parts but `renames`.
 #   compat/platforms/run.sh            the quick parts: renames, case, container
 #   compat/platforms/run.sh all        also wine and image, which take minutes
-#   compat/platforms/run.sh PART...
+#   compat/platforms/run.sh PART...    a part such as test/log runs those tests under wine
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 here=$repository/compat/platforms
@@ -63,15 +63,27 @@ part_image() {
 }
 
 # Node for Windows, under wine. Without the native packages of Windows, so the lock and the checksums use their fallbacks.
-part_wine() {
+under_wine() {
   apt_install wine wine64 && conda node-windows --platform win-64 nodejs=22 || return
   export WINEPREFIX=$home/wine WINEDEBUG=-all WINEDLLOVERRIDES=mscoree,mshtml=
-  wine winecfg -v win10 && wineserver -w || return
+  [ -d "$WINEPREFIX" ] || { wine winecfg -v win10 && wineserver -w; } || return
   # Node under wine cannot write to a pipe of Unix.
-  timeout 600 wine "$tools/node-windows/node.exe" "Z:$here/rounds.mjs" "Z:$repository" >"$home/wine.log" 2>&1
+  timeout 900 wine "$tools/node-windows/node.exe" "$@" >"$home/wine.log" 2>&1 </dev/null
   local status=$?
   wineserver -w
   cat "$home/wine.log"
+  return $status
+}
+
+part_wine() { under_wine "Z:$here/rounds.mjs" "Z:$repository"; }
+
+# The tests of one folder or file in test/, without the long tests.
+tests_under_wine() {
+  cd "$repository" || return
+  find "$1" -name '*.test.ts' ! -name '*.long.test.ts' | sort | sed "s#\(.*\)ts\$#import './\1js'#" >dist/under-wine.js
+  TAP_TIMEOUT=900 under_wine -r "Z:$here/wine-sockets.cjs" dist/under-wine.js >"$home/tests.log"
+  local status=$?
+  grep -aE -A20 '^ *not ok' "$home/tests.log" || tail -n 5 "$home/tests.log"
   return $status
 }
 
@@ -81,8 +93,10 @@ parts=("$@")
 for part in "${parts[@]}"; do
   if [ "$part" != renames ] && [ "$(id -u)" != 0 ]; then
     skip "$part" 'needs root'
-  elif [[ $part =~ ^(wine|image)$ ]] && ! has_conda; then
+  elif [[ $part =~ ^(wine|image|test/.*)$ ]] && ! has_conda; then
     skip "$part" "$without_conda"
+  elif [[ $part = test/* ]]; then
+    check "$part" tests_under_wine "$part"
   else
     check "$part" "part_$part"
   fi
