@@ -83,7 +83,7 @@ tests_under_wine() {
   find "$1" -name '*.test.ts' ! -name '*.long.test.ts' | sort | sed "s#\(.*\)ts\$#import './\1js'#" >dist/under-wine.js
   TAP_TIMEOUT=900 under_wine -r "Z:$here/wine-sockets.cjs" dist/under-wine.js >"$home/tests.log"
   local status=$?
-  grep -aE -A20 '^ *not ok' "$home/tests.log" || tail -n 5 "$home/tests.log"
+  grep -aE -A 20 '^ *not ok' "$home/tests.log" || tail -n 5 "$home/tests.log"
   return $status
 }
 

@@ -10,7 +10,7 @@ const openFilesIn = (dir: string) =>
     .flatMap((fd) => (existsSync(join(DESCRIPTORS, fd)) ? readlinkSync(join(DESCRIPTORS, fd)) : []))
     .filter((path) => path.startsWith(dir))
 
-t.test('a failed start leaves no file open', { skip: !existsSync(DESCRIPTORS) && 'needs /proc' }, async (t) => {
+t.test('a failed start leaves no file open', { skip: process.platform !== 'linux' && 'needs /proc' }, async (t) => {
   const dataDir = t.testdir()
   await t.rejects(startBroker({ dataDir, topics: { a: { partitions: 1, seed: [{ value: 'x', partition: 1 }] } } }))
   t.same(openFilesIn(dataDir), [], 'after a wrong seed')

@@ -187,6 +187,8 @@ export class BrokerPart {
     const isLastLive = !handOver || this.#isLastLive()
     const atOnce = !handOver || (isLastLive && isController(live.values) && quorum.voters.length === 1)
     if (atOnce) {
+      // Fetchers would report the leaders that stop at the same time.
+      replicas.fetchers?.close()
       // No other broker can lead: connections close before clients see partitions without a leader.
       await server.close()
       this.#close()

@@ -85,8 +85,8 @@ t.test('a full disk and damaged records do not keep other logs from being compac
   t.equal(full.failure, undefined)
   t.notOk([...w.disk.files().keys()].some((name) => name.endsWith('.cleaned')))
   t.match(
-    w.warnings.find(([, { dir }]: [string, { dir?: string }]) => dir === '/data/damaged-0'),
-    [/^cannot compact a log/, { reason: /^\/data\/damaged-0\/0+\.log is damaged at position \d+$/ }],
+    w.warnings.find(([, { dir }]: [string, { dir?: string }]) => dir?.endsWith('damaged-0')),
+    [/^cannot compact a log/, { reason: /^.data.damaged-0.0+\.log is damaged at position \d+$/ }],
   )
   t.equal(w.warnings.filter(([message]) => message.startsWith('cannot compact')).length, 1)
   isFull = false
