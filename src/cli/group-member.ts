@@ -89,7 +89,9 @@ export class GroupMember {
       { timeoutMs: REBALANCE_TIMEOUT_MS + this.#client.timeoutMs },
     )
     if (joined.errorCode === ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-      throw new CommandError(`Cannot join group ${this.#groupId}: its members use none of ${ASSIGNORS.join(', ')}.`)
+      throw new CommandError(
+        `Cannot join group ${this.#groupId}: its members use none of ${ASSIGNORS.join(', ')}. A share or streams group takes no consumers.`,
+      )
     if (joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
       this.#memberId = joined.memberId
       return undefined

@@ -2,6 +2,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Connection, check } from './client.ts'
 import { partitionsOf } from './group-members.ts'
+import { describeStreamsGroup } from './streams-group.ts'
 
 interface Member {
   readonly memberId: string
@@ -25,19 +26,24 @@ export interface CommittedOffset {
 export async function describeGroup(coordinator: Connection, groupId: string): Promise<GroupInfo> {
   const { groups } = await coordinator.send(API_KEY.DESCRIBE_GROUPS, { groups: [groupId] })
   const { errorCode, errorMessage, groupState: state, members } = groups[0]!
-  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) return describeConsumerGroup(coordinator, groupId)
+  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) {
+    for (const describe of [describeConsumerGroup, describeStreamsGroup]) {
+      const group = await describe(coordinator, groupId)
+      if (group) return group
+    }
+    return { state: 'Dead', members: [] }
+  }
   check(errorCode, `Group ${groupId}`, errorMessage)
   return { state, members: members.map((member) => ({ ...member, partitions: partitionsOf(member) })) }
 }
 
 /** Describes a group of KIP-848, which DescribeGroups does not know. */
-async function describeConsumerGroup(coordinator: Connection, groupId: string): Promise<GroupInfo> {
-  const dead = { state: 'Dead', members: [] }
-  if (!coordinator.versions.has(API_KEY.CONSUMER_GROUP_DESCRIBE)) return dead
+async function describeConsumerGroup(coordinator: Connection, groupId: string): Promise<GroupInfo | undefined> {
+  if (!coordinator.versions.has(API_KEY.CONSUMER_GROUP_DESCRIBE)) return undefined
   const request = { groupIds: [groupId], includeAuthorizedOperations: false }
   const { groups } = await coordinator.send(API_KEY.CONSUMER_GROUP_DESCRIBE, request)
   const { errorCode, errorMessage, groupState: state, members } = groups[0]!
-  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) return dead
+  if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) return undefined
   check(errorCode, `Group ${groupId}`, errorMessage)
   return {
     state,

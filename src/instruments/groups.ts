@@ -9,6 +9,8 @@ import type { GroupState } from './controls.ts'
 
 // The requests with which the controls read and delete groups. Only this file knows the types of groups.
 
+const RESET = 'the broker was reset'
+
 export interface DescribedGroup extends GroupState {
   /** The topics that the members subscribe to. */
   readonly topics: readonly string[]
@@ -37,6 +39,15 @@ async function describeGroup(broker: BrokerPart, groupId: string): Promise<Descr
     const topics = members.flatMap(({ subscribedTopicNames, targetAssignment }) => [
       ...subscribedTopicNames,
       ...targetAssignment.topicPartitions.map(({ topicName }) => topicName),
+    ])
+    return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
+  }
+  const streams = broker.groups.streams.describe(groupId)
+  if (streams.errorCode === ErrorCode.NONE) {
+    const { groupState: state, members, topology } = streams
+    const topics = (topology?.subtopologies ?? []).flatMap(({ sourceTopics, repartitionSourceTopics }) => [
+      ...sourceTopics,
+      ...repartitionSourceTopics.map(({ name }) => name),
     ])
     return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
   }
@@ -95,6 +106,8 @@ export async function deleteGroups(broker: BrokerPart): Promise<void> {
 async function removeMembers(broker: BrokerPart, groupId: string): Promise<void> {
   const { members = [] } = (await describeGroup(broker, groupId)) ?? {}
   if (members.length === 0) return
-  const leaving = members.map(({ memberId }) => ({ memberId, groupInstanceId: null, reason: 'the broker was reset' }))
+  // LeaveGroup does not apply to a streams group.
+  if (await broker.groups.streams.removeAll(groupId, RESET)) return
+  const leaving = members.map(({ memberId }) => ({ memberId, groupInstanceId: null, reason: RESET }))
   await broker.call(API_KEY.LEAVE_GROUP, { groupId, members: leaving })
 }

@@ -9,6 +9,7 @@ import { reportOf } from '../streams/admission.ts'
 import { type DescribedStreamsGroup, describeStreamsGroup } from '../streams/describe.ts'
 import { EMPTY_RESPONSE, type HeartbeatResult, heartbeatStreamsGroup, leaveStreamsGroup } from '../streams/heartbeat.ts'
 import { ROLES } from '../streams/member.ts'
+import { removeMembers } from '../streams/sessions.ts'
 import { problemOfTopology } from '../streams/subtopology.ts'
 import type { RequestDeps } from './deps.ts'
 
@@ -37,6 +38,20 @@ export class StreamsRequests {
       ))
     if (!isRefusal(result)) return result
     return { response: this.failure(result.errorCode, result.errorMessage), missingTopics: [] }
+  }
+
+  /** Removes all members of a streams group, for which the protocol has no request. Returns whether it had any. */
+  removeAll(groupId: string, reason: string): Promise<boolean> {
+    const { runtime, partitionFor } = this.#deps
+    return runtime.write<boolean>(
+      partitionFor(groupId),
+      (shard) => {
+        const group = shard.streams(groupId)
+        if (!group || group.isUnused) return { records: [], response: false }
+        return { ...removeMembers(shard, group, [...group.members.keys()], reason), response: true }
+      },
+      () => false,
+    )
   }
 
   describe(groupId: string): DescribedStreamsGroup {

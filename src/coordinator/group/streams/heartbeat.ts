@@ -32,7 +32,7 @@ import {
   sortedPairs,
 } from './member.ts'
 import { reconcile } from './reconcile.ts'
-import { awaitRevocation, deadlines, removeMember, renewSession } from './sessions.ts'
+import { awaitRevocation, deadlines, removeMembers, renewSession } from './sessions.ts'
 import type { StreamsGroup } from './streams-group.ts'
 import type { InternalTopic } from './subtopology.ts'
 import { assignmentConfigs, delayFirstAssignment, maybeAssign, requiredTags } from './target.ts'
@@ -124,7 +124,7 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   if (isRefusal(member)) return { records: [], response: member }
   const response = { response: { ...EMPTY_RESPONSE, memberId, memberEpoch }, missingTopics: [] }
   if (memberEpoch === EPOCH.LEAVE)
-    return { ...removeMember(shard, group, member, `left: member ${memberId}`), response }
+    return { ...removeMembers(shard, group, [memberId], `left: member ${memberId}`), response }
   const change = new StreamsChange(shard.env, group)
   // The successor starts at epoch 0, and may commit for these tasks with any epoch that it has had since.
   const assigned = byRole((role) => withEpoch(withoutEpochs(member.current.assigned[role]), 0))

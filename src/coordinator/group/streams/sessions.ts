@@ -9,7 +9,7 @@ import type { StreamsGroup } from './streams-group.ts'
 export const deadlines = new Deadlines<StreamsParts, StreamsGroup>({
   type: 'streams',
   groupOf: (shard, groupId) => shard.streams(groupId),
-  remove: removeMember,
+  remove: (shard, group, { memberId }, reason) => removeMembers(shard, group, [memberId], reason),
 })
 
 export function renewSession(shard: GroupShard, groupId: string, member: Member): void {
@@ -30,11 +30,16 @@ export function resumeStreamsGroup(shard: GroupShard, { groupId, members }: Stre
   }
 }
 
-/** Removes a member, whose tasks are free at once. */
-export function removeMember(shard: GroupShard, group: StreamsGroup, member: Member, reason: string): Decision {
+/** Removes members, whose tasks are free at once. */
+export function removeMembers(
+  shard: GroupShard,
+  group: StreamsGroup,
+  memberIds: readonly string[],
+  reason: string,
+): Decision {
   const change = new StreamsChange(shard.env, group)
-  change.removeMember(member.memberId)
+  for (const memberId of memberIds) change.removeMember(memberId)
   change.rebalance(reason)
-  if (group.members.size === 1) change.endAssignment(0)
+  if (group.members.size === memberIds.length) change.endAssignment(0)
   return deadlines.decisionOf(shard, change)
 }
