@@ -184,3 +184,11 @@ def test_a_broker_with_seed_and_token_stops_beside_a_forked_process(tmp_path, mo
     with pytest.raises(ProcessLookupError):
         os.kill(broker.pid, 0)
     assert list(tmp_path.iterdir()) == [seed]
+
+
+def test_the_schema_registry_has_the_files_also_after_a_reset(tmp_path):
+    schema = tmp_path / "order.avsc"
+    schema.write_text('"int"')
+    with odradek.start_broker(schemas={"orders-value": schema}) as broker:
+        broker.reset()
+        assert json.loads(fetch(f"{broker.schema_registry_url}/subjects")) == ["orders-value"]

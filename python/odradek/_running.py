@@ -18,6 +18,7 @@ class Broker(Controls):
         super().__init__(process.ready["controls"], token)
         self._process = process
         self.bootstrap_servers: str = process.ready["bootstrap"]
+        self.schema_registry_url: str | None = process.ready["schemaRegistry"]
         self.cluster_id: str = process.ready["clusterId"]
         self.pid: int = process.ready["pid"]
 
@@ -42,10 +43,11 @@ class Broker(Controls):
 class Node:
     """A node of a cluster."""
 
-    def __init__(self, http: Http, node_id: int, bootstrap_servers: str) -> None:
+    def __init__(self, http: Http, node_id: int, bootstrap_servers: str, schema_registry_url: str | None = None) -> None:
         self._http = http
         self.id = node_id
         self.bootstrap_servers = bootstrap_servers
+        self.schema_registry_url = schema_registry_url
 
     @property
     def is_running(self) -> bool:
@@ -77,7 +79,9 @@ class Cluster(Broker):
 
     def __init__(self, process: OwnedProcess, token: str | None) -> None:
         super().__init__(process, token)
-        self.nodes = [Node(self._http, node["id"], node["bootstrap"]) for node in process.ready["nodes"]]
+        self.nodes = [
+            Node(self._http, node["id"], node["bootstrap"], node["schemaRegistry"]) for node in process.ready["nodes"]
+        ]
 
     def node(self, node_id: int) -> Node:
         if not 1 <= node_id <= len(self.nodes):
@@ -88,7 +92,7 @@ class Cluster(Broker):
 def start_broker(**options: Any) -> Broker:
     """Returns a broker when it serves clients. Raises StartError with the message of the broker.
 
-    The options are topics, seeds, config, port, data_dir, as_version, log_level and flags.
+    The options are topics, seeds, schema_registry, schemas, config, port, data_dir, as_version, log_level and flags.
     """
     return Broker(*_start(1, **options))
 
@@ -106,6 +110,8 @@ def _start(
     *,
     topics: str | Iterable[str] | Mapping[str, int] = (),
     seeds: Mapping[str, str | PathLike[str]] | None = None,
+    schema_registry: bool = False,
+    schemas: Mapping[str, str | PathLike[str]] | None = None,
     config: Mapping[str, object] | None = None,
     port: int = 0,
     data_dir: str | PathLike[str] | None = None,
@@ -119,15 +125,18 @@ def _start(
     elif isinstance(topics, Mapping):
         topics = [f"{name}:{partitions}" for name, partitions in topics.items()]
     settings = {key: _config_text(value) for key, value in (config or {}).items()}
+    needs_registry_port = (schema_registry or schemas) and "odradek.schema.registry.listener" not in settings
     pairs = [
         ("brokers", brokers),
         ("port", port),
         ("controls", 0),
+        ("schema-registry", 0 if needs_registry_port else None),
         ("data-dir", data_dir and fspath(data_dir)),
         ("as-version", as_version),
         ("log-level", log_level),
         *(("topic", topic) for topic in topics),
         *(("seed", f"{topic}={fspath(file)}") for topic, file in (seeds or {}).items()),
+        *(("schema", f"{subject}={fspath(file)}") for subject, file in (schemas or {}).items()),
         *(("set", f"{key}={value}") for key, value in settings.items()),
     ]
     process = OwnedProcess([*(f"--{name}={value}" for name, value in pairs if value is not None), *flags])

@@ -4,6 +4,7 @@ import { LOG_LEVELS } from '../base/logger.ts'
 import { brokerConfig, readPropertiesFile } from '../node/config/config.ts'
 import { parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
 import type { ProcessOptions } from '../process/process.ts'
+import { DEFAULT_REGISTRY_PORT } from '../registry/config.ts'
 import { CommandError } from './command-error.ts'
 import { keyValue } from './options.ts'
 
@@ -20,6 +21,8 @@ interface StartArguments {
   set: string[] | undefined
   topic: string[] | undefined
   seed: string[] | undefined
+  schemaRegistry: string | undefined
+  schema: string[] | undefined
   nodeId: number | undefined
   metrics: string | undefined
   controls: string | undefined
@@ -67,6 +70,16 @@ const START_OPTIONS = {
     nargs: 1,
     describe: 'topic=file with records as consume --json prints them, for a topic that never had any; may be repeated',
   },
+  'schema-registry': {
+    type: 'string',
+    describe: `also run a schema registry, at a port on 127.0.0.1 or at host:port [default port: ${DEFAULT_REGISTRY_PORT}]`,
+  },
+  schema: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'subject=file with a schema to register; starts the schema registry; may be repeated',
+  },
   brokers: {
     type: 'number',
     default: 1,
@@ -75,7 +88,7 @@ const START_OPTIONS = {
   processes: {
     type: 'number',
     requiresArg: true,
-    conflicts: ['seed', 'controls', 'port', 'host'],
+    conflicts: ['seed', 'schema', 'controls', 'port', 'host'],
     describe: 'number of nodes of a configured cluster to run on this machine, each as a process, to use more cores',
   },
   owned: {
@@ -136,11 +149,26 @@ async function start(args: StartArguments): Promise<void> {
     ...given(args.logLevel, 'logLevel'),
     ...given(args.logFormat, 'logFormat'),
   }
-  const options = await secured(plain, args)
+  const options = await secured(await withRegistry(plain, args), args)
   if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
   // Imported here, so that the other commands start without loading the broker.
   const { startClusterProcess, startProcess } = await import('../process/process.ts')
   await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
+}
+
+/** Applies --schema-registry and --schema. Reads all schema files, so that a missing file is found before the start. */
+async function withRegistry(options: ProcessOptions, args: StartArguments): Promise<ProcessOptions> {
+  const { schemaRegistry: address, schema: pairs = [] } = args
+  if (address === undefined && pairs.length === 0) return options
+  const { startSchema } = await import('../library/registry-options.ts')
+  const schemas = pairs.map((pair) => {
+    const [, subject, file] = /^([^=]+)=(.+)$/s.exec(pair) ?? []
+    if (subject !== undefined) return startSchema(subject, file!)
+    throw new CommandError(`--schema ${pair}: write it as subject=file, such as orders-value=order.avsc.`)
+  })
+  const key = 'odradek.schema.registry.listener'
+  const file = { [key]: String(DEFAULT_REGISTRY_PORT), ...options.file }
+  return { ...options, schemas, file, flags: { ...options.flags, ...(address && { [key]: address }) } }
 }
 
 /** Applies --tls and --sasl. */

@@ -21,6 +21,7 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
     ),
     dataLine(data),
     ...clientLines(data),
+    ...addressLine('schemaRegistry', [own]),
     ...addressLine('metrics', [own]),
     ...addressLine('controls', [own]),
     ...children.map(({ addresses, pid }) =>
@@ -36,6 +37,7 @@ export function clusterBanner(clusterId: string, nodes: readonly NodeAddresses[]
     ...addressLine('bootstrap', nodes),
     dataLine(data),
     ...clientLines(data),
+    ...addressLine('schemaRegistry', nodes),
     ...addressLine('metrics', nodes),
     ...addressLine('controls', nodes),
   ])
@@ -57,5 +59,8 @@ const clientLines = ({ clientDir }: DataDirs): string[] =>
 
 function addressLine(kind: Exclude<keyof NodeAddresses, 'id'>, nodes: readonly NodeAddresses[]): string[] {
   const addresses = nodes.flatMap((node) => node[kind] ?? [])
-  return addresses.length === 0 ? [] : [`${kind}: ${addresses.join(kind === 'bootstrap' ? ',' : ', ')}`]
+  const label = kind === 'schemaRegistry' ? 'schema registry' : kind
+  // Clients take these two lists as they are.
+  const separator = kind === 'bootstrap' || kind === 'schemaRegistry' ? ',' : ', '
+  return addresses.length === 0 ? [] : [`${label}: ${addresses.join(separator)}`]
 }

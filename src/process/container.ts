@@ -30,7 +30,31 @@ const volume = (): string | undefined => process.env.ODRADEK_CONTAINER_DATA || u
 /** Adds the defaults of the image, each only if no flag, variable or file decides the matter. Throws ConfigError. */
 export function withContainerDefaults<T extends StartOptions>(options: T, isCluster: boolean): T {
   const dataDir = volume()
-  if (dataDir === undefined) return options
+  return dataDir === undefined ? options : withRegistryDefaults(withBrokerDefaults(options, dataDir, isCluster))
+}
+
+/**
+ * A published port does not lead to loopback, so a port alone binds all interfaces. The registry needs no login while
+ * every client may write to `_schemas` anyway.
+ */
+function withRegistryDefaults<T extends StartOptions>(options: T): T {
+  const key = 'odradek.schema.registry.listener'
+  const { values } = resolveConfig(options)
+  if (!/^\d+$/.test(values[key] ?? '')) return options
+  const isOpen =
+    values['authorizer.class.name'] === '' &&
+    isWildcard(options.host ?? '') &&
+    nodeListeners(values).clients.some(
+      ({ host, securityProtocol }) => isWildcard(host) && securityProtocol === 'PLAINTEXT',
+    )
+  return {
+    ...options,
+    flags: { ...options.flags, [key]: `0.0.0.0:${values[key]}` },
+    file: { 'odradek.schema.registry.unprotected': String(isOpen), ...options.file },
+  }
+}
+
+function withBrokerDefaults<T extends StartOptions>(options: T, dataDir: string, isCluster: boolean): T {
   const { given } = resolveConfig(options)
   const file = { ...options.file }
   if (!given.has('log.dirs') && !given.has('log.dir')) file['log.dirs'] = dataDir

@@ -102,6 +102,7 @@ export async function startClusterProcess(given: ProcessOptions & { brokers: num
     dataDir,
     logLevel,
     clusterId,
+    schemas: options.schemas,
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),
   }

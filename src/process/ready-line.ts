@@ -10,6 +10,7 @@ export interface NodeAddresses {
   readonly bootstrap: string | null
   readonly controls: string | null
   readonly metrics: string | null
+  readonly schemaRegistry: string | null
 }
 
 export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
@@ -20,6 +21,7 @@ export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
     bootstrap: listeners[0] ? formatHostPort(listeners[0].advertised) : null,
     controls: config['odradek.controls.enable'] && adminAddress ? httpUrl(adminAddress) : null,
     metrics: metricsAddress ? `${httpUrl(metricsAddress)}/metrics` : null,
+    schemaRegistry: node.registry?.url.replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, '//localhost:') ?? null,
   }
 }
 
@@ -29,6 +31,7 @@ export function readyLine(clusterId: string, nodes: readonly NodeAddresses[], cl
     bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,
     controls: nodes[0]!.controls,
     metrics: nodes[0]!.metrics,
+    schemaRegistry: nodes[0]!.schemaRegistry,
     clusterId,
     nodes,
     clientDir,
