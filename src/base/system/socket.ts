@@ -1,7 +1,7 @@
 import net from 'node:net'
 import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '../network.ts'
 import { SocketWriter } from './socket-writer.ts'
-import { noteReceived, stepBytes } from './steps.ts'
+import { noteReceived, stepBytes, stepBytesAlways } from './steps.ts'
 
 /** Number of sockets that have begun to read. */
 let readers = 0
@@ -44,7 +44,8 @@ export class SystemSocket implements Socket {
    */
   constructor(socket: net.Socket, readTarget?: ReadTarget, fd?: number) {
     this.#socket = socket
-    this.#writer = new SocketWriter(socket, stepBytes, fd)
+    // Node encrypts a whole write before it sends any of it. In steps, the peer decrypts meanwhile.
+    this.#writer = new SocketWriter(socket, 'encrypted' in socket ? stepBytesAlways : stepBytes, fd)
     this.#readTarget = readTarget
     const { remote, local } = addressesOf(socket)
     this.remote = remote

@@ -30,13 +30,15 @@ export function noteReceived(connection: number, isBulk: boolean): void {
 }
 
 /**
- * Returns the limit for the next step; Infinity if no other connection could be delayed. It grows with the time since
- * the last step, so that consumers and followers keep up with producers that make the turns of the event loop long.
+ * Returns the limit for the next step. It grows with the time since the last step, so that consumers and followers keep
+ * up with producers that make the turns of the event loop long.
  */
-export function stepBytes(waitedMs: number): number {
-  if (!isShared()) return Number.POSITIVE_INFINITY
-  return Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))
-}
+export const stepBytesAlways = (waitedMs: number): number =>
+  Math.max(MIN_STEP_BYTES, Math.floor(waitedMs * BYTES_PER_MS))
+
+/** As `stepBytesAlways`, but Infinity if no other connection could be delayed. */
+export const stepBytes = (waitedMs: number): number =>
+  isShared() ? stepBytesAlways(waitedMs) : Number.POSITIVE_INFINITY
 
 /**
  * Calls `next` after a read from a file; after a rest if that was long and other clients are active. Without it one
