@@ -80,7 +80,7 @@ export class BatchWriter {
   }
 }
 
-/** Returns the fields of a header that say who has written the batch. */
+/** Returns the fields of a header that identify the producer of the batch. */
 export function producerFields({ producerId, producerEpoch, baseSequence, isTransactional, isControl }: BatchView) {
   return { producerId, producerEpoch, baseSequence, isTransactional, isControl }
 }

@@ -44,7 +44,7 @@ export class RetiredLogs {
   readonly #renaming = new Set<Promise<void>>()
   /** Directories renamed for deletion but not yet removed, with the log if it may still be read. */
   readonly #deleting = new Map<string, Log | undefined>()
-  /** Those of them whose delay is over. */
+  /** The directories of `#deleting` that have waited long enough. */
   readonly #removable: string[] = []
 
   constructor(options: RetiredLogsOptions) {

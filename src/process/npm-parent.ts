@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { isAlive } from '../base/system/lock-holder.ts'
 
 const CHECK_INTERVAL_MS = 1000
 /** Matches scripts that run the broker in the background or in its own session, so that it outlives npm. */
@@ -45,14 +46,5 @@ function lookUp(pid: number): { command: string; ppid: number } {
     return { command, ppid: Number(ppid) }
   } catch {
     return { command: '', ppid: 0 }
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }

@@ -82,7 +82,7 @@ export function fcntlHolder(file: string): number | undefined {
   return pid > 0 ? pid : undefined
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
     return true

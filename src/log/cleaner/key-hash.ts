@@ -3,8 +3,8 @@ const ROUNDS = 12
 const NO_SUBKEY = new Int32Array(4)
 
 /**
- * Chaskey-12 (ISO/IEC 29192-6), a MAC of 128 bits that needs only 32-bit arithmetic. Without the secret nobody can
- * compute two keys with the same hash. An MD5 of node:crypto takes ten times as long for a short key.
+ * Chaskey-12 (ISO/IEC 29192-6), a MAC of 128 bits that needs only 32-bit arithmetic. Two keys with the same hash
+ * cannot be found without the secret. An MD5 of node:crypto takes ten times as long for a short key.
  */
 export class KeyHash {
   /** The result of the last `compute`. */
