@@ -137,6 +137,10 @@ class Controls:
         names = topics if isinstance(topics, str) else ",".join(topics)
         return self._http.get("groups", group_id, "lag", topics=names or None, timeout_ms=_ms(timeout))
 
+    def findings(self) -> list[Fields]:
+        """Returns what goes wrong, with the evidence and what to change. A healthy application has no findings."""
+        return self._http.get("findings")
+
     def move_leader(self, topic: str, partition: int, node_id: int) -> None:
         self._http.post("topics", topic, "leader", partition=partition, node_id=node_id)
 

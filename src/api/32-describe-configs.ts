@@ -6,18 +6,21 @@
  * - Returns keys with the source of their values for topics, groups, client metrics subscriptions, this broker (by its
  *   id, or '' for the defaults of all brokers) and its loggers. Null or an empty list of keys means all keys. Returns
  *   INVALID_REQUEST for another broker.
+ * - Unlike Apache Kafka, returns what this broker has observed for the keys of protocol/observations.ts.
  *
  * Version notes
  * - v0 has only a flag for default values; v1 adds source and synonyms (KIP-226); v3 type and documentation (KIP-569).
  *   Apache Kafka 4 serves v1 and later.
  */
+
 import { DescribeConfigsRequest, DescribeConfigsResponse } from '../../protocol/api/32-describe-configs.ts'
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'
 import { CONFIG_SOURCE, type ConfigEntry } from '../metadata/effective-config.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import { refusalOfConfigs } from './authorize.ts'
 import { BROKER_LOGGER, describeLoggers } from './broker-loggers.ts'
-import { handlerFor } from './handler.ts'
+import { handlerFor, type RequestContext } from './handler.ts'
+import { describeObservations } from './observer/describe.ts'
 import type { Services } from './services.ts'
 import { isLegalTopicName } from './topics.ts'
 
@@ -33,7 +36,8 @@ export const describeConfigs = (services: Services) =>
       throttleTimeMs: 0,
       results: request.resources.map((resource) => {
         const refusal = refusalOfConfigs(services, context, 'DESCRIBE_CONFIGS')(resource)
-        const { errorCode, entries, message } = refusal === ErrorCode.NONE ? find(services, resource) : refused(refusal)
+        const { errorCode, entries, message } =
+          refusal === ErrorCode.NONE ? find(services, resource, context) : refused(refusal)
         const { resourceType, resourceName, configurationKeys } = resource
         const wanted = configurationKeys?.length ? new Set(configurationKeys) : undefined
         const chosen = entries.filter(({ name }) => wanted?.has(name) ?? true)
@@ -69,7 +73,9 @@ const refused = (errorCode: ErrorCode, message = errorMessage(errorCode)): Found
 const anotherBroker = (nodeId: number, name: string): Found =>
   refused(ErrorCode.INVALID_REQUEST, `This is broker ${nodeId}; send the request to broker "${name}".`)
 
-function find({ configs, image, logger, nodeId }: Services, { resourceType, resourceName }: Resource): Found {
+function find(services: Services, resource: Resource, context: RequestContext): Found {
+  const { configs, image, logger, nodeId } = services
+  const { resourceType, resourceName, configurationKeys } = resource
   const found = (entries: ConfigEntry[]): Found => ({ errorCode: ErrorCode.NONE, message: '', entries })
   switch (resourceType) {
     case RESOURCE.TOPIC:
@@ -82,7 +88,8 @@ function find({ configs, image, logger, nodeId }: Services, { resourceType, reso
       return found(configs.describeTopic(image(), resourceName))
     case RESOURCE.BROKER:
       if (resourceName === '') return found(configs.describeBrokerDefaults(image()))
-      if (resourceName === String(nodeId)) return found(configs.describeBroker(image()))
+      if (resourceName === String(nodeId))
+        return found(describeObservations(services, configurationKeys, context) ?? configs.describeBroker(image()))
       return anotherBroker(nodeId, resourceName)
     case BROKER_LOGGER:
       if (resourceName === String(nodeId)) return found(describeLoggers(logger.levels))

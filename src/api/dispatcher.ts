@@ -4,18 +4,12 @@ import { DecodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { KafkaRelease } from '../../protocol/kafka-releases.ts'
 import { AssertionFailure } from '../base/assert.ts'
 import type { Logger } from '../base/logger.ts'
-import {
-  type ClientConnection,
-  type IncomingRequest,
-  isFromNode,
-  type Reply,
-  type RequestHeader,
-} from '../base/request.ts'
+import { type ClientConnection, type IncomingRequest, isFromNode, type Reply } from '../base/request.ts'
 import type { ServedApi } from './18-api-versions.ts'
 import { recorded } from './activity/recorded.ts'
 import { demand } from './authorize.ts'
 import { withFaults } from './faults/with-faults.ts'
-import { encodeResponse, ForwardingToController, handleForwarded } from './forwarding.ts'
+import { encodeResponse, ForwardingToController, handleForwarded, smallResponse } from './forwarding.ts'
 import {
   type Answer,
   CloseConnection,
@@ -27,6 +21,7 @@ import {
 import { createHandlers } from './handlers.ts'
 import { inParts } from './in-parts.ts'
 import { withElementBudget } from './large-requests.ts'
+import type { Observer } from './observer/observer.ts'
 import { ReleaseLimits } from './release-limits.ts'
 import { mayExceedPiece, RequestDecoder } from './request-decoder.ts'
 import type { Respond } from './respond.ts'
@@ -94,27 +89,60 @@ export class Dispatcher {
     if (handler === undefined || versions === undefined || apiVersion < versions[0] || apiVersion > versions[1])
       return apiKey === ApiVersionsResponse.key
         ? this.#unsupportedApiVersions(correlationId, versions!)
-        : notServed(header, versions)
+        : this.#notServed(incoming, versions)
     const context = contextOf(this.#services, handler, incoming, this.kind)
     if (this.#forwarding?.isDirect(handler) && !this.#needsDecoding(incoming, context))
-      return (await this.#forwarding.forward(handler, incoming, context)) ?? notServed(header, versions)
+      return this.#forward(handler, incoming, context, versions)
     let request: unknown
     try {
       request = this.#decoder.decode(handler, body, context)
       if (request instanceof Promise) request = await request
     } catch (error) {
       if (error instanceof DecodeError)
-        return { kind: 'close', reason: `${handler.request.name} v${apiVersion}: ${error.message}` }
+        return this.#close(incoming, `${handler.request.name} v${apiVersion}: ${error.message}`)
       throw error
     }
     const response = await this.#respond({ handler, request, incoming, context })
-    if (response instanceof CloseConnection) return { kind: 'close', reason: response.message }
+    if (response instanceof CloseConnection) return this.#close(incoming, response.message)
+    this.#observer?.answered(incoming, request, response)
     if (response === null) return { kind: 'none' }
     if (apiKey === ApiVersionsResponse.key && isUnsupported(response))
       return this.#unsupportedApiVersions(correlationId, versions)
     const chunks = encodeResponse(handler, apiVersion, correlationId, response)
     context.usage?.encoded(chunks)
     return { kind: 'reply', chunks }
+  }
+
+  get #observer(): Observer | undefined {
+    return this.kind === 'broker' ? this.#services.observer : undefined
+  }
+
+  /** Passes a request to the controller without decoding it. */
+  async #forward(
+    handler: Handler,
+    incoming: IncomingRequest,
+    context: RequestContext,
+    versions: Handler['versions'],
+  ): Promise<Reply> {
+    const reply = await this.#forwarding!.forward(handler, incoming, context)
+    if (reply?.kind !== 'reply') return reply ?? this.#notServed(incoming, versions)
+    this.#observer?.answered(incoming, undefined, smallResponse(handler, context.apiVersion, reply.chunks))
+    return reply
+  }
+
+  /** Closes the connection without a response, as Apache Kafka does. */
+  #notServed(incoming: IncomingRequest, versions: Handler['versions'] | undefined): Reply {
+    const { apiKey, apiVersion, clientId } = incoming.header
+    const requested = `${apiByKey(apiKey)?.name ?? `API ${apiKey}`} v${apiVersion}`
+    const supported = versions ? `; supported versions: ${versions.join(' to ')}` : ', which is not supported'
+    this.#observer?.closed(incoming, 'UNSUPPORTED_VERSION')
+    return { kind: 'close', reason: `client ${clientId ?? ''} requested ${requested}${supported}` }
+  }
+
+  #close(incoming: IncomingRequest, reason: string): Reply {
+    // The reason may name a topic, which not every reader of the observations may know of.
+    this.#observer?.closed(incoming, "see the broker's log")
+    return { kind: 'close', reason }
   }
 
   /** Returns the limits for a client; undefined if there are none, and for other nodes. */
@@ -128,13 +156,17 @@ export class Dispatcher {
   }
 
   /**
-   * Handles a request of this process itself, in the newest version and without encoding it. Rejects with the error of
+   * Handles a request of this process itself, by default in the newest version and without encoding it. Rejects with the error of
    * the handler.
    */
-  async call(apiKey: number, request: unknown): Promise<unknown> {
+  async call(apiKey: number, request: unknown, version?: number): Promise<unknown> {
     const handler = this.#handlers.get(apiKey)
     if (handler === undefined) throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
-    return this.#run(handler, request, { apiVersion: handler.versions[1], clientId: '', connection: IN_PROCESS })
+    return this.#run(handler, request, {
+      apiVersion: version ?? handler.versions[1],
+      clientId: '',
+      connection: IN_PROCESS,
+    })
   }
 
   /** Handles a client's request that a broker has forwarded in an Envelope (KIP-590). */
@@ -177,10 +209,3 @@ const withErrorResponses =
 
 const isUnsupported = (response: unknown): boolean =>
   (response as typeof ApiVersionsResponse.Input).errorCode === ErrorCode.UNSUPPORTED_VERSION
-
-/** Closes the connection without a response, as Apache Kafka does. */
-function notServed({ apiKey, apiVersion, clientId }: RequestHeader, versions: Handler['versions'] | undefined): Reply {
-  const requested = `${apiByKey(apiKey)?.name ?? `API ${apiKey}`} v${apiVersion}`
-  const supported = versions ? `; supported versions: ${versions.join(' to ')}` : ', which is not supported'
-  return { kind: 'close', reason: `client ${clientId ?? ''} requested ${requested}${supported}` }
-}

@@ -121,6 +121,20 @@ export function encodeResponse(handler: Handler, apiVersion: number, correlation
   return writer.finish()
 }
 
+/** Larger responses of the controller are not decoded only to look for an error. */
+const MAX_OBSERVED_BYTES = 64 * 1024
+
+/** Returns a response that is passed on to a client; null if it is large or invalid. */
+export function smallResponse(handler: Handler, apiVersion: number, chunks: readonly Uint8Array[]): unknown {
+  if (chunks.reduce((sum, { length }) => sum + length, 0) > MAX_OBSERVED_BYTES) return null
+  try {
+    return decodeResponse(handler, apiVersion, Buffer.concat(chunks))
+  } catch (error) {
+    if (error instanceof DecodeError) return null
+    throw error
+  }
+}
+
 function decodeResponse({ key, response }: Handler, apiVersion: number, frame: Buffer): unknown {
   const reader = new Reader(frame)
   ResponseHeader.decode(reader, responseHeaderVersion(key, apiVersion)!)

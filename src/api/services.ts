@@ -23,6 +23,7 @@ import type { Authorizer } from '../security/authorizer.ts'
 import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
 import type { InjectedFaults } from './faults/faults.ts'
+import type { Observer } from './observer/observer.ts'
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts'
 
 export interface LogDirUsage {
@@ -63,6 +64,8 @@ export interface Services {
   readonly faults?: InjectedFaults | undefined
   /** Records the requests of clients; undefined outside of tests. */
   readonly requests?: RequestLog | undefined
+  /** Keeps what the broker has seen of its clients; undefined on a node that is no broker. */
+  readonly observer?: Observer | undefined
   readonly timers: System['timers']
   /** Undefined if every client may do everything. */
   readonly authorizer?: Authorizer | undefined

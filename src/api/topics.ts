@@ -50,7 +50,8 @@ export function brokerEndpoint(
 ): { host: string; port: number; rack: string | null } | undefined {
   const broker = image.cluster.brokers.get(nodeId)
   if (!broker || broker.fenced) return undefined
-  const endpoint = broker.endpoints.find(({ name }) => name === client.listener)
+  // A request of this process has no listener.
+  const endpoint = broker.endpoints.find(({ name }) => name === client.listener || client.listener === '')
   return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack: broker.rack }
 }
 

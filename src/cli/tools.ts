@@ -4,6 +4,7 @@ import { clusterCommand } from './cluster.ts'
 import { configsCommand } from './configs.ts'
 import { consumeCommand } from './consume.ts'
 import { controlCommand } from './control.ts'
+import { doctorCommand } from './doctor.ts'
 import { dumpLogCommand } from './dump-log.ts'
 import { electCommand } from './elect.ts'
 import { featuresCommand } from './features.ts'
@@ -38,5 +39,6 @@ export function addTools(program: Argv): void {
     .command(storageCommand)
     .command(dumpLogCommand)
     .command(controlCommand)
+    .command(doctorCommand)
     .command(healthcheckCommand)
 }

@@ -15,11 +15,12 @@ const KEEP_ALIVE_MS = 3_600_000
 export async function withClient<T>(
   { servers, security, timeoutMs }: Bootstrap,
   use: (client: Client) => Promise<T>,
+  clientId = CLIENT_ID,
 ): Promise<T> {
   const addresses = servers.split(',').map((server) => parseServer(server.trim()))
   const closedHint = security.login === undefined ? SASL_HINT : undefined
   const client = await Client.connect(createSystem(), addresses, {
-    clientId: CLIENT_ID,
+    clientId,
     software: SOFTWARE,
     security,
     timeoutMs,

@@ -62,12 +62,18 @@ export interface TopicMetadata {
   partitions: { partitionIndex: number; leaderId: number; replicaNodes: number[]; isrNodes: number[] }[]
 }
 
+/** Carries requests to one broker: a Peer, or calls within this process. */
+export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
+
+type Open = (nodeId: number, address: HostPort) => Promise<Transport>
+type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint'>
+
 /** A connection to one broker. */
 export class Connection {
-  readonly #peer: Peer
+  readonly #peer: Transport
   readonly #timeoutMs: number
 
-  constructor(peer: Peer, timeoutMs: number) {
+  constructor(peer: Transport, timeoutMs: number) {
     this.#peer = peer
     this.#timeoutMs = timeoutMs
   }
@@ -107,23 +113,31 @@ export class Client {
   /** Time limit for a request, also sent to the broker as its `timeoutMs` field. */
   readonly timeoutMs: number
   readonly #bootstrap: Connection
-  readonly #options: ClientOptions
+  readonly #options: Limits
+  readonly #open: Open
   readonly #connections = new Map<number, Promise<Connection>>()
   #brokers = new Map<number, HostPort>()
 
-  private constructor(system: System, bootstrap: Connection, options: ClientOptions) {
+  private constructor(system: System, bootstrap: Transport, open: Open, options: Limits) {
     this.system = system
     this.timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS
     this.#options = options
-    this.#bootstrap = bootstrap
+    this.#open = open
+    this.#bootstrap = new Connection(bootstrap, this.timeoutMs)
+  }
+
+  /** Returns a client that reaches the brokers through `open` instead of the network. */
+  static over(system: System, bootstrap: Transport, open: Open, options: Limits): Client {
+    return new Client(system, bootstrap, open, options)
   }
 
   /** Connects to the first of the servers that answers. Throws ClientError. */
   static async connect(system: System, servers: readonly HostPort[], options: ClientOptions): Promise<Client> {
+    const open: Open = (_, address) => connect(system, address, options)
     const failures: string[] = []
     for (const server of servers) {
       try {
-        return new Client(system, await connect(system, server, options), options)
+        return new Client(system, await connect(system, server, options), open, options)
       } catch (error) {
         failures.push((error as Error).message)
       }
@@ -131,6 +145,16 @@ export class Client {
     throw new ClientError(
       failures.length === 1 ? failures[0]! : `Cannot connect to any bootstrap server: ${failures.join('; ')}`,
     )
+  }
+
+  /** The addresses of the live brokers in the last metadata response, by node id. */
+  get brokers(): ReadonlyMap<number, HostPort> {
+    return this.#brokers
+  }
+
+  /** Calls `hook` when the connection to the bootstrap server has closed. The client is of no use after that. */
+  onClose(hook: () => void): void {
+    this.#bootstrap.onClose(hook)
   }
 
   /** Returns the metadata of the named topics, or of all. Throws ClientError if one does not exist. */
@@ -173,7 +197,7 @@ export class Client {
     if (!address) throw new ClientError(`Broker ${nodeId} is not available.`)
     const known = this.#connections.get(nodeId)
     if (known !== undefined) return known
-    const connection = connect(this.system, address, this.#options)
+    const connection = this.#open(nodeId, address).then((transport) => new Connection(transport, this.timeoutMs))
     this.#connections.set(nodeId, connection)
     const forget = () => {
       this.#connections.delete(nodeId)
@@ -259,17 +283,16 @@ export const errorText = (about: string, errorCode: number, message?: string | n
   // Some responses have an empty error message.
   `${about}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`
 
-async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Connection> {
+async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Peer> {
   const { clientId, software, security, timeoutMs } = options
   const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS
   const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs }
   try {
-    const peer = await new Connector(system, security).connect(address, {
+    return await new Connector(system, security).connect(address, {
       clientId,
       software,
       ...limits,
     })
-    return new Connection(peer, timeoutMs ?? REQUEST_TIMEOUT_MS)
   } catch (error) {
     if (!(error instanceof PeerError) || error.code !== 'ETIMEDOUT') throw error
     const where = formatHostPort(address)

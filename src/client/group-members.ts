@@ -1,4 +1,6 @@
+import { DecodeError } from '../../protocol/errors.ts'
 import { ConsumerProtocolAssignment } from '../../protocol/group/consumer-protocol-assignment.ts'
+import { ConsumerProtocolSubscription } from '../../protocol/group/consumer-protocol-subscription.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 
 /** Returns the partitions assigned to a member; none if the assignment does not follow the consumer protocol. */
@@ -13,5 +15,16 @@ export function partitionsOf({
     return assignedPartitions.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
   } catch {
     return []
+  }
+}
+
+/** Returns no topics during a rebalance, and for members that are no consumers. */
+export function subscriptionOf(metadata: Buffer): readonly string[] {
+  if (metadata.length < 2) return []
+  try {
+    return ConsumerProtocolSubscription.decode(new Reader(metadata, 2), 0).topics
+  } catch (error) {
+    if (error instanceof DecodeError) return []
+    throw error
   }
 }

@@ -49,6 +49,7 @@ export class ActivityLog {
 
   clear(): void {
     this.requestLog.clear()
+    for (const { observer } of this.#brokers()) observer.clear()
     this.#events = []
     this.#earlier = new Set([...this.#producers().map(producerKey), ...this.#transactions().map(transactionKey)])
   }

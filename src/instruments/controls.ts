@@ -1,6 +1,7 @@
 import type { RequestFilter, SeenRequest } from '../api/activity/seen-request.ts'
 import type { Faults } from '../api/faults/fault.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
+import type { Finding } from '../findings/finding.ts'
 
 // The types that tests use. They become the declarations of the package, and so import no other parts of the broker.
 
@@ -154,6 +155,8 @@ export interface TestControls {
   readonly faults: Faults
   readonly clock: TestClock
   readonly activity: Activity
+  /** Returns what goes wrong, with the evidence and what to change. A healthy application has no findings. */
+  findings(): Promise<Finding[]>
   /**
    * Writes records with acks=all, and resolves with their partitions and offsets. Faults do not apply. Writes nothing if
    * a record is wrong.

@@ -298,6 +298,14 @@ export const ROUTES: readonly Route[] = [
     run: ({ activity }, { query }) => activity.requests(query),
   },
   {
+    command: 'findings',
+    method: 'GET',
+    path: '/findings',
+    doc: 'Returns what goes wrong, with the evidence and what to change.',
+    returns: listOf(ref('Finding')),
+    run: (controls) => controls.findings(),
+  },
+  {
     command: 'clients',
     method: 'GET',
     path: '/clients',

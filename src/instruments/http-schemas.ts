@@ -1,4 +1,5 @@
 /** JSON Schemas of what the routes of the controls take and return, for their description in OpenAPI. */
+import { FINDING_KINDS } from '../findings/finding.ts'
 
 export type Schema = Readonly<Record<string, unknown>>
 
@@ -60,6 +61,16 @@ export const SCHEMAS = {
     error: NULLABLE_TEXT,
   }),
   Client: object({ clientId: TEXT, address: TEXT, software: NULLABLE_TEXT }),
+  Finding: object(
+    {
+      kind: { enum: FINDING_KINDS },
+      severity: { enum: ['error', 'warning'] },
+      summary: TEXT,
+      evidence: listOf(TEXT),
+      advice: TEXT,
+    },
+    { topic: TEXT, partition: INTEGER, groupId: TEXT, clientId: TEXT, transactionalId: TEXT },
+  ),
   GroupEvent: object({ at: TIME, groupId: TEXT, event: { enum: ['join', 'rebalance'] }, reason: TEXT }),
   Producer: object({
     topic: TEXT,

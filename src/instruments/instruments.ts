@@ -106,6 +106,7 @@ export class Instruments {
       faults: this.#faults,
       clock: testClock(view, { wallMs: () => this.#wallMs, advance: (...args) => this.#advance(...args) }),
       activity: this.#activity.activity,
+      findings: async () => (await import('./findings.ts')).findingsOf(view, this.#system),
       produce: async (name, records) => {
         const checked = recordsToWrite(records, 'produce')
         const topic = await topicToWrite(view, name)

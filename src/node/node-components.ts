@@ -173,6 +173,9 @@ function servicesOf({ system, setup, live, logger, logs, quorum, tls }: NodeReso
       return outcome
     },
     settled,
+    get observer() {
+      return parts.broker()?.observer
+    },
     get replicas() {
       return broker().replicas
     },

@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import type { ApiKey, ApiOf } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { Dispatcher } from '../../api/dispatcher.ts'
+import { Observer } from '../../api/observer/observer.ts'
 import type { Services } from '../../api/services.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/topics.ts'
 import type { Offset } from '../../base/brand.ts'
@@ -61,6 +62,7 @@ export class BrokerPart {
   readonly producerIds: ProducerIdManager
   readonly publisher: BrokerMetadataPublisher
   readonly server: NetServer
+  readonly observer: Observer
   readonly #resources: NodeResources
   readonly #client: ControllerClient
   readonly #api: Dispatcher
@@ -77,6 +79,7 @@ export class BrokerPart {
     const { values } = resources.live
     this.#api = new Dispatcher(services, 'broker', values['odradek.as.version'])
     this.#peers = this.#brokerClient('transactions')
+    this.observer = this.#createObserver()
     this.producerIds = new ProducerIdManager(() => client.allocateProducerIds(this.lifecycle.epoch))
     this.replicas = this.#replicaManager()
     const { replicas } = this
@@ -140,12 +143,21 @@ export class BrokerPart {
     server.serve()
   }
 
+  get nodeId(): number {
+    return this.#resources.live.values['node.id']
+  }
+
+  get servedApis(): Dispatcher['served'] {
+    return this.#api.served
+  }
+
   /** Handles a request of this process. Rejects with a ProtocolError if the request as a whole fails. */
   async call<Key extends ApiKey>(
     key: Key,
     request: ApiOf<Key>['request']['Input'],
+    version?: number,
   ): Promise<ApiOf<Key>['response']['T']> {
-    return (await this.#api.call(key, request)) as ApiOf<Key>['response']['T']
+    return (await this.#api.call(key, request, version)) as ApiOf<Key>['response']['T']
   }
 
   /** Creates the topics that do not exist yet. @throws ConfigError */
@@ -205,6 +217,7 @@ export class BrokerPart {
 
   #close(): void {
     this.publisher.close()
+    this.observer.close()
     this.groups.shutdown()
     this.transactions.shutdown()
     this.shares.shutdown()
@@ -299,13 +312,30 @@ export class BrokerPart {
     return { clock, timers: time ?? system.timers, wallMs: () => clock.wallMs() }
   }
 
+  #createObserver(): Observer {
+    const { live, quorum } = this.#resources
+    const { clock, timers } = this.#recordTime
+    return new Observer({
+      clock,
+      timers,
+      image: () => quorum.loader.image,
+      replicas: () => this.replicas,
+      connections: () => this.server.connections,
+      isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
+      isCleanerOn: () => live.values['log.cleaner.enable'],
+    })
+  }
+
   #groupCoordinator(): GroupCoordinator {
     const { system, setup, live, logger, quorum } = this.#resources
     const time = setup.hooks?.groupTime
     const { clock, timers } = time ? { clock: time, timers: time } : system
     const image = () => quorum.loader.image
     return new GroupCoordinator({
-      onEvent: setup.hooks?.onGroupEvent,
+      onEvent: (event) => {
+        this.observer.groupEvent(event)
+        setup.hooks?.onGroupEvent(event)
+      },
       config: live.values,
       log: coordinatorLog(this.replicas, GROUP_METADATA_TOPIC),
       topics: topicDirectory(image),

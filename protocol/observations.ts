@@ -1,0 +1,134 @@
+// What an Odradek broker has observed of its clients, and how a client asks for it. Apache Kafka has no API for this, so
+// the question is a DescribeConfigs request for the broker with one of the keys below, which Apache Kafka answers with
+// no entries. The values of the entries, joined, are JSON. Times are milliseconds since 1970 by the broker's clock.
+
+/** The clients with one client id on one host and listener. */
+export interface ObservedClient {
+  readonly clientId: string
+  readonly host: string
+  readonly listener: string
+  /** Principal of the last request, such as `User:alice`. */
+  readonly user: string
+  /** Name and version of the client library, if the client has sent them (KIP-511). */
+  readonly software: string | null
+  /** Open connections; 0 if the client is gone. */
+  readonly connections: number
+  readonly firstMs: number
+  readonly lastMs: number
+  readonly requests: number
+  readonly errors: number
+}
+
+export interface ObservedRequests {
+  readonly clientId: string
+  readonly host: string
+  readonly apis: readonly {
+    readonly api: string
+    /** Of the last request. */
+    readonly version: number
+    readonly count: number
+    readonly errors: number
+    readonly bytes: number
+    readonly lastMs: number
+  }[]
+  /** The last failed requests, oldest first, each with the first error of its response. */
+  readonly failures: readonly {
+    readonly atMs: number
+    readonly api: string
+    readonly version: number
+    readonly error: string
+  }[]
+}
+
+export interface ObservedGroupEvent {
+  readonly atMs: number
+  readonly event: 'join' | 'rebalance'
+  readonly reason: string
+}
+
+/** Time without progress after which a group or a compaction is part of the evidence. */
+export const STALL_MS = 10 * 60_000
+/** Age up to which rebalances and requests are part of the evidence. */
+export const RECENT_MS = 30 * 60_000
+
+export interface ClientEvidence {
+  readonly clientId: string
+  readonly host: string
+  /** Whether the client has sent a request other than those with which clients look for a broker. */
+  readonly hasArrived: boolean
+  /** Set if the client has asked where to go several times in a row, and has not arrived. */
+  readonly search?: { readonly listener: string; readonly addresses: readonly string[]; readonly sinceMs: number }
+  /** Topics that did not exist when the client asked for them, with the time of its first request. */
+  readonly unknownTopics?: readonly { readonly topic: string; readonly sinceMs: number }[]
+}
+
+export interface GroupEvidence {
+  readonly groupId: string
+  /** Since when the group has had members without a long break. */
+  readonly activeSinceMs: number
+  /** Time of the last join or rebalance. */
+  readonly changedMs: number
+  /** Rebalances because a member was too late, or left and came back on the same connection. */
+  readonly dropouts: readonly { readonly atMs: number; readonly reason: string }[]
+  /** Number of different minutes with a rebalance. */
+  readonly rebalanceMinutes: number
+  readonly lastReason: string | null
+  /** Committed offsets that have not changed for STALL_MS. */
+  readonly stalled: readonly { topic: string; partition: number; offset: number; sinceMs: number }[]
+  /** Clients that have asked for the group's offsets in a topic, and found a partition without one. */
+  readonly newReaders: readonly { readonly clientId: string; readonly topic: string }[]
+}
+
+/** What the leader of a partition knows. */
+export interface PartitionEvidence {
+  readonly topic: string
+  readonly partition: number
+  /** Last stable offset of STALL_MS ago. */
+  readonly earlierEnd?: number | undefined
+  /** The first consumer began at the end, and no consumer has fetched the records before `offset` since. */
+  readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
+  /** A client that has recently fetched with read_committed. */
+  readonly committedReader?: string | undefined
+  /** Set if a compaction has been due for STALL_MS. */
+  readonly compaction?:
+    | { readonly dueSinceMs: number; readonly dirtyBytes: number; readonly obstacle: CompactionObstacle | null }
+    | undefined
+}
+
+export type CompactionObstacle = 'disabled' | 'transaction'
+
+export interface Evidence {
+  readonly nowMs: number
+  readonly clients: readonly ClientEvidence[]
+  readonly groups: readonly GroupEvidence[]
+  readonly partitions: readonly PartitionEvidence[]
+}
+
+/** The answer to each question. `requests` takes a client id, and `events` a group id. */
+export interface Observations {
+  readonly clients: readonly ObservedClient[]
+  readonly requests: readonly ObservedRequests[]
+  readonly events: readonly ObservedGroupEvent[]
+  readonly evidence: Evidence
+}
+
+export const observationKey = (question: keyof Observations, about = ''): string =>
+  `odradek.observations.${question}:${about}`
+
+/** Returns undefined for any other key. */
+export function parseObservationKey(key: string): { question: keyof Observations; about: string } | undefined {
+  const [, question, about = ''] = /^odradek\.observations\.(clients|requests|events|evidence):(.*)$/s.exec(key) ?? []
+  return question === undefined ? undefined : { question: question as keyof Observations, about }
+}
+
+/** A string of the protocol has at most 32767 bytes. */
+const VALUE_LENGTH = 32_000
+
+/** Returns the values of the entries for an answer. They are ASCII, so that no character is cut in two. */
+export function observationValues(answer: unknown): string[] {
+  const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  const json = JSON.stringify(answer).replace(/[\u0080-\uffff]/g, escaped)
+  return Array.from({ length: Math.ceil(json.length / VALUE_LENGTH) }, (_, index) =>
+    json.slice(index * VALUE_LENGTH, (index + 1) * VALUE_LENGTH),
+  )
+}

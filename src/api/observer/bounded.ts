@@ -1,0 +1,26 @@
+/** Longest client id, group id or reason that is kept. The protocol allows 32767 bytes. */
+export const MAX_TEXT = 300
+
+/** Returns a copy of the start of a long text: a slice would keep all of it in memory. */
+export const shortened = (text: string): string =>
+  text.length <= MAX_TEXT ? text : Buffer.from(`${text.slice(0, MAX_TEXT - 3)}...`).toString()
+
+/** A map that forgets the entry that was set longest ago when it is full. */
+export class BoundedMap<Key, Value> extends Map<Key, Value> {
+  readonly #maxSize: number
+
+  constructor(maxSize: number) {
+    super()
+    this.#maxSize = maxSize
+  }
+
+  override set(key: Key, value: Value): this {
+    if (!this.delete(key) && this.size === this.#maxSize) this.delete(this.keys().next().value!)
+    return super.set(key, value)
+  }
+}
+
+/** Appends an item, and drops the oldest item of a full list. */
+export function pushBounded<Item>(list: Item[], item: Item, maxLength: number): void {
+  if (list.push(item) > maxLength) list.shift()
+}

@@ -1,0 +1,161 @@
+import { API_KEY, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
+import { errorName } from '../../../protocol/errors.ts'
+import {
+  type ClientEvidence,
+  type ObservedClient,
+  type ObservedRequests,
+  RECENT_MS,
+} from '../../../protocol/observations.ts'
+import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
+import { principalText } from '../../security/principal.ts'
+import type { Right } from '../authorize.ts'
+import { BoundedMap, pushBounded, shortened } from './bounded.ts'
+
+const MAX_CLIENTS = 1000
+const MAX_FAILURES = 20
+const MAX_UNKNOWN_TOPICS = 10
+/** A client that asks where to go so often within this time has failed to get there. Health checks ask less often. */
+const SEARCH = { requests: 4, withinMs: 5000 }
+
+/** The requests that clients send to their bootstrap server. */
+const BOOTSTRAP_APIS: ReadonlySet<number> = new Set([
+  API_KEY.API_VERSIONS,
+  API_KEY.SASL_HANDSHAKE,
+  API_KEY.SASL_AUTHENTICATE,
+  API_KEY.METADATA,
+  API_KEY.FIND_COORDINATOR,
+  API_KEY.INIT_PRODUCER_ID,
+  API_KEY.DESCRIBE_CLUSTER,
+  API_KEY.GET_TELEMETRY_SUBSCRIPTIONS,
+  API_KEY.PUSH_TELEMETRY,
+])
+
+/** The console and `odradek doctor` read and ask without being part of an application. */
+const INSPECTORS = ['odradek-console', 'odradek-doctor']
+
+const apiName = (key: number): string => apiByKey(key as ApiKey)?.name ?? `API ${key}`
+
+/** The requests of one client id from one host to one listener. */
+export class ClientRecord {
+  readonly clientId: string
+  readonly host: string
+  readonly listener: string
+  readonly isInspector: boolean
+  readonly #firstMs: number
+  #lastMs: number
+  #principal: ClientConnection['principal']
+  #software: string | null = null
+  readonly #apis = new Map<number, { version: number; count: number; errors: number; bytes: number; lastMs: number }>()
+  readonly #failures: ObservedRequests['failures'][number][] = []
+  #hasArrived = false
+  readonly #searchTimes: number[] = []
+  #search: ClientEvidence['search']
+  readonly #unknownTopics = new BoundedMap<string, { readonly sinceMs: number; readonly lastMs: number }>(
+    MAX_UNKNOWN_TOPICS,
+  )
+
+  constructor(clientId: string, { remote, listener, principal }: ClientConnection, nowMs: number) {
+    this.clientId = clientId
+    this.host = remote.host
+    this.listener = listener
+    this.isInspector = INSPECTORS.includes(clientId)
+    this.#firstMs = this.#lastMs = nowMs
+    this.#principal = principal
+  }
+
+  /** @param failure an error code, or why the connection was closed */
+  count({ header, frame, connection }: IncomingRequest, failure: number | string, nowMs: number): void {
+    const { apiKey, apiVersion: version } = header
+    this.#lastMs = nowMs
+    this.#principal = connection.principal
+    if (failure !== 0) {
+      const error = typeof failure === 'string' ? failure : errorName(failure)
+      pushBounded(this.#failures, { atMs: nowMs, api: apiName(apiKey), version, error }, MAX_FAILURES)
+    }
+    let api = this.#apis.get(apiKey)
+    if (api === undefined) {
+      // A client can send any number as a key.
+      if (apiByKey(apiKey as ApiKey) === undefined) return
+      api = { version, count: 0, errors: 0, bytes: 0, lastMs: nowMs }
+      this.#apis.set(apiKey, api)
+      this.#hasArrived ||= !BOOTSTRAP_APIS.has(apiKey)
+    }
+    api.version = version
+    api.count++
+    api.bytes += frame.length
+    api.lastMs = nowMs
+    if (failure !== 0) api.errors++
+    if (apiKey === API_KEY.API_VERSIONS) this.noteSoftware(connection)
+  }
+
+  noteSoftware({ softwareName, softwareVersion }: ClientConnection): void {
+    if (softwareName !== undefined) this.#software = `${softwareName} ${softwareVersion}`
+  }
+
+  get hasArrived(): boolean {
+    return this.#hasArrived
+  }
+
+  /** Notes that the client has asked for a leader or a coordinator, and was sent to these addresses. */
+  searched(addresses: readonly string[], nowMs: number): void {
+    const times = this.#searchTimes
+    pushBounded(times, nowMs, SEARCH.requests)
+    if (times.length < SEARCH.requests || nowMs - times[0]! > SEARCH.withinMs) return
+    this.#search = { listener: this.listener, addresses, sinceMs: this.#search?.sinceMs ?? times[0]! }
+  }
+
+  askedForUnknown(topic: string, nowMs: number): void {
+    this.#unknownTopics.set(topic, { sinceMs: this.#unknownTopics.get(topic)?.sinceMs ?? nowMs, lastMs: nowMs })
+  }
+
+  summary(connections: number): ObservedClient {
+    const { clientId, host, listener } = this
+    const sum = (field: 'count' | 'errors') => [...this.#apis.values()].reduce((total, api) => total + api[field], 0)
+    const who = { clientId, host, listener, user: shortened(principalText(this.#principal)), software: this.#software }
+    const times = { firstMs: this.#firstMs, lastMs: this.#lastMs }
+    return { ...who, connections, ...times, requests: sum('count'), errors: sum('errors') }
+  }
+
+  requests(): ObservedRequests {
+    const apis = Array.from(this.#apis, ([key, counts]) => ({ api: apiName(key), ...counts }))
+    return { clientId: this.clientId, host: this.host, apis, failures: this.#failures }
+  }
+
+  evidence(mayDescribe: Right, nowMs: number): ClientEvidence {
+    const { clientId, host, hasArrived } = this
+    const search = hasArrived || nowMs - this.#lastMs > RECENT_MS ? undefined : this.#search
+    const unknownTopics = [...this.#unknownTopics]
+      .filter(([topic, { lastMs }]) => nowMs - lastMs <= RECENT_MS && mayDescribe(topic))
+      .map(([topic, { sinceMs }]) => ({ topic, sinceMs }))
+    return { clientId, host, hasArrived, ...(search && { search }), ...(unknownTopics.length > 0 && { unknownTopics }) }
+  }
+}
+
+/** The connected clients of a broker, and the last clients that have gone. */
+export class ClientRecords {
+  readonly #recent = new BoundedMap<string, ClientRecord>(MAX_CLIENTS)
+  /** Keeps the record of a connected client also when `#recent` has forgotten it. */
+  readonly #ofConnection = new WeakMap<ClientConnection, { clientId: string | null; record: ClientRecord }>()
+
+  of({ header: { clientId }, connection }: IncomingRequest, nowMs: number): ClientRecord {
+    const known = this.#ofConnection.get(connection)
+    if (known !== undefined && known.clientId === clientId) return known.record
+    const name = shortened(clientId ?? '')
+    const key = `${connection.listener} ${connection.remote.host} ${name}`
+    const record = this.#recent.get(key) ?? new ClientRecord(name, connection, nowMs)
+    record.noteSoftware(connection)
+    this.#recent.set(key, record)
+    this.#ofConnection.set(connection, { clientId, record })
+    return record
+  }
+
+  /** Returns all records, each with its number of open connections. */
+  all(connections: Iterable<ClientConnection>): Map<ClientRecord, number> {
+    const all = new Map(Array.from(this.#recent.values(), (record) => [record, 0]))
+    for (const connection of connections) {
+      const record = this.#ofConnection.get(connection)?.record
+      if (record !== undefined) all.set(record, (all.get(record) ?? 0) + 1)
+    }
+    return all
+  }
+}

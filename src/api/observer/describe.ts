@@ -1,0 +1,32 @@
+import { observationValues, parseObservationKey } from '../../../protocol/observations.ts'
+import { CONFIG_SOURCE, type ConfigEntry } from '../../metadata/effective-config.ts'
+import { rightTo } from '../authorize.ts'
+import type { RequestContext } from '../handler.ts'
+import type { Services } from '../services.ts'
+
+/**
+ * Returns this broker's observations as config entries, without the groups and topics that the client may not describe.
+ * Returns undefined unless `keys` is one key of protocol/observations.ts, so no list of all configs has them.
+ */
+export function describeObservations(
+  services: Services,
+  keys: readonly string[] | null,
+  context: RequestContext,
+): ConfigEntry[] | undefined {
+  const asked = keys?.length === 1 ? parseObservationKey(keys[0]!) : undefined
+  if (asked === undefined || services.observer === undefined) return undefined
+  const answer = services.observer.answer(asked.question, asked.about, {
+    group: rightTo(services, context, 'DESCRIBE', 'GROUP'),
+    topic: rightTo(services, context, 'DESCRIBE', 'TOPIC'),
+  })
+  return observationValues(answer).map((value) => ({
+    name: keys![0]!,
+    value,
+    source: CONFIG_SOURCE.DEFAULT,
+    readOnly: true,
+    sensitive: false,
+    type: 0,
+    documentation: '',
+    synonyms: [],
+  }))
+}

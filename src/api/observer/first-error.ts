@@ -1,0 +1,28 @@
+import type { ProduceResponse } from '../../../protocol/api/00-produce.ts'
+import type { FetchResponse } from '../../../protocol/api/01-fetch.ts'
+import type { MetadataResponse } from '../../../protocol/api/03-metadata.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { errorIn } from '../activity/request-log.ts'
+
+function firstOf(items: readonly { readonly errorCode: number }[]): number {
+  for (const { errorCode } of items) if (errorCode) return errorCode
+  return 0
+}
+
+/** Returns the first error code in a response, or 0. Frequent and large responses are searched without allocating. */
+export function firstError(apiKey: number, response: unknown): number {
+  let code = 0
+  switch (apiKey) {
+    case API_KEY.PRODUCE:
+      for (const topic of (response as ProduceResponse).responses) code ||= firstOf(topic.partitionResponses)
+      return code
+    case API_KEY.FETCH:
+      for (const topic of (response as FetchResponse).responses) code ||= firstOf(topic.partitions)
+      return (response as FetchResponse).errorCode || code
+    case API_KEY.METADATA:
+      for (const topic of (response as MetadataResponse).topics) code ||= topic.errorCode || firstOf(topic.partitions)
+      return code
+    default:
+      return errorIn(response)
+  }
+}

@@ -1,0 +1,129 @@
+import { type GroupEvidence, type ObservedGroupEvent, RECENT_MS, STALL_MS } from '../../../protocol/observations.ts'
+import type { ClientConnection } from '../../base/request.ts'
+import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { Right } from '../authorize.ts'
+import { BoundedMap, MAX_TEXT, pushBounded, shortened } from './bounded.ts'
+
+const MAX_GROUPS = 2000
+const MAX_EVENTS = 40
+const MAX_DROPOUTS = 10
+const MAX_NEW_READERS = 10
+/** Of all groups together. */
+const MAX_OFFSETS = 20_000
+const MINUTE_MS = 60_000
+/** Members that were lost together, such as those of one process, count as one dropout. */
+const SAME_DROPOUT_MS = 5000
+/** The reasons that the coordinator gives when it removes a member for being late. */
+const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join again|ask for)) /
+
+interface GroupRecord {
+  readonly groupId: string
+  activeSinceMs: number
+  /** Time of the last heartbeat or join. */
+  activeMs: number
+  changedMs: number
+  readonly events: ObservedGroupEvent[]
+  readonly dropouts: GroupEvidence['dropouts'][number][]
+  /** The last minutes, counted from 1970, in which a rebalance began. */
+  readonly minutes: number[]
+  readonly newReaders: GroupEvidence['newReaders'][number][]
+}
+
+type OffsetRecord = GroupEvidence['stalled'][number] & { readonly group: GroupRecord }
+
+/** The recent history of the groups with members that this broker coordinates. */
+export class GroupRecords {
+  readonly #groups = new BoundedMap<string, GroupRecord>(MAX_GROUPS)
+  readonly #offsets = new BoundedMap<string, OffsetRecord>(MAX_OFFSETS)
+  /** The group that the member on a connection has left. */
+  readonly #left = new WeakMap<ClientConnection, GroupRecord>()
+
+  /** Notes a heartbeat, and returns the group; undefined if its id is too long to keep. */
+  active(groupId: string, nowMs: number): GroupRecord | undefined {
+    const known = this.#groups.get(groupId)
+    if (known !== undefined) {
+      known.activeMs = nowMs
+      return known
+    }
+    if (groupId.length > MAX_TEXT) return undefined
+    const times = { activeSinceMs: nowMs, activeMs: nowMs, changedMs: nowMs }
+    const group = { groupId, ...times, events: [], dropouts: [], minutes: [], newReaders: [] }
+    this.#groups.set(groupId, group)
+    return group
+  }
+
+  addEvent({ groupId, event, reason }: GroupEvent, nowMs: number): void {
+    const wasIdle = nowMs - (this.#groups.get(groupId)?.activeMs ?? nowMs) > MINUTE_MS
+    const group = this.active(groupId, nowMs)
+    if (group === undefined) return
+    this.#groups.set(groupId, group)
+    if (wasIdle) group.activeSinceMs = nowMs
+    group.changedMs = nowMs
+    pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
+    if (event !== 'rebalance') return
+    const minute = Math.floor(nowMs / MINUTE_MS)
+    if (group.minutes.at(-1) !== minute) pushBounded(group.minutes, minute, RECENT_MS / MINUTE_MS)
+    if (LATE.test(reason)) addDropout(group, shortened(reason), nowMs)
+  }
+
+  left(groupId: string, connection: ClientConnection): void {
+    const group = this.#groups.get(groupId)
+    if (group !== undefined) this.#left.set(connection, group)
+  }
+
+  /** A client that exceeds max.poll.interval.ms leaves its group, and joins again at its next poll. */
+  joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
+    const group = this.#left.get(connection)
+    if (group?.groupId !== groupId) return
+    this.#left.delete(connection)
+    addDropout(group, `client ${clientId} left and joined again without a restart`, nowMs)
+  }
+
+  /** Notes the committed offset of a partition; -1 for none. */
+  sawOffset(
+    groupId: string,
+    clientId: string,
+    { topic, partition, offset }: { topic: string; partition: number; offset: number },
+    nowMs: number,
+  ): void {
+    const group = this.#groups.get(groupId)
+    if (group === undefined) return
+    if (offset < 0) {
+      if (!group.newReaders.some((known) => known.topic === topic && known.clientId === clientId))
+        pushBounded(group.newReaders, { clientId, topic }, MAX_NEW_READERS)
+      return
+    }
+    const key = `${partition} ${topic} ${groupId}`
+    const known = this.#offsets.get(key)
+    if (known?.group !== group) this.#offsets.set(key, { group, topic, partition, offset, sinceMs: nowMs })
+    else if (known.offset !== offset) Object.assign(known, { offset, sinceMs: nowMs })
+  }
+
+  events(groupId: string): readonly ObservedGroupEvent[] {
+    return this.#groups.get(groupId)?.events ?? []
+  }
+
+  evidence(may: { readonly group: Right; readonly topic: Right }, nowMs: number): GroupEvidence[] {
+    const recent = [...this.#groups.values()].filter(
+      (one) => nowMs - one.activeMs <= RECENT_MS && may.group(one.groupId),
+    )
+    const stalled = new Map(recent.map((group) => [group, [] as GroupEvidence['stalled'][number][]]))
+    for (const { group, ...offset } of this.#offsets.values())
+      if (nowMs - offset.sinceMs >= STALL_MS && may.topic(offset.topic)) stalled.get(group)?.push(offset)
+    return recent.map((group) => ({
+      groupId: group.groupId,
+      activeSinceMs: group.activeSinceMs,
+      changedMs: group.changedMs,
+      dropouts: group.dropouts.filter(({ atMs }) => nowMs - atMs <= RECENT_MS),
+      rebalanceMinutes: group.minutes.filter((minute) => nowMs - minute * MINUTE_MS <= RECENT_MS).length,
+      lastReason: group.events.findLast(({ event }) => event === 'rebalance')?.reason ?? null,
+      stalled: stalled.get(group)!,
+      newReaders: group.newReaders.filter(({ topic }) => may.topic(topic)),
+    }))
+  }
+}
+
+function addDropout({ dropouts }: GroupRecord, reason: string, atMs: number): void {
+  const last = dropouts.at(-1)
+  if (last === undefined || atMs - last.atMs >= SAME_DROPOUT_MS) pushBounded(dropouts, { atMs, reason }, MAX_DROPOUTS)
+}

@@ -1,0 +1,130 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Evidence, Observations } from '../../../protocol/observations.ts'
+import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
+import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
+import type { GroupEvent } from '../../coordinator/group/ports.ts'
+import type { MetadataImage } from '../../metadata/image.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { ReplicaManager } from '../../replica/replica-manager.ts'
+import type { Right } from '../authorize.ts'
+import { ClientRecords } from './clients.ts'
+import { firstError } from './first-error.ts'
+import { GroupRecords } from './groups.ts'
+import { PartitionRecords } from './partitions.ts'
+import { READERS } from './readers.ts'
+
+const SAMPLE_MS = 60_000
+
+export interface ObserverOptions {
+  /** The time of records, which a test may set forward. */
+  readonly clock: Clock
+  readonly timers: Timers
+  image(): MetadataImage
+  replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
+  connections(): Iterable<ClientConnection>
+  isListeningOn(port: number): boolean
+  isCleanerOn(): boolean
+}
+
+/** Whether the client that asks may describe a group or a topic. */
+export interface Rights {
+  readonly group: Right
+  readonly topic: Right
+}
+
+/**
+ * Keeps what a broker has seen of its clients, groups and partitions, in bounded memory. It keeps facts only:
+ * `src/findings` judges the facts of all brokers together.
+ */
+export class Observer {
+  readonly #options: ObserverOptions
+  #clients = new ClientRecords()
+  #groups = new GroupRecords()
+  #partitions = new PartitionRecords()
+  /** Runs from the first request of a client on. */
+  #sampler: Timer | undefined
+  #isClosed = false
+
+  constructor(options: ObserverOptions) {
+    this.#options = options
+  }
+
+  /** Notes a request with its response; null if it has none. Is on the path of every request. */
+  answered(incoming: IncomingRequest, request: unknown, response: unknown): void {
+    if (isFromNode(incoming.connection)) return
+    const { apiKey } = incoming.header
+    const nowMs = this.#options.clock.wallMs()
+    const error = response === null ? ErrorCode.NONE : firstError(apiKey, response)
+    const client = this.#clients.of(incoming, nowMs)
+    client.count(incoming, error, nowMs)
+    if (this.#sampler === undefined) this.#scheduleSample()
+    const read = READERS.get(apiKey)
+    if (read === undefined || response === null || client.isInspector) return
+    const { connection } = incoming
+    const records = { client, groups: this.#groups, partitions: this.#partitions }
+    read(request as never, response as never, { records, broker: this.#options, connection, error, nowMs })
+  }
+
+  /** Notes a request for which the broker closes the connection. */
+  closed(incoming: IncomingRequest, reason: string): void {
+    if (isFromNode(incoming.connection)) return
+    const nowMs = this.#options.clock.wallMs()
+    this.#clients.of(incoming, nowMs).count(incoming, `connection closed: ${reason}`, nowMs)
+  }
+
+  groupEvent(event: GroupEvent): void {
+    this.#groups.addEvent(event, this.#options.clock.wallMs())
+  }
+
+  answer(question: keyof Observations, about: string, may: Rights): Observations[keyof Observations] {
+    if (question === 'events') return may.group(about) ? this.#groups.events(about) : []
+    if (question === 'evidence') return this.#evidence(may)
+    const clients = [...this.#clients.all(this.#options.connections())]
+    if (question === 'clients') return clients.map(([client, connections]) => client.summary(connections))
+    return clients.filter(([{ clientId }]) => clientId === about).map(([client]) => client.requests())
+  }
+
+  clear(): void {
+    this.#clients = new ClientRecords()
+    this.#groups = new GroupRecords()
+    this.#partitions = new PartitionRecords()
+    this.#sampler?.cancel()
+    this.#sampler = undefined
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.clear()
+  }
+
+  #evidence(may: Rights): Evidence {
+    const { clock, connections, isCleanerOn } = this.#options
+    const nowMs = clock.wallMs()
+    const clients = [...this.#clients.all(connections()).keys()].filter(({ isInspector }) => !isInspector)
+    return {
+      nowMs,
+      clients: clients.map((client) => client.evidence(may.topic, nowMs)),
+      groups: this.#groups.evidence(may, nowMs),
+      partitions: this.#led()
+        .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])
+        .filter(({ topic }) => may.topic(topic)),
+    }
+  }
+
+  #led(): Partition[] {
+    return [...this.#options.replicas().partitions()].filter(({ isLeader }) => isLeader)
+  }
+
+  #scheduleSample(): void {
+    if (this.#isClosed) return
+    const { clock, timers } = this.#options
+    const dueMs = clock.wallMs() + SAMPLE_MS
+    this.#sampler = timers.after(SAMPLE_MS, () => {
+      // When a test sets the clock forward, the partitions were as they are now at the time that was skipped.
+      const atMs = Math.min(dueMs, clock.wallMs())
+      const age = (timestampMs: number) => ageMs(clock, timestampMs)
+      for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)
+      this.#scheduleSample()
+    })
+  }
+}

@@ -1,0 +1,144 @@
+import { API_KEY, type ApiKey, type ApiOf } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import type { HostPort } from '../../base/network.ts'
+import type { ClientConnection } from '../../base/request.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { ClientRecord } from './clients.ts'
+import type { GroupRecords } from './groups.ts'
+import type { ObserverOptions } from './observer.ts'
+import type { PartitionRecords } from './partitions.ts'
+
+interface Exchange {
+  readonly records: { client: ClientRecord; groups: GroupRecords; partitions: PartitionRecords }
+  readonly broker: ObserverOptions
+  readonly connection: ClientConnection
+  /** First error code of the response. */
+  readonly error: number
+  readonly nowMs: number
+}
+
+type Reader<Key extends ApiKey> = (
+  request: ApiOf<Key>['request']['T'],
+  response: ApiOf<Key>['response']['Input'],
+  exchange: Exchange,
+) => void
+
+const reader = <Key extends ApiKey>(key: Key, read: Reader<Key>) =>
+  [key, read as (request: never, response: never, exchange: Exchange) => void] as const
+
+const { NONE, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode
+const READ_COMMITTED = 1
+const LATEST = -1n
+const MAX_ADDRESSES = 5
+
+/** Returns undefined for a topic that does not exist. */
+function nameOf({ broker }: Exchange, name: string | undefined, topicId?: string): string | undefined {
+  const { topics } = broker.image()
+  return (name ? topics.byName.get(name) : topics.byId.get(topicId ?? ''))?.name
+}
+
+function led({ broker }: Exchange, topic: string | undefined, index: number): Partition | undefined {
+  const partition = topic === undefined ? undefined : broker.replicas().partition(topic, index)
+  return partition?.isLeader ? partition : undefined
+}
+
+function sentTo(addresses: readonly HostPort[], { records, broker, connection, nowMs }: Exchange): void {
+  if (records.client.hasArrived || addresses.length === 0) return
+  const isHere = ({ host, port }: HostPort) => isLoopback(host) && broker.isListeningOn(port)
+  // A client on this machine can reach that address, whatever else it does.
+  if (isLoopback(connection.remote.host) && addresses.some(isHere)) return
+  const texts = addresses.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
+  records.client.searched(texts.slice(0, MAX_ADDRESSES), nowMs)
+}
+
+interface TopicOffsets {
+  readonly name?: string | undefined
+  readonly topicId?: string | undefined
+  readonly partitions: readonly { readonly partitionIndex: number; readonly committedOffset: number | bigint }[]
+}
+
+function sawOffsets(groupId: string, topics: readonly TopicOffsets[], exchange: Exchange): void {
+  const { records, error, nowMs } = exchange
+  if (error !== NONE) return
+  for (const { name, topicId, partitions } of topics) {
+    const topic = nameOf(exchange, name, topicId)
+    if (topic === undefined) continue
+    for (const { partitionIndex: partition, committedOffset } of partitions)
+      records.groups.sawOffset(
+        groupId,
+        records.client.clientId,
+        { topic, partition, offset: Number(committedOffset) },
+        nowMs,
+      )
+  }
+}
+
+/** What each request tells beyond its count, by API key. */
+export const READERS = new Map<number, (request: never, response: never, exchange: Exchange) => void>([
+  reader(API_KEY.METADATA, (request, { brokers, topics }, exchange) => {
+    if (!request.topics?.length) return
+    for (const { errorCode, name } of topics)
+      if (errorCode === UNKNOWN_TOPIC_OR_PARTITION && name)
+        exchange.records.client.askedForUnknown(name, exchange.nowMs)
+    // Admin clients do not allow the creation, and may ask again and again without needing a leader.
+    if (request.allowAutoTopicCreation && exchange.error === NONE) sentTo(brokers, exchange)
+  }),
+
+  reader(API_KEY.FIND_COORDINATOR, (_, { host, port = 0, coordinators = [] }, exchange) => {
+    if (exchange.error === NONE) sentTo(host ? [{ host, port }] : coordinators.slice(0, 1), exchange)
+  }),
+
+  reader(API_KEY.LIST_OFFSETS, (request, { topics }, exchange) => {
+    const { client, partitions } = exchange.records
+    const asked = new Set(
+      request.topics.flatMap(({ name, partitions }) =>
+        partitions.flatMap(({ partitionIndex, timestamp }) =>
+          timestamp === LATEST ? `${partitionIndex} ${name}` : [],
+        ),
+      ),
+    )
+    for (const { name, partitions: answers } of topics) {
+      for (const { partitionIndex, offset = -1, oldStyleOffsets } of answers) {
+        const partition = asked.has(`${partitionIndex} ${name}`) && led(exchange, name, partitionIndex)
+        if (partition) partitions.toldEnd(partition, client.clientId, oldStyleOffsets?.[0] ?? offset)
+      }
+    }
+  }),
+
+  reader(API_KEY.FETCH, ({ replicaId, replicaState, isolationLevel, topics }, _, exchange) => {
+    if (replicaId >= 0 || replicaState.replicaId >= 0) return
+    const { records, nowMs } = exchange
+    const isCommitted = isolationLevel === READ_COMMITTED
+    for (const { topic, topicId, partitions } of topics) {
+      const name = topic || nameOf(exchange, undefined, topicId)
+      for (const { partition: index, fetchOffset } of partitions) {
+        const partition = led(exchange, name, index)
+        if (partition) records.partitions.fetched(partition, records.client.clientId, fetchOffset, isCommitted, nowMs)
+      }
+    }
+  }),
+
+  reader(API_KEY.OFFSET_FETCH, ({ groupId }, { topics = [], groups = [] }, exchange) => {
+    sawOffsets(groupId, topics, exchange)
+    for (const group of groups) sawOffsets(group.groupId, group.topics, exchange)
+  }),
+  reader(API_KEY.OFFSET_COMMIT, ({ groupId, topics }, _, exchange) => sawOffsets(groupId, topics, exchange)),
+  reader(API_KEY.TXN_OFFSET_COMMIT, ({ groupId, topics }, _, exchange) => sawOffsets(groupId, topics, exchange)),
+
+  reader(API_KEY.HEARTBEAT, ({ groupId }, _, { records, error, nowMs }) => {
+    if (error === NONE) records.groups.active(groupId, nowMs)
+  }),
+  reader(API_KEY.LEAVE_GROUP, ({ groupId }, _, { records, connection, error }) => {
+    if (error === NONE) records.groups.left(groupId, connection)
+  }),
+  reader(API_KEY.JOIN_GROUP, ({ groupId }, _, { records, connection, error, nowMs }) => {
+    if (error === NONE) records.groups.joined(groupId, connection, records.client.clientId, nowMs)
+  }),
+  reader(API_KEY.CONSUMER_GROUP_HEARTBEAT, ({ groupId, memberEpoch }, _, { records, connection, error, nowMs }) => {
+    if (error !== NONE) return
+    records.groups.active(groupId, nowMs)
+    if (memberEpoch < 0) records.groups.left(groupId, connection)
+    else if (memberEpoch === 0) records.groups.joined(groupId, connection, records.client.clientId, nowMs)
+  }),
+])

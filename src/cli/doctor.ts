@@ -1,0 +1,76 @@
+import type { CommandModule } from 'yargs'
+import type { Report } from '../findings/examine.ts'
+import { FINDING_KINDS, type Finding } from '../findings/finding.ts'
+import { CommandError } from './command-error.ts'
+import { type BootstrapArguments, bootstrapServer } from './options.ts'
+import { parseDuration } from './times.ts'
+import { withClient } from './with-client.ts'
+
+/** Brokers leave the requests of this client id out of their evidence. */
+const CLIENT_ID = 'odradek-doctor'
+/** Differs from 1, with which every command fails. */
+const EXIT_WITH_FINDINGS = 2
+/** Brokers close a connection that is idle for ten minutes. */
+const WATCH_MS = { least: 1, most: 5 * 60_000 }
+
+interface DoctorArguments extends BootstrapArguments {
+  json: boolean
+  watch: string | undefined
+  ignore: Finding['kind'][]
+}
+
+/** `odradek doctor`: prints the findings of a cluster. */
+export const doctorCommand: CommandModule = {
+  command: 'doctor',
+  describe: 'say what goes wrong in a cluster and its clients; exits with 2 if anything does',
+  builder: (yargs) =>
+    yargs
+      .options(bootstrapServer)
+      .option('json', { type: 'boolean', default: false, describe: 'print JSON' })
+      .option('watch', {
+        type: 'string',
+        describe: 'look again after this time, such as 1m, to find stuck groups on brokers other than Odradek',
+      })
+      .option('ignore', {
+        type: 'string',
+        array: true,
+        nargs: 1,
+        choices: FINDING_KINDS,
+        default: [],
+        describe: 'leave out the findings of this kind; may be repeated',
+      }),
+  handler: async (args) => {
+    const { bootstrapServer, json, watch, ignore } = args as unknown as DoctorArguments
+    const watchMs = watch === undefined ? undefined : parseDuration('watch', watch)
+    if (watchMs !== undefined && (watchMs < WATCH_MS.least || watchMs > WATCH_MS.most))
+      throw new CommandError(`--watch ${watch}: must be above 0 and at most 5m.`)
+    const { examine } = await import('../findings/examine.ts')
+    const all = await withClient(
+      bootstrapServer,
+      (client) => examine(client, { isLikeApplications: true, watchMs }),
+      CLIENT_ID,
+    )
+    const report = { ...all, findings: all.findings.filter(({ kind }) => !ignore.includes(kind)) }
+    process.stdout.write(json ? `${JSON.stringify(report)}\n` : reportText(report))
+    if (report.findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
+  },
+}
+
+function reportText({ findings, unchecked }: Report): string {
+  const errors = findings.filter(({ severity }) => severity === 'error').length
+  const lines = [
+    ...findings.flatMap(({ severity, kind, summary, evidence, advice }) => [
+      `${severity} [${kind}] ${summary}`,
+      ...evidence.map((line) => `  - ${line}`),
+      `  ${advice}`,
+      '',
+    ]),
+    ...(unchecked.length > 0 ? ['Not checked:', ...unchecked.map((line) => `  - ${line}`), ''] : []),
+    findings.length === 0 ? 'No findings.' : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
+  ]
+  return lines.map((line) => `${printable(line)}\n`).join('')
+}
+
+/** Clients choose their ids and reasons, which must not reach a terminal as control sequences. */
+const printable = (text: string): string =>
+  text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -1,0 +1,66 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import { type Observations, observationKey } from '../../protocol/observations.ts'
+import { type Client, check } from './client.ts'
+import { ClientError } from './client-error.ts'
+
+const BROKER_RESOURCE = 4
+
+/** Returns what one broker has observed. Needs DESCRIBE_CONFIGS on the cluster. Throws ClientError and PeerError. */
+export async function observationsOf<Question extends keyof Observations>(
+  client: Client,
+  nodeId: number,
+  question: Question,
+  about?: string,
+): Promise<Observations[Question]> {
+  const broker = await client.broker(nodeId)
+  const configurationKeys = [observationKey(question, about)]
+  const { results } = await broker.send(API_KEY.DESCRIBE_CONFIGS, {
+    resources: [{ resourceType: BROKER_RESOURCE, resourceName: String(nodeId), configurationKeys }],
+  })
+  const { errorCode = 0, errorMessage, configs = [] } = results[0] ?? {}
+  check(errorCode, 'The history of clients and groups', errorMessage)
+  // Some brokers ignore the keys and return all configs.
+  const json = configs.flatMap(({ name, value }) => (name === configurationKeys[0] ? value : [])).join('')
+  if (json === '') throw new ClientError('Only Odradek brokers keep a history of clients and groups.')
+  return JSON.parse(json) as Observations[Question]
+}
+
+export interface Gathered<Item> {
+  readonly items: readonly (Item & { readonly nodeId: number })[]
+  /** Why some brokers have told nothing, in sentences. */
+  readonly unchecked: readonly string[]
+}
+
+async function gather<Question extends 'clients' | 'requests' | 'events'>(
+  client: Client,
+  question: Question,
+  about?: string,
+): Promise<Gathered<Observations[Question][number]>> {
+  await client.topics([])
+  const unchecked = new Set<string>()
+  const ask = async (nodeId: number) => {
+    try {
+      const items: readonly Observations[Question][number][] = await observationsOf(client, nodeId, question, about)
+      return items.map((item) => ({ ...item, nodeId }))
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error
+      unchecked.add(error instanceof ClientError ? error.message : `Broker ${nodeId}: ${error.message}`)
+      return []
+    }
+  }
+  const items = (await Promise.all([...client.brokers.keys()].map(ask))).flat()
+  return { items, unchecked: [...unchecked] }
+}
+
+/** Returns the connected and recent clients of all brokers. A client has an item for each broker that it has used. */
+export const seenClients = (client: Client) => gather(client, 'clients')
+
+/** Returns the requests of a client id, with an item for each broker and host. */
+export const clientRequests = (client: Client, clientId: string) => gather(client, 'requests', clientId)
+
+/** Returns the last joins and rebalances of a group, oldest first, also from its former coordinators. */
+export async function groupEvents(client: Client, groupId: string) {
+  const { items, unchecked } = await gather(client, 'events', groupId)
+  return { items: items.toSorted((one, other) => one.atMs - other.atMs), unchecked }
+}

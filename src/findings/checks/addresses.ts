@@ -1,0 +1,49 @@
+import { groupBy } from '../../client/topic-partitions.ts'
+import { formatHostPort } from '../../net/listener.ts'
+import type { Finding } from '../finding.ts'
+import type { Survey } from '../survey.ts'
+import { duration, listed } from '../words.ts'
+
+/** Time for a client to connect after it has learned an address. */
+const ARRIVAL_MS = 10_000
+
+const ADVICE =
+  'Set advertised.listeners to a host and port that clients can reach. In a container that is the published port for ' +
+  'clients outside, and the name of the service for other containers; each of the two needs its own listener.'
+
+/** Clients that have asked where to go, and have never sent a request to a leader or a coordinator. */
+export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Finding[] {
+  if (!hasAllHistory) return []
+  const arrived = clients.filter(({ hasArrived }) => hasArrived)
+  // Behind a load balancer, the bootstrap connection comes from another host than the others.
+  const [hosts, ids] = [new Set(arrived.map(({ host }) => host)), new Set(arrived.map(({ clientId }) => clientId))]
+  const stranded = clients.filter(
+    ({ search, host, clientId }) =>
+      search && nowMs - search.sinceMs >= ARRIVAL_MS && !hosts.has(host) && !ids.has(clientId),
+  )
+  return [...groupBy(stranded, ({ host, clientId }) => `${host} ${clientId}`).values()].map(([client]) => {
+    const { clientId, host, search } = client!
+    const { listener, addresses, sinceMs } = search!
+    return {
+      kind: 'advertised-address',
+      severity: 'error',
+      summary: `Client ${clientId} reaches the bootstrap server, but never comes to the advertised ${listed(addresses)}.`,
+      evidence: [
+        `It connected from ${host} to listener ${listener} ${duration(nowMs - sinceMs)} ago, and asked again and again where to go.`,
+        'No client from that host has sent a request to a leader or a coordinator.',
+      ],
+      advice: ADVICE,
+      clientId,
+    }
+  })
+}
+
+/** Brokers that this client cannot connect to. */
+export const unreachableBrokers = ({ unreachable, client }: Survey): Finding[] =>
+  Array.from(unreachable, ([nodeId, reason]) => ({
+    kind: 'advertised-address',
+    severity: 'error',
+    summary: `Broker ${nodeId} cannot be reached from here at its advertised ${formatHostPort(client.brokers.get(nodeId)!)}.`,
+    evidence: ['The bootstrap server answers, and lists the broker as running.', `The connection failed: ${reason}`],
+    advice: `${ADVICE} If the address is right, check that the broker runs.`,
+  }))

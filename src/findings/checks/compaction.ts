@@ -1,0 +1,49 @@
+import type { CompactionObstacle } from '../../../protocol/observations.ts'
+import { groupBy } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import type { Survey } from '../survey.ts'
+import { count, duration } from '../words.ts'
+
+/** The compaction of a large log takes long also when nothing is wrong. */
+const UNEXPLAINED_MS = 60 * 60_000
+
+const CAUSES: Record<CompactionObstacle | 'unknown', { readonly evidence: string; readonly advice: string }> = {
+  disabled: {
+    evidence: 'Its broker has log.cleaner.enable=false.',
+    advice: 'Start the broker with log.cleaner.enable=true.',
+  },
+  transaction: {
+    evidence: 'Compaction stops at an open transaction.',
+    advice: 'End the transaction: odradek transactions list and odradek transactions find-hanging show it.',
+  },
+  unknown: {
+    evidence: 'The cleaner of its broker is on.',
+    advice:
+      "Look in the broker's log for a damaged record or a full disk. Otherwise raise " +
+      'log.cleaner.io.max.bytes.per.second or log.cleaner.dedupe.buffer.size.',
+  },
+}
+
+/** Compacted topics whose closed segments have long been due for a compaction. */
+export function compactionBehind({ partitionHistory, nowMs }: Survey): Finding[] {
+  const behind = [...partitionHistory.values()].flatMap(({ topic, partition, compaction }) =>
+    compaction && (compaction.obstacle !== null || nowMs - compaction.dueSinceMs >= UNEXPLAINED_MS)
+      ? { topic, partition, ...compaction }
+      : [],
+  )
+  return [...groupBy(behind, ({ topic }) => topic)].map(([topic, partitions]) => {
+    const { partition, dueSinceMs, dirtyBytes, obstacle } = partitions[0]!
+    const { evidence, advice } = CAUSES[obstacle ?? 'unknown']
+    return {
+      kind: 'compaction-behind',
+      severity: 'warning',
+      summary: `The compaction of topic ${topic} falls behind in ${count(partitions.length, 'partition')}.`,
+      evidence: [
+        `Partition ${partition} has been due for ${duration(nowMs - dueSinceMs)}, and has ${count(dirtyBytes, 'byte')} to compact.`,
+        evidence,
+      ],
+      advice,
+      topic,
+    }
+  })
+}

@@ -1,0 +1,63 @@
+import { isUtf8 } from 'node:buffer'
+import { groupBy } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import type { Span, Survey } from '../survey.ts'
+import { count } from '../words.ts'
+
+const MIN_RECORDS = 1000
+/** How many times the average of the other partitions a hot partition has. */
+const MIN_FACTOR = 5
+/** The newest records, whose keys are compared. */
+const SAMPLE = { most: 500, least: 20 }
+/** Partitions whose records are read. */
+const MAX_READ = 20
+const MAX_KEY_BYTES = 60
+
+const sizeOf = ({ start, end }: Span): number => end - start
+
+/**
+ * Partitions with far more records than the others of their topic, because of one key. Sizes alone differ also after a
+ * burst of records without keys, and after partitions were added.
+ */
+export async function hotPartitions(survey: Survey): Promise<Finding[]> {
+  const uneven = [...groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {
+    if (spans.length < 2 || spans.length !== survey.topics.get(topic)!.partitions.length) return []
+    const hot = spans.reduce((largest, span) => (sizeOf(span) > sizeOf(largest) ? span : largest))
+    const total = spans.reduce((sum, span) => sum + sizeOf(span), 0)
+    const average = (total - sizeOf(hot)) / (spans.length - 1)
+    return sizeOf(hot) >= Math.max(MIN_RECORDS, MIN_FACTOR * average) ? { hot, total, partitions: spans.length } : []
+  })
+  const findings: Finding[] = []
+  for (const { hot, total, partitions } of uneven.sort((one, other) => other.total - one.total).slice(0, MAX_READ)) {
+    const read = () => survey.firstRecords(hot, hot.stable - SAMPLE.most, hot.stable)
+    const records = (await survey.attempt('Hot partitions', read)) ?? []
+    const byKey = groupBy(
+      records.filter(({ key }) => key !== null),
+      ({ key }) => key!.toString('latin1'),
+    )
+    const same = [...byKey.values()].find(({ length }) => length >= SAMPLE.least && length > records.length / 2)
+    if (same === undefined) continue
+    const { topic, partition } = hot
+    findings.push({
+      kind: 'hot-partition',
+      severity: 'warning',
+      summary: `Partition ${partition} has ${Math.floor((100 * sizeOf(hot)) / total)}% of the records of topic ${topic}.`,
+      evidence: [
+        `It has ${count(sizeOf(hot), 'record')}; all ${partitions} partitions together have ${count(total, 'record')}.`,
+        `${same.length} of ${records.length} recent records have the key ${keyText(same[0]!.key!)}.`,
+      ],
+      advice:
+        'One consumer and one broker do most of the work. Choose a key with more values, or leave the key null (not ' +
+        'empty) for records whose order does not matter.',
+      topic,
+      partition,
+    })
+  }
+  return findings
+}
+
+function keyText(key: Buffer): string {
+  const start = key.subarray(0, MAX_KEY_BYTES)
+  const text = isUtf8(key) ? JSON.stringify(start.toString()) : `0x${start.toString('hex')}`
+  return start.length < key.length ? `${text}...` : text
+}

@@ -1,0 +1,60 @@
+import { RECENT_MS } from '../../../protocol/observations.ts'
+import type { Finding } from '../finding.ts'
+import { topicsOf } from '../groups.ts'
+import type { Survey } from '../survey.ts'
+import { count, duration, listed, shellWord } from '../words.ts'
+
+const MIN_DROPOUTS = 3
+/** Of the 30 recent minutes. A rolling restart has many rebalances too, but ends. */
+const MIN_REBALANCE_MINUTES = 20
+/** A rolling restart starts new members before it stops the old members. */
+const SURPLUS_MS = 60_000
+
+/** Groups that lose members again and again, or never come to rest. */
+export const rebalancingGroups = ({ groupHistory, nowMs }: Survey): Finding[] =>
+  [...groupHistory.values()].flatMap(({ groupId, dropouts, rebalanceMinutes, lastReason }) => {
+    const hasDropouts = dropouts.length >= MIN_DROPOUTS
+    if (!hasDropouts && rebalanceMinutes < MIN_REBALANCE_MINUTES) return []
+    return {
+      kind: 'group-rebalancing',
+      severity: 'warning',
+      summary: `Group ${groupId} keeps rebalancing.`,
+      evidence: hasDropouts
+        ? dropouts.slice(-MIN_DROPOUTS).map(({ atMs, reason }) => `${duration(nowMs - atMs)} ago: ${reason}.`)
+        : [
+            `It rebalanced in ${rebalanceMinutes} of the last ${duration(RECENT_MS)}.`,
+            `The last reason: ${lastReason}.`,
+          ],
+      advice: hasDropouts
+        ? 'If the work on one batch takes longer than max.poll.interval.ms (kafkajs: sessionTimeout), raise that limit or ' +
+          'take fewer records at a time. Close consumers before their process ends.'
+        : 'Look for a consumer that crashes and restarts, or that is created for each task. With group.instance.id a ' +
+          'restart needs no rebalance.',
+      groupId,
+    }
+  })
+
+/** Groups with more members than their topics have partitions. */
+export const idleMembers = (survey: Survey): Finding[] =>
+  [...survey.groups.values()].flatMap((group) => {
+    const { groupId, members, isPlain } = group
+    const idle = members.filter(({ partitions }) => partitions.length === 0)
+    if (idle.length === 0 || !isPlain || !survey.isSettled(group, SURPLUS_MS)) return []
+    const topics = [...topicsOf(group)]
+    // A missing topic is another finding, and a hidden topic has an unknown number of partitions.
+    if (topics.length === 0 || topics.some((topic) => !survey.topics.has(topic))) return []
+    const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
+    if (members.length <= partitions) return []
+    const add = `odradek topics alter ${shellWord(topics[0]!)} --partitions ${members.length}`
+    return {
+      kind: 'idle-members',
+      severity: 'warning',
+      summary: `Group ${groupId} has ${members.length} members for ${count(partitions, 'partition')}.`,
+      evidence: [
+        `${count(idle.length, 'member')} without a partition: client ${listed(idle.map(({ clientId }) => clientId))}.`,
+        `The group subscribes to ${listed(topics)}.`,
+      ],
+      advice: `If each consumer is to get all records, give each its own group id. To share the work, add partitions: ${add}`,
+      groupId,
+    }
+  })

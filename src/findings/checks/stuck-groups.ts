@@ -1,0 +1,90 @@
+import { STALL_MS } from '../../../protocol/observations.ts'
+import { groupBy, partitionKey } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import type { GroupOffset } from '../groups.ts'
+import type { Survey } from '../survey.ts'
+import { count, duration, shellWord } from '../words.ts'
+
+/** Partitions whose waiting records are read. */
+const MAX_READ = 200
+
+/** An earlier look at the same cluster. */
+interface Watch {
+  readonly earlier: Survey
+  readonly forMs: number
+}
+
+/** A committed offset that has not changed for `forMs`, while the partition had offsets up to `end` all that time. */
+interface Stall extends GroupOffset {
+  readonly forMs: number
+  readonly end: number
+}
+
+const keyOf = (one: GroupOffset): string => `${partitionKey(one)} ${one.offset} ${one.groupId}`
+
+/** Groups with members whose committed offset stays where it is, although a record waits there. */
+export async function stuckGroups(survey: Survey, watch: Watch | undefined): Promise<Finding[]> {
+  const stalls = [...(watch ? await watchedStalls(watch) : []), ...recordedStalls(survey)].filter(
+    (stall) => stall.offset < stall.end && isReading(survey, stall),
+  )
+  if (stalls.length === 0) return []
+  const current = new Set((await survey.offsets()).map(keyOf))
+  const unchanged = [...new Map(stalls.map((stall) => [keyOf(stall), stall]))].filter(([key]) => current.has(key))
+  // The last offset of a partition is often a transaction marker, which some clients never commit.
+  const longestFirst = unchanged
+    .map(([, stall]) => stall)
+    .sort((one, other) => other.end - other.offset - (one.end - one.offset))
+  const stuck: (Stall & { readonly lag: number })[] = []
+  for (const stall of longestFirst.slice(0, MAX_READ)) {
+    const span = survey.spans.get(partitionKey(stall))
+    const waiting =
+      span && (await survey.attempt('Stuck groups', () => survey.firstRecords(span, stall.offset, stall.end)))
+    if (span && waiting?.length) stuck.push({ ...stall, lag: span.end - stall.offset })
+  }
+  return [...groupBy(stuck, ({ groupId }) => groupId).values()].map(findingOf)
+}
+
+/** A consumer that crashes at a record and restarts is rebalancing much of the time, and has no assignment then. */
+function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean {
+  const { members = [], isStable } = groups.get(groupId) ?? {}
+  return members.some(({ topics }) => topics.includes(topic) || (!isStable && topics.length === 0))
+}
+
+const recordedStalls = ({ groupHistory, partitionHistory, nowMs }: Survey): Stall[] =>
+  [...groupHistory.values()]
+    .filter(({ activeSinceMs }) => nowMs - activeSinceMs >= STALL_MS)
+    .flatMap(({ groupId, stalled }) =>
+      stalled.map(({ sinceMs, ...place }) => {
+        const end = partitionHistory.get(partitionKey(place))?.earlierEnd ?? 0
+        return { groupId, ...place, forMs: nowMs - sinceMs, end }
+      }),
+    )
+
+const watchedStalls = async ({ earlier, forMs }: Watch): Promise<Stall[]> =>
+  (await earlier.offsets())
+    .filter((one) => isReading(earlier, one))
+    .map((one) => ({ ...one, forMs, end: earlier.spans.get(partitionKey(one))?.stable ?? 0 }))
+
+function findingOf(stalls: readonly (Stall & { readonly lag: number })[]): Finding {
+  const { groupId, topic, partition, offset } = stalls[0]!
+  const others = stalls.length > 1 ? `, and in ${count(stalls.length - 1, 'more partition')}` : ''
+  const look = `odradek consume ${topic}:${partition} --offset ${offset} --max-messages 1`
+  const skip = `odradek groups reset-offsets ${shellWord(groupId)} --topic ${topic}:${partition} --shift-by 1 --execute`
+  return {
+    kind: 'group-stuck',
+    severity: 'error',
+    summary: `Group ${groupId} is stuck at offset ${offset} of ${topic}-${partition}${others}.`,
+    evidence: stalls
+      .slice(0, 3)
+      .map(
+        (one) =>
+          `${partitionKey(one)}: offset ${one.offset} has not changed for ${duration(one.forMs)}; the lag is ${one.lag}.`,
+      ),
+    advice:
+      'The consumer fails or hangs at this record, or no longer commits: see its log. ' +
+      `To see the record: ${look}. To skip it, stop the consumers and run: ${skip}`,
+    groupId,
+    topic,
+    partition,
+  }
+}

@@ -1,0 +1,111 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import { topicsOf } from '../groups.ts'
+import type { Survey } from '../survey.ts'
+import { Twins } from '../twins.ts'
+import { count, duration, listed, shellWord } from '../words.ts'
+
+/** Time for the producer or the script that starts together with a consumer to create its topic. */
+const CREATION_MS = 10_000
+/** Names that are compared with all topics. */
+const MAX_COMPARED = 200
+
+const subscriptions = (survey: Survey) =>
+  [...survey.groups.values()]
+    .filter((group) => survey.isSettled(group, CREATION_MS))
+    .flatMap((group) => Array.from(topicsOf(group), (topic) => ({ group, topic })))
+
+/** Subscriptions to topics that do not exist, and requests for a misspelled topic. */
+export async function missingTopics(survey: Survey): Promise<Finding[]> {
+  const { topics, nowMs } = survey
+  const subscribed = subscriptions(survey)
+    .filter(({ topic }) => !topics.has(topic))
+    .slice(0, MAX_COMPARED)
+  const asked = survey.clients
+    .flatMap(({ clientId, unknownTopics = [] }) => unknownTopics.map((unknown) => ({ clientId, ...unknown })))
+    .filter(({ topic, sinceMs }) => !topics.has(topic) && nowMs - sinceMs >= CREATION_MS)
+  const missing = await unknownOf(
+    survey,
+    subscribed.map(({ topic }) => topic),
+  )
+  const twins = new Twins(subscribed.length + asked.length > 0 ? topics.keys() : [])
+  const ofGroups = subscribed.flatMap(({ group: { groupId, members }, topic }): Finding | [] => {
+    if (!missing.has(topic)) return []
+    const [twin] = twins.of(topic)
+    const clientIds = members.filter((member) => member.topics.includes(topic)).map(({ clientId }) => clientId)
+    return {
+      kind: 'missing-topic',
+      severity: 'error',
+      summary: `Group ${groupId} subscribes to topic ${topic}, which does not exist.`,
+      evidence: [
+        `The subscription is that of client ${listed(clientIds)}.`,
+        ...(twin ? [`Topic ${twin} exists.`] : []),
+      ],
+      advice: twin
+        ? `Subscribe to ${twin}, if that is the topic you mean.`
+        : `Correct the name, or create the topic: odradek topics create ${shellWord(topic)}`,
+      groupId,
+      topic,
+    }
+  })
+  // Without a twin the client may only have checked whether the topic exists.
+  const byTopic = new Map(asked.filter(({ topic }) => !missing.has(topic)).map((one) => [one.topic, one]))
+  const ofClients = [...byTopic.values()]
+    .slice(0, MAX_COMPARED)
+    .flatMap(({ clientId, topic, sinceMs }): Finding | [] => {
+      const [twin] = twins.of(topic)
+      if (twin === undefined) return []
+      return {
+        kind: 'missing-topic',
+        severity: 'warning',
+        summary: `Client ${clientId} has asked for topic ${topic}, which does not exist.`,
+        evidence: [`It first asked ${duration(nowMs - sinceMs)} ago.`, `Topic ${twin} exists.`],
+        advice: `Use ${twin}, if that is the topic you mean.`,
+        clientId,
+        topic,
+      }
+    })
+  return [...ofGroups, ...ofClients]
+}
+
+/** The list of all topics also lacks those that this client may not describe. */
+async function unknownOf({ client }: Survey, names: readonly string[]): Promise<Set<string | null>> {
+  if (names.length === 0) return new Set()
+  const request = { topics: [...new Set(names)].map((name) => ({ name })), allowAutoTopicCreation: false }
+  const { topics } = await client.send(API_KEY.METADATA, request)
+  const codes: number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_TOPIC_EXCEPTION]
+  return new Set(topics.filter(({ errorCode }) => codes.includes(errorCode)).map(({ name }) => name))
+}
+
+/** Subscriptions to a topic that has never had a record, while a topic with nearly its name has records. */
+export function twinTopics(survey: Survey): Finding[] {
+  /** NaN if a partition is unknown. */
+  const written = (topic: string): number =>
+    survey.topics
+      .get(topic)
+      ?.partitions.reduce(
+        (sum, { partitionIndex: partition }) =>
+          sum + (survey.spans.get(partitionKey({ topic, partition }))?.end ?? NaN),
+        0,
+      ) ?? NaN
+  const waiting = subscriptions(survey).filter(({ topic }) => written(topic) === 0)
+  if (waiting.length === 0) return []
+  const twins = new Twins([...survey.topics.keys()].filter((topic) => written(topic) > 0))
+  return waiting.slice(0, MAX_COMPARED).flatMap(({ group, topic }) => {
+    const twin = twins.of(topic).find((name) => !topicsOf(group).has(name))
+    if (twin === undefined) return []
+    return {
+      kind: 'twin-topic',
+      severity: 'warning',
+      summary: `Group ${group.groupId} waits at the empty topic ${topic}, while the records are in ${twin}.`,
+      evidence: [`Topic ${topic} has never had a record.`, `Topic ${twin} has had ${count(written(twin), 'record')}.`],
+      advice:
+        'Give producers and consumers the same name. With auto.create.topics.enable=false a misspelled name fails ' +
+        'instead of creating a topic.',
+      groupId: group.groupId,
+      topic,
+    }
+  })
+}

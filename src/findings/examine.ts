@@ -1,0 +1,78 @@
+import type { Client } from '../client/client.ts'
+import { groupBy } from '../client/topic-partitions.ts'
+import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
+import { compactionBehind } from './checks/compaction.ts'
+import { hotPartitions } from './checks/hot-partitions.ts'
+import { idleMembers, rebalancingGroups } from './checks/members.ts'
+import { missedRecords } from './checks/missed-records.ts'
+import { minInSyncReplicas, unavailablePartitions } from './checks/replicas.ts'
+import { stuckGroups } from './checks/stuck-groups.ts'
+import { missingTopics, twinTopics } from './checks/subscriptions.ts'
+import { openTransactionsOf } from './checks/transactions.ts'
+import type { Finding } from './finding.ts'
+import { Survey } from './survey.ts'
+import { count } from './words.ts'
+
+/** One mistake can show in thousands of topics. */
+const MAX_OF_A_KIND = 20
+
+export interface Report {
+  /** Errors first. */
+  readonly findings: readonly Finding[]
+  /** What could not be checked and why, in sentences. */
+  readonly unchecked: readonly string[]
+}
+
+export interface ExamineOptions {
+  /** The client runs where applications run, so that a broker that it cannot reach is a finding. */
+  readonly isLikeApplications?: boolean
+  /** Looks twice, this far apart, which shows stuck groups without a broker's history. */
+  readonly watchMs?: number | undefined
+}
+
+type Check = (survey: Survey) => Finding[] | Promise<Finding[]>
+
+/** Returns what goes wrong in a cluster and its clients. Changes nothing. Throws only if the bootstrap server fails. */
+export async function examine(client: Client, { isLikeApplications, watchMs }: ExamineOptions = {}): Promise<Report> {
+  const watch = watchMs === undefined ? undefined : await firstLook(client, watchMs)
+  const survey = await Survey.take(client)
+  const checks: Record<string, Check> = {
+    'Advertised addresses': () => [
+      ...(isLikeApplications ? unreachableBrokers(survey) : []),
+      ...strandedClients(survey),
+    ],
+    Partitions: unavailablePartitions,
+    'Missing topics': missingTopics,
+    'Topics with similar names': twinTopics,
+    'Missed records': missedRecords,
+    Rebalances: rebalancingGroups,
+    'Stuck groups': () => stuckGroups(survey, watch),
+    'Idle members': idleMembers,
+    Transactions: openTransactionsOf,
+    'Hot partitions': hotPartitions,
+    Compaction: compactionBehind,
+    'min.insync.replicas': minInSyncReplicas,
+  }
+  const found: Finding[][] = []
+  for (const [about, check] of Object.entries(checks))
+    found.push((await survey.attempt(about, () => check(survey))) ?? [])
+  const findings = [...groupBy(found.flat(), ({ kind }) => kind).values()].flatMap(firstOfKind)
+  const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1)
+  return { findings: findings.sort((one, other) => rank(one) - rank(other)), unchecked: [...survey.unchecked].sort() }
+}
+
+async function firstLook(client: Client, forMs: number) {
+  const earlier = await Survey.take(client)
+  await earlier.attempt('Stuck groups', () => earlier.offsets())
+  await client.pause(forMs)
+  return { earlier, forMs }
+}
+
+/** Returns the first findings of one kind; the last of them says how many are left out. */
+function firstOfKind(findings: Finding[]): Finding[] {
+  const first = findings.sort((one, other) => (one.summary < other.summary ? -1 : 1)).slice(0, MAX_OF_A_KIND)
+  if (first.length === findings.length) return first
+  const last = first.pop()!
+  const rest = `Not shown: ${count(findings.length - MAX_OF_A_KIND, 'more finding')} of this kind.`
+  return [...first, { ...last, evidence: [...last.evidence, rest] }]
+}

@@ -1,0 +1,150 @@
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import type { ClientEvidence, Evidence, GroupEvidence, PartitionEvidence } from '../../protocol/observations.ts'
+import type { DecodedRecord } from '../../protocol/records/record.ts'
+import type { Client, Connection, TopicMetadata } from '../client/client.ts'
+import { ClientError } from '../client/client-error.ts'
+import { observationsOf } from '../client/observations.ts'
+import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
+import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
+import { TopicReader } from '../client/topic-reader.ts'
+import { type Group, type GroupOffset, groupsOf, offsetsOf } from './groups.ts'
+
+/** Fetches after which the search for a record that is neither a marker nor aborted gives up. */
+const MAX_FETCHES = 3
+
+/** Offsets of a partition: the first, the last stable offset, and the high watermark. */
+export interface Span extends LedPartition {
+  readonly start: number
+  readonly stable: number
+  readonly end: number
+}
+
+/** One look at a cluster: what the protocol tells of any Kafka, and the history that Odradek brokers keep. */
+export class Survey {
+  readonly client: Client
+  /** Sentences about what could not be asked. */
+  readonly unchecked = new Set<string>()
+  /** The brokers that cannot be connected to, with the reasons. */
+  readonly unreachable = new Map<number, string>()
+  topics: ReadonlyMap<string, TopicMetadata> = new Map()
+  /** By partitionKey; without internal topics, and without partitions whose leader did not answer. */
+  readonly spans = new Map<string, Span>()
+  readonly groups = new Map<string, Group>()
+  /** The clients of all brokers; a client has an entry for each broker. */
+  readonly clients: ClientEvidence[] = []
+  /** By partitionKey. */
+  readonly partitionHistory = new Map<string, PartitionEvidence>()
+  readonly groupHistory = new Map<string, GroupEvidence>()
+  /** The brokers that have told their history, with the time on their clocks. */
+  readonly #clocks = new Map<number, number>()
+  readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
+  #offsets: Promise<GroupOffset[]> | undefined
+
+  private constructor(client: Client) {
+    this.client = client
+  }
+
+  /** Throws only if the bootstrap server fails. */
+  static async take(client: Client): Promise<Survey> {
+    const survey = new Survey(client)
+    const topics = await client.topics(null)
+    survey.topics = new Map(topics.map((topic) => [topic.name, topic]))
+    const partitions = ledPartitions(topics.filter(({ isInternal }) => !isInternal))
+    await Promise.all([...client.brokers.keys()].map((nodeId) => survey.#ask(nodeId, partitions)))
+    return survey
+  }
+
+  /** The time by the brokers' clocks, which a test may have set forward. */
+  get nowMs(): number {
+    return this.#clocks.size > 0 ? Math.min(...this.#clocks.values()) : this.client.system.clock.wallMs()
+  }
+
+  get hasAllHistory(): boolean {
+    return this.#clocks.size === this.client.brokers.size
+  }
+
+  /** Returns whether a group has been stable for some time; without a history, whether it is stable now. */
+  isSettled({ groupId, isStable }: Group, forMs: number): boolean {
+    const history = this.groupHistory.get(groupId)
+    return isStable && (history === undefined ? !this.hasAllHistory : this.nowMs - history.changedMs >= forMs)
+  }
+
+  /** Returns the committed offsets of all groups. */
+  offsets(): Promise<GroupOffset[]> {
+    const coordinators = [...this.#coordinators.values()]
+    this.#offsets ??= Promise.all(coordinators.map(({ connection, groupIds }) => offsetsOf(connection, groupIds))).then(
+      (lists) => lists.flat(),
+    )
+    return this.#offsets
+  }
+
+  /** Returns the first committed records in a range of offsets; none if the range has only markers and aborted records. */
+  async firstRecords(span: Span, from: number, to: number): Promise<DecodedRecord[]> {
+    const position = { ...span, offset: Math.max(from, span.start), end: Math.min(to, span.stable) }
+    const reader = new TopicReader(this.client, [position], { isolationLevel: ISOLATION.READ_COMMITTED })
+    for (let fetches = 0; fetches < MAX_FETCHES && !reader.isAtEnd; fetches++) {
+      const [fetched] = await reader.read(true)
+      const records = fetched?.records.filter(({ offset }) => offset < position.end) ?? []
+      if (fetched === undefined || records.length > 0) return records
+      position.offset = fetched.next
+    }
+    return []
+  }
+
+  /** Runs a step. If the cluster refuses it or does not answer, notes that and returns undefined. */
+  async attempt<Result>(about: string, step: () => Promise<Result> | Result): Promise<Result | undefined> {
+    try {
+      return await step()
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error
+      this.unchecked.add(`${about}: ${error.message}`)
+      return undefined
+    }
+  }
+
+  async #ask(nodeId: number, partitions: readonly LedPartition[]): Promise<void> {
+    const connection = await this.client.broker(nodeId).catch((error: Error) => {
+      this.unreachable.set(nodeId, error.message)
+      this.unchecked.add(`Broker ${nodeId} with its partitions and groups: ${error.message}`)
+    })
+    if (connection === undefined) return
+    const groups = (await this.attempt(`Groups of broker ${nodeId}`, () => groupsOf(connection))) ?? []
+    for (const group of groups) this.groups.set(group.groupId, group)
+    const groupIds = groups.map(({ groupId }) => groupId)
+    this.#coordinators.set(nodeId, { connection, groupIds })
+    const led = partitions.filter(({ leaderId }) => leaderId === nodeId)
+    await this.attempt(`Offsets of broker ${nodeId}`, () => this.#addSpans(led))
+    // Last, so that the history has every change that the answers above show.
+    await this.attempt('Clients, rebalances, progress of groups and compaction', async () =>
+      this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
+    )
+  }
+
+  async #addSpans(led: readonly LedPartition[]): Promise<void> {
+    const failures: string[] = []
+    const at = async (timestamp: number, isolation?: IsolationLevel) => {
+      const { found, failed } = await tryOffsetsAt(this.client, led, timestamp, isolation)
+      failures.push(...failed.slice(0, 1))
+      return found
+    }
+    const starts = await at(OFFSET_OF.EARLIEST)
+    // The end comes first: a later end would be above the last stable offset without any transaction.
+    const ends = await at(OFFSET_OF.LATEST)
+    const stables = await at(OFFSET_OF.LATEST, ISOLATION.READ_COMMITTED)
+    for (const partition of led) {
+      const key = partitionKey(partition)
+      const [start, end, stable] = [starts, ends, stables].map((found) => found.get(key)?.offset)
+      if (start !== undefined && end !== undefined && stable !== undefined)
+        this.spans.set(key, { ...partition, start, stable: Math.min(stable, end), end })
+    }
+    if (failures.length > 0) throw new ClientError(failures[0]!)
+  }
+
+  #addHistory(nodeId: number, { nowMs, clients, groups, partitions }: Evidence, coordinated: Set<string>): void {
+    this.#clocks.set(nodeId, nowMs)
+    for (const client of clients) this.clients.push(client)
+    for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), partition)
+    // A broker also remembers groups that were deleted, or have another coordinator now.
+    for (const group of groups) if (coordinated.has(group.groupId)) this.groupHistory.set(group.groupId, group)
+  }
+}

@@ -1,0 +1,27 @@
+/** Returns `1 member` or `1,200 members`. */
+export const count = (number: number, noun: string): string =>
+  `${String(number).replace(/\B(?=(\d{3})+$)/g, ',')} ${noun}${number === 1 ? '' : 's'}`
+
+const UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+] as const
+
+/** Returns a duration in the largest unit of which it has at least two, such as `90 minutes`. */
+export function duration(ms: number): string {
+  const [unit, unitMs] = UNITS.find(([, unitMs]) => ms >= 2 * unitMs) ?? ['second', 1000]
+  return count(Math.max(0, Math.floor(ms / unitMs)), unit)
+}
+
+const MAX_LISTED = 5
+
+/** Returns the first of some names, such as `a, b, c, d, e and 3 more`. */
+export function listed(names: Iterable<string | number>): string {
+  const all = [...new Set(names)]
+  return `${all.slice(0, MAX_LISTED).join(', ')}${all.length > MAX_LISTED ? ` and ${all.length - MAX_LISTED} more` : ''}`
+}
+
+/** Returns a name as one word for a shell. */
+export const shellWord = (name: string): string =>
+  /^\w[\w.:-]*$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`

@@ -1,0 +1,85 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { Kafka, logLevel } from 'kafkajs'
+import t from 'tap'
+import { STANDARD_AUTHORIZER } from '../api/authorization.ts'
+import { consume, kindsOf, onlyFinding, until } from '../findings/setup.ts'
+import { start } from '../instruments/setup.ts'
+import { runCommand } from './command.ts'
+
+/** Returns the exit code that the program would have. */
+async function doctor(bootstrap: string, ...args: string[]) {
+  const result = await runCommand(['doctor', '-b', bootstrap, ...args])
+  const code = process.exitCode || result.code
+  process.exitCode = 0
+  return { ...result, code }
+}
+
+t.test('doctor exits with 0 without findings, with 2 for findings, and with 1 if it fails', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  const at = broker.bootstrapServers
+  t.same(await doctor(at), { code: 0, stdout: 'No findings.\n', stderr: '' })
+  await broker.produce('orders', ['a'])
+  await consume(t, kafka, 'orders', { groupId: 'red\u001b[31m', fromBeginning: false })
+  const finding = await onlyFinding(t, broker)
+  const { code, stdout } = await doctor(at)
+  t.equal(code, 2)
+  t.match(stdout, /^warning \[missed-records\] Group red\\u001b\[31m began.*\n {2}- .*Errors: 0, warnings: 1\.\n$/s)
+  t.same(JSON.parse((await doctor(at, '--json')).stdout), { findings: [finding], unchecked: [] })
+  t.equal((await doctor(at, '--ignore', 'missed-records')).code, 0)
+  t.match(await doctor(at, '--watch', '1h'), { code: 1, stderr: /--watch 1h: must be/ })
+})
+
+t.test('a client that is sent to a closed port is found by the broker, and the port by doctor', async (t) => {
+  const servers = [createServer().listen(0, '127.0.0.1'), createServer().listen(0, '127.0.0.1')]
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const [port, closed] = servers.map((server) => (server.address() as AddressInfo).port)
+  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  const config = {
+    listeners: `PLAINTEXT://127.0.0.1:${port}`,
+    'advertised.listeners': `PLAINTEXT://127.0.0.1:${closed}`,
+  }
+  const { broker } = await start(t, { orders: {} }, { config })
+  const at = `127.0.0.1:${port}`
+  const kafka = new Kafka({
+    clientId: 'shop',
+    brokers: [at],
+    logLevel: logLevel.NOTHING,
+    retry: { initialRetryTime: 2 },
+  })
+  const producer = kafka.producer()
+  t.teardown(() => producer.disconnect())
+  await producer.connect()
+  await t.rejects(producer.send({ topic: 'orders', messages: [{ value: 'a' }] }))
+  await broker.clock.advance('10s')
+  t.match(await onlyFinding(t, broker), { kind: 'advertised-address', clientId: 'shop', summary: `:${closed}.` })
+  t.match(await doctor(at), {
+    code: 2,
+    stdout: `Broker 1 cannot be reached from here at its advertised 127.0.0.1:${closed}`,
+  })
+})
+
+t.test('doctor shows a user only what the ACLs allow, and says what it could not check', async (t) => {
+  const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
+  const { broker, kafka } = await start(t, { orders: {}, secret: {} }, { config })
+  const at = broker.bootstrapServers
+  const hide = (...resource: string[]) =>
+    runCommand(['acls', 'add', '-b', at, '--allow-principal', 'User:other', '--operation', 'All', ...resource])
+  await broker.produce('orders', ['a', 'b'])
+  await broker.produce('secret', ['a'])
+  const stuck = await consume(t, kafka, 'orders')
+  await broker.waitForNoLag('billing')
+  stuck.pause([{ topic: 'orders' }])
+  await stuck.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+  const spy = await consume(t, kafka, 'secret', { groupId: 'spies', fromBeginning: false })
+  await until(async () => (await kindsOf(broker)).length)
+  spy.pause([{ topic: 'secret' }])
+  t.match(await doctor(at), { code: 2, stdout: /secret/ })
+  t.match(await hide('--topic', 'secret'), { code: 0 })
+  await broker.clock.advance('15s', { keepSessions: true })
+  t.match(await doctor(at), { code: 0, stdout: /^No findings/ }, 'a hidden topic is neither named nor missing')
+  t.match(await hide('--cluster'), { code: 0 })
+  t.match(await doctor(at), { code: 0, stdout: /^Not checked:\n.*CLUSTER_AUTHORIZATION_FAILED/ })
+  const watched = await doctor(at, '--watch', '10ms')
+  t.match(watched, { code: 2, stdout: /billing is stuck at offset 1/ }, '--watch needs no history')
+})

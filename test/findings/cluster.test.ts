@@ -1,0 +1,53 @@
+import t from 'tap'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { Client } from '../../src/client/client.ts'
+import { clientRequests, groupEvents, seenClients } from '../../src/client/observations.ts'
+import { examine } from '../../src/findings/examine.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
+import { clientOf } from '../instruments/setup.ts'
+import { consume, kindsOf, onlyFinding, until } from './setup.ts'
+
+t.test('one client gets the findings, clients and rebalances of all nodes', async (t) => {
+  const cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
+  t.teardown(() => cluster.stop())
+  const kafka = clientOf(cluster)
+  const software = { name: 'test', version: '1' }
+  const options = { clientId: 'odradek-console', software, security: {} }
+  const client = await Client.connect(createSystem(), [{ host: '127.0.0.1', port: cluster.node(1).port }], options)
+  t.teardown(() => client.close())
+  const consumer = await consume(t, kafka, 'orders')
+  const fetching = async () =>
+    (await clientRequests(client, 'kafkajs')).items.filter(({ apis }) => apis.some(({ api }) => api === 'Fetch'))
+  await until(async () => (await fetching()).length === 3)
+  t.match((await groupEvents(client, 'billing')).items, [{ event: 'join' }, { event: 'rebalance', reason: /joined/ }])
+  const { items, unchecked } = await seenClients(client)
+  t.same(unchecked, [])
+  t.same(
+    [...new Set(items.map(({ clientId }) => clientId))].sort(),
+    ['kafkajs', 'odradek-console'],
+    'without the nodes',
+  )
+  t.match(
+    items.find(({ clientId }) => clientId === 'odradek-console'),
+    { software: 'test 1', user: 'User:ANONYMOUS' },
+  )
+  t.same(await examine(client), { findings: [], unchecked: [] })
+  await consumer.disconnect()
+
+  const admin = kafka.admin()
+  t.teardown(() => admin.disconnect())
+  const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
+  await admin.createTopics({ topics: [{ topic: 'strict', replicationFactor: 3, configEntries }] })
+  t.match(await onlyFinding(t, cluster), { kind: 'min-insync-replicas', topic: 'strict', advice: /replicas=2$/ })
+  await admin.createTopics({ topics: [{ topic: 'single', replicaAssignment: [{ partition: 0, replicas: [3] }] }] })
+  await admin.createTopics({ topics: [{ topic: 'strict' }] })
+  const failures = (await clientRequests(client, 'kafkajs')).items.flatMap(({ failures }) => failures)
+  t.match(
+    failures.filter(({ api }) => api === 'CreateTopics'),
+    [{ error: 'TOPIC_ALREADY_EXISTS' }],
+  )
+
+  await cluster.node(3).stop()
+  await until(async () => (await kindsOf(cluster)).length === 3)
+  t.same(await kindsOf(cluster), ['partition-offline', 'too-few-in-sync', 'min-insync-replicas'])
+})

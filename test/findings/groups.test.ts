@@ -1,0 +1,115 @@
+import t from 'tap'
+import { start } from '../instruments/setup.ts'
+import { consume, fetched, KEEP_SESSIONS, kindsOf, onlyFinding, until } from './setup.ts'
+
+t.test('a group that begins at the end has missed records, until another consumer reads them', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await broker.produce('orders', ['a', 'b', 'c'])
+  await consume(t, kafka, 'orders', { fromBeginning: false })
+  const finding = await onlyFinding(t, broker)
+  t.match(finding, { kind: 'missed-records', groupId: 'billing', topic: 'orders', clientId: 'kafkajs' })
+  t.equal(finding.summary, 'Group billing began at the end of topic orders, and missed 3 records.')
+  await consume(t, kafka, 'orders', { groupId: 'archive' })
+  await broker.waitForNoLag('archive')
+  t.same(await kindsOf(broker), [])
+})
+
+t.test('a group may begin at the end of a topic with old records', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await broker.produce('orders', [{ value: 'a', timestamp: Date.now() - 2 * 3_600_000 }, 'b'])
+  await consume(t, kafka, 'orders', { fromBeginning: false })
+  await fetched(broker)
+  t.same(await kindsOf(broker), [])
+})
+
+t.test('a misspelled subscription that has created its topic is shown the twin', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await broker.produce('orders', ['a'])
+  await consume(t, kafka, 'oredrs')
+  await broker.clock.advance('15s', KEEP_SESSIONS)
+  t.match(await onlyFinding(t, broker), { kind: 'twin-topic', topic: 'oredrs', summary: /records are in orders/ })
+  await broker.produce('oredrs', ['b'])
+  t.same(await kindsOf(broker), [])
+})
+
+t.test('a request for a missing topic is a finding only if the topic has a twin', async (t) => {
+  const { broker, kafka } = await start(t, { 'order-events': {} })
+  for (const topic of ['order_events', 'order-events-2'])
+    await t.rejects(consume(t, kafka, topic, { allowAutoTopicCreation: false, retry: { retries: 0 } }))
+  await broker.clock.advance('15s')
+  t.match(await onlyFinding(t, broker), { kind: 'missing-topic', topic: 'order_events', advice: /Use order-events/ })
+  await broker.reset()
+  t.same(await kindsOf(broker), [], 'a reset forgets it')
+})
+
+t.test('a group with more members than partitions has idle members, once it has settled', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'orders')])
+  await broker.waitForGroup('billing', { members: 2 })
+  await broker.clock.advance('2m', KEEP_SESSIONS)
+  t.match(await onlyFinding(t, broker), {
+    kind: 'idle-members',
+    summary: 'Group billing has 2 members for 1 partition.',
+  })
+})
+
+t.test('a group whose member misses its session three times keeps rebalancing', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await consume(t, kafka, 'orders', { heartbeatInterval: 20 })
+  for (let round = 0; round < 3; round++) {
+    t.same(await kindsOf(broker), [])
+    await broker.clock.advance('31s')
+    await broker.waitForGroup('billing')
+  }
+  const { kind, evidence } = await onlyFinding(t, broker)
+  t.equal(kind, 'group-rebalancing')
+  t.match(evidence, Array(3).fill(/ago: member kafkajs-.* sent no heartbeat for 30000 ms/))
+  await broker.clock.advance('31m', KEEP_SESSIONS)
+  t.same(await kindsOf(broker), [], 'the finding ends when the group has been calm')
+})
+
+t.test('consumers that are closed and replaced are no finding, unless that never ends', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  for (let minute = 1; minute <= 20; minute++) {
+    if (minute === 15) t.same(await kindsOf(broker), [])
+    await (await consume(t, kafka, 'orders', { maxWaitTimeInMs: 1 })).disconnect()
+    await broker.clock.advance('1m')
+  }
+  await consume(t, kafka, 'orders')
+  t.match(await onlyFinding(t, broker), { kind: 'group-rebalancing', evidence: [/in 2\d of the last 30 minutes/] })
+})
+
+t.test('a group that fails at a record is stuck there, until it gets past the record', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await broker.produce('orders', ['a', 'poison', 'c'])
+  let isMended = false
+  const eachMessage = async ({ message }: { message: { value: Buffer | null } }) => {
+    if (String(message.value) === 'poison' && !isMended) throw new Error('cannot parse')
+  }
+  await consume(t, kafka, 'orders', { eachMessage, retry: { retries: 1000, initialRetryTime: 20, maxRetryTime: 20 } })
+  await until(() => broker.activity.requests({ api: 'OffsetCommit' }).length)
+  await broker.clock.advance('5m', KEEP_SESSIONS)
+  t.same(await kindsOf(broker), [])
+  await broker.clock.advance('7m', KEEP_SESSIONS)
+  t.match(await onlyFinding(t, broker), { kind: 'group-stuck', summary: /billing is stuck at offset 1 of orders-0\./ })
+  isMended = true
+  await broker.waitForNoLag('billing')
+  t.same(await kindsOf(broker), [])
+})
+
+t.test('a group is not stuck at a transaction marker, nor at a record that has just arrived', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  const producer = kafka.producer({ transactionalId: 'checkout' })
+  t.teardown(() => producer.disconnect())
+  await producer.connect()
+  const transaction = await producer.transaction()
+  await transaction.send({ topic: 'orders', messages: [{ value: 'a' }] })
+  await transaction.commit()
+  const consumer = await consume(t, kafka, 'orders')
+  await broker.waitForNoLag('billing')
+  consumer.pause([{ topic: 'orders' }])
+  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+  await broker.clock.advance('1h', KEEP_SESSIONS)
+  await broker.produce('orders', [{ value: 'b', timestamp: 1 }])
+  t.same(await kindsOf(broker), [])
+})

@@ -1,0 +1,90 @@
+import type { Kafka } from 'kafkajs'
+import t, { type Test } from 'tap'
+import { Twins } from '../../src/findings/twins.ts'
+import { start } from '../instruments/setup.ts'
+import { consume, fetched, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
+
+async function producerOf(t: Test, kafka: Kafka, config: Parameters<Kafka['producer']>[0] = {}) {
+  const producer = kafka.producer(config)
+  t.teardown(() => producer.disconnect())
+  await producer.connect()
+  return producer
+}
+
+t.test('a transaction that stays open is a finding when it holds up a reader', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  const producer = await producerOf(t, kafka, { transactionalId: 'checkout', transactionTimeout: 900_000 })
+  const transaction = await producer.transaction()
+  await transaction.send({ topic: 'orders', messages: [{ value: 'a' }] })
+  await broker.clock.advance('3m')
+  t.same(await kindsOf(broker), [], 'nobody reads')
+  await consume(t, kafka, 'orders')
+  t.match(await onlyFinding(t, broker), {
+    kind: 'open-transaction',
+    transactionalId: 'checkout',
+    summary: /open for 3 minutes, and holds up the readers of orders/,
+  })
+  await transaction.commit()
+  const next = await producer.transaction()
+  await next.send({ topic: 'orders', messages: [{ value: 'b' }] })
+  await fetched(broker)
+  await broker.clock.advance('1m', KEEP_SESSIONS)
+  t.same(await kindsOf(broker), [], 'a young transaction')
+})
+
+t.test('a partition is hot because of one key, and not because of a burst without keys', async (t) => {
+  const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 } })
+  const producer = await producerOf(t, kafka)
+  const many = <T>(make: (index: number) => T) => Array.from({ length: 1200 }, (_, index) => make(index))
+  await producer.send({ topic: 'burst', messages: many(() => ({ value: 'x', partition: 2 })) })
+  await producer.send({ topic: 'clicks', messages: many((i) => ({ key: i % 10 ? 'guest' : `user-${i}`, value: 'x' })) })
+  t.match(await onlyFinding(t, broker), {
+    kind: 'hot-partition',
+    topic: 'clicks',
+    summary: /has 9\d% of the records/,
+    evidence: [/together have 1,200 records/, /recent records have the key "guest"/],
+  })
+})
+
+t.test('a compacted topic falls behind while a transaction is open in it', async (t) => {
+  const config = { 'cleanup.policy': 'compact', 'segment.ms': 1000 }
+  const { broker, kafka } = await start(t, { prices: { config }, healthy: { config } })
+  const producer = await producerOf(t, kafka, { transactionalId: 'pricing', transactionTimeout: 900_000 })
+  const transaction = await producer.transaction()
+  await transaction.send({ topic: 'prices', messages: [{ key: 'k', value: '1' }] })
+  await broker.produce('healthy', [{ key: 'k', value: '1' }])
+  await broker.clock.advance('10s')
+  await broker.clock.advance('12m')
+  const finding = await onlyFinding(t, broker)
+  t.match(finding, { kind: 'compaction-behind', topic: 'prices', evidence: [/11 minutes/, /open transaction/] })
+  await transaction.commit()
+  await broker.clock.advance('1m')
+  t.same(await kindsOf(broker), [])
+})
+
+t.test('a compacted topic falls behind on a broker without a cleaner', async (t) => {
+  const prices = { config: { 'cleanup.policy': 'compact', 'segment.ms': 1000 } }
+  const { broker, kafka } = await start(t, { prices }, { config: { 'log.cleaner.enable': false }, logLevel: 'error' })
+  await (await producerOf(t, kafka)).send({ topic: 'prices', messages: [{ key: 'k', value: '1' }] })
+  await broker.clock.advance('10s')
+  await broker.clock.advance('12m')
+  t.match(await onlyFinding(t, broker), { kind: 'compaction-behind', advice: /log.cleaner.enable=true/ })
+})
+
+t.test('twins differ in case, separators, a plural or one typo; the topics of a series do not', async (t) => {
+  const areTwins = (pair: string) => new Twins([pair.split(' ')[0]!]).of(pair.split(' ')[1]!).length === 1
+  const twins = [
+    'orders Orders',
+    'user-events user_events',
+    'userEvents user.events',
+    'order orders',
+    'eu.payments eu.paymnets',
+  ]
+  const others = ['orders-1 orders-2', 'orders-v1 orders-v2', 'orders-eu orders-us', 'topicA topicB', 'topica topicb']
+  others.push('orders orders-dlq', 'input output', 's-1-11 s-11-1', 'test-a3f9 test-a3e9', 'orders orders')
+  t.same(
+    twins.filter((pair) => !areTwins(pair)),
+    [],
+  )
+  t.same(others.filter(areTwins), [])
+})
