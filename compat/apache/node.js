@@ -39,7 +39,8 @@ export class SharedNode {
   #child
   #said = ''
 
-  static async create(config = {}) {
+  /** @param moreListeners as NAME://host:port */
+  static async create(config = {}, ...moreListeners) {
     const node = new SharedNode()
     const [client, sasl, controller] = await freePorts(3)
     node.bootstrap = `127.0.0.1:${client}`
@@ -48,7 +49,10 @@ export class SharedNode {
       'process.roles': 'broker,controller',
       'node.id': 1,
       'controller.quorum.voters': `1@127.0.0.1:${controller}`,
-      listeners: `PLAINTEXT://${node.bootstrap},SASL://${node.saslBootstrap},CONTROLLER://127.0.0.1:${controller}`,
+      listeners: [
+        `PLAINTEXT://${node.bootstrap},SASL://${node.saslBootstrap},CONTROLLER://127.0.0.1:${controller}`,
+        ...moreListeners,
+      ],
       'controller.listener.names': 'CONTROLLER',
       'inter.broker.listener.name': 'PLAINTEXT',
       'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_PLAINTEXT',

@@ -1,15 +1,16 @@
-// Four clients write a record on SSL and SASL_SSL, to Odradek and to Apache Kafka in turn, with the same files.
+// Four clients write a record and read it back on SSL and SASL_SSL, with Odradek and Apache Kafka in turn and the same files.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { UnsecuredJWT } from 'jose'
+import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
 import kafkajs from 'kafkajs'
 import { testCa } from '../../dist/test/security/tls/certificates.js'
-import { java, SharedNode } from '../apache/node.js'
+import { freePorts, java, SharedNode } from '../apache/node.js'
 import { run, scenario } from '../lib/runner.js'
 
 const SECURITY = 'org.apache.kafka.common.security'
@@ -17,6 +18,21 @@ const GO_LOGIN = fileURLToPath(new URL('../go/target/login', import.meta.url))
 const dir = mkdtempSync(join(tmpdir(), 'odradek-security-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 const ca = testCa(dir)
+const [issuer, forger] = await Promise.all([generateKeyPair('ES256'), generateKeyPair('ES256')])
+const keys = [{ ...(await exportJWK(issuer.publicKey)), kid: 'key', alg: 'ES256', use: 'sig' }]
+const keysUrl = pathToFileURL(ca.write('jwks.json', JSON.stringify({ keys }))).href
+const CLAIMS = { sub: 'alice', iss: 'issuer', aud: 'kafka', scope: 'all' }
+const withTimes = (token) => token.setIssuedAt().setExpirationTime('1h')
+
+/** Returns a signed token, and the URL of a file from which the Java client reads it. */
+async function signed(name, { privateKey }) {
+  const jwt = await withTimes(new SignJWT(CLAIMS)).setProtectedHeader({ alg: 'ES256', kid: 'key' }).sign(privateKey)
+  return { jwt, tokenUrl: pathToFileURL(ca.write(name, jwt)).href }
+}
+const [valid, forged] = [await signed('valid.jwt', issuer), await signed('forged.jwt', forger)]
+const urls = [keysUrl, valid.tokenUrl, forged.tokenUrl]
+process.env.JAVA_TOOL_OPTIONS = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${urls}`
+const unsignedBootstrap = `127.0.0.1:${await freePorts(1)}`
 
 function command(program, args, input = '') {
   const running = promisify(execFile)(program, args)
@@ -31,34 +47,49 @@ async function withKafkajs({ server, ca, identity, user, password, jwt }) {
     : user && { mechanism: 'scram-sha-256', username: user, password }
   const ssl = { ca: readFileSync(ca), key: own, cert: own }
   const config = { brokers: [server], ssl, sasl, logLevel: 0, connectionTimeout: 20_000, retry: { retries: 1 } }
-  const producer = new kafkajs.Kafka(config).producer()
+  const kafka = new kafkajs.Kafka(config)
+  const value = randomUUID()
+  const [producer, consumer] = [
+    kafka.producer(),
+    kafka.consumer({ groupId: value, maxWaitTimeInMs: 20, retry: { retries: 20 } }),
+  ]
   try {
     await producer.connect()
-    await producer.send({ topic: 'secure', messages: [{ value: 'kafkajs' }] })
+    await producer.send({ topic: 'secure', messages: [{ value }] })
+    await consumer.subscribe({ topic: 'secure', fromBeginning: true })
+    await new Promise((resolve, reject) => {
+      const eachMessage = ({ message }) => String(message.value) === value && resolve()
+      consumer.run({ eachMessage, autoCommit: false }).catch(reject)
+    })
   } finally {
-    await producer.disconnect()
+    await Promise.all([producer.disconnect(), consumer.disconnect()])
   }
 }
 
-function withKcat({ server, ca, identity, user, password, jwt, outcome }) {
+async function withKcat({ server, ca, identity, user, password, jwt, outcome }) {
   const settings = [
     `security.protocol=${user || jwt ? 'SASL_SSL' : 'SSL'}`,
     `ssl.ca.location=${ca}`,
     // kcat tries again until this time is over.
-    `message.timeout.ms=${outcome === 'written' ? 30_000 : 1500}`,
+    `message.timeout.ms=${outcome === 'read' ? 30_000 : 1500}`,
     identity ? [`ssl.certificate.location=${identity}`, `ssl.key.location=${identity}`] : [],
     user ? ['sasl.mechanism=SCRAM-SHA-256', `sasl.username=${user}`, `sasl.password=${password}`] : [],
     jwt ? ['sasl.mechanism=OAUTHBEARER', 'enable.sasl.oauthbearer.unsecure.jwt=true'] : [],
     jwt ? 'sasl.oauthbearer.config=principal=alice' : [],
   ].flat()
-  return command('kcat', ['-P', '-t', 'secure', '-b', server, ...settings.flatMap((one) => ['-X', one])], 'kcat\n')
+  const common = ['-t', 'secure', '-b', server, ...settings.flatMap((one) => ['-X', one])]
+  const value = randomUUID()
+  await command('kcat', ['-P', ...common], value)
+  const { stdout } = await command('kcat', ['-C', '-e', '-o', 'beginning', '-X', 'fetch.wait.max.ms=20', ...common])
+  assert.ok(stdout.includes(value))
 }
 
 const withFranzGo = (client) => command(GO_LOGIN, [JSON.stringify(client)])
 
-function javaProperties({ server, ca: trusted, identity, user, password, jwt, isToken = false }, index) {
-  const scram = `ScramLoginModule required username="${user}" password="${password}" tokenauth="${isToken}";`
-  const oauth = 'OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="alice";'
+function javaProperties({ server, ca: trusted, identity, user, password, jwt, tokenUrl }, index) {
+  const scram = `ScramLoginModule required username="${user}" password="${password}";`
+  const oauth = `OAuthBearerLoginModule required${tokenUrl ? '' : ' unsecuredLoginStringClaim_sub="alice"'};`
+  const handler = `sasl.login.callback.handler.class=${SECURITY}.oauthbearer.OAuthBearerLoginCallbackHandler`
   const lines = [
     `bootstrap.servers=${server}`,
     `security.protocol=${user || jwt ? 'SASL_SSL' : 'SSL'}`,
@@ -67,10 +98,12 @@ function javaProperties({ server, ca: trusted, identity, user, password, jwt, is
       `ssl.truststore.location=${trusted}`,
       'enable.idempotence=false',
       'max.block.ms=120000',
+      'fetch.max.wait.ms=20',
     ],
     identity ? ['ssl.keystore.type=PEM', `ssl.keystore.location=${identity}`] : [],
     user ? ['sasl.mechanism=SCRAM-SHA-256', `sasl.jaas.config=${SECURITY}.scram.${scram}`] : [],
     jwt ? ['sasl.mechanism=OAUTHBEARER', `sasl.jaas.config=${SECURITY}.oauthbearer.${oauth}`] : [],
+    tokenUrl ? [handler, `sasl.oauthbearer.token.endpoint.url=${tokenUrl}`] : [],
   ]
   return ca.write(`${index}.properties`, lines.flat().join('\n'))
 }
@@ -79,10 +112,11 @@ const withJava = async (clients) => (await java('Login', ...clients.map(javaProp
 
 /** Returns the clients by name. `outcome` is that of the Java client; for the others each error counts as `refused`. */
 function clientsOf({ bootstrap, saslBootstrap }) {
-  const ssl = { server: bootstrap, ca: ca.trustStore, outcome: 'written' }
+  const ssl = { server: bootstrap, ca: ca.trustStore, outcome: 'read' }
   const sasl = { ...ssl, server: saslBootstrap }
   const refused = { outcome: 'SslAuthenticationException' }
-  const jwt = new UnsecuredJWT({ sub: 'alice' }).setIssuedAt().setExpirationTime('1h').encode()
+  const jwt = withTimes(new UnsecuredJWT(CLAIMS)).encode()
+  const unknown = { outcome: 'SaslAuthenticationException' }
   const identity = ca.keyStore('alice.pem', { name: 'alice' })
   return {
     'a certificate': { ...ssl, identity },
@@ -94,34 +128,38 @@ function clientsOf({ bootstrap, saslBootstrap }) {
       identity: ca.keyStore('bob.pem', { name: 'bob' }),
       outcome: 'TopicAuthorizationException',
     },
-    OAUTHBEARER: { ...sasl, jwt },
-    'a wrong password': { ...sasl, user: 'alice', password: 'wrong', outcome: 'SaslAuthenticationException' },
+    'a signed token': { ...sasl, ...valid },
+    'a forged token': { ...sasl, ...forged, ...unknown },
+    'an unsigned token, where those are asked for': { ...sasl, server: unsignedBootstrap, jwt },
+    'a wrong password': { ...sasl, user: 'alice', password: 'wrong', ...unknown },
     SCRAM: { ...sasl, user: 'alice', password: 'secret' },
   }
 }
 
+async function checkJava(program, clients) {
+  const lines = await withJava(Object.values(clients))
+  const [user, password] = lines.pop().split(' ')
+  console.log(`# ${program}, Java: ${lines.join(', ')}`)
+  assert.deepEqual([program, ...lines], [program, ...Object.values(clients).map(({ outcome }) => outcome), 'read'])
+  await withFranzGo({ ...clients.SCRAM, user, password, isToken: true })
+}
+
+async function checkOthers(program, [name, client]) {
+  // librdkafka before 2.6.1 repeats its SCRAM nonce, which Apache Kafka 4 refuses and Odradek accepts. Debian's build
+  // can only make unsigned tokens.
+  const kcat = (program === 'apache' && name === 'SCRAM') || client.tokenUrl ? [] : [withKcat]
+  const trying = [withKafkajs, ...kcat, withFranzGo].map(async (use) => {
+    const failure = await use(client).then(() => undefined, String)
+    assert.equal(failure === undefined, client.outcome === 'read', `${program}, ${name}, ${use.name}: ${failure}`)
+  })
+  await Promise.all(trying)
+}
+
 async function checkClients(program, node) {
   const clients = clientsOf(node)
-  const lines = await withJava(Object.values(clients))
-  console.log(`# ${program}, Java: ${lines.slice(0, -1).join(', ')}`)
-  const [user, password] = lines.pop().split(' ')
-  assert.deepEqual([program, lines], [program, Object.values(clients).map(({ outcome }) => outcome)])
-  const withToken = { ...clients.SCRAM, user, password, isToken: true }
-  assert.equal((await withJava([withToken, clients.SCRAM]))[0], 'written', `${program}: a delegation token`)
-  await withFranzGo(withToken)
-  for (const [name, client] of Object.entries(clients)) {
-    // librdkafka before 2.6.1 repeats its SCRAM nonce, which Apache Kafka 4 refuses and Odradek accepts.
-    const kcat = program === 'apache' && name === 'SCRAM' ? [] : [withKcat]
-    const writing = [withKafkajs, ...kcat, withFranzGo].map(async (write) => {
-      const failure = await write(client).then(() => undefined, String)
-      assert.equal(
-        failure === undefined,
-        client.outcome === 'written',
-        `${program}, ${name}, ${write.name}: ${failure}`,
-      )
-    })
-    await Promise.all(writing)
-  }
+  // The Java client creates the topic.
+  await checkJava(program, clients)
+  await Promise.all(Object.entries(clients).map((client) => checkOthers(program, client)))
 }
 
 scenario(
@@ -131,21 +169,31 @@ scenario(
     const importing = ['-importcert', '-noprompt', '-file', ca.trustStore, '-storepass', 'changeit']
     await command('keytool', [...importing, '-keystore', trustStore])
     const unsigned = 'oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler'
-    const node = await SharedNode.create({
-      'listener.security.protocol.map': 'PLAINTEXT:SSL,CONTROLLER:SSL,SASL:SASL_SSL',
-      'ssl.keystore.type': 'PEM',
-      'ssl.keystore.location': ca.keyStore('node.pem'),
-      'ssl.truststore.location': trustStore,
-      'ssl.truststore.password': 'changeit',
-      'ssl.client.auth': 'required',
-      'ssl.principal.mapping.rules': 'RULE:^CN=(alice)$/$1/,DEFAULT',
-      'super.users': 'User:CN=node;User:alice',
-      'allow.everyone.if.no.acl.found': false,
-      'sasl.enabled.mechanisms': 'OAUTHBEARER,SCRAM-SHA-256',
-      'listener.name.sasl.oauthbearer.sasl.jaas.config': `${SECURITY}.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="node";`,
-      'listener.name.sasl.oauthbearer.sasl.server.callback.handler.class': `${SECURITY}.${unsigned}`,
-      'delegation.token.secret.key': 'the secret',
-    })
+    const node = await SharedNode.create(
+      {
+        'listener.security.protocol.map': 'PLAINTEXT:SSL,CONTROLLER:SSL,SASL:SASL_SSL,UNSIGNED:SASL_SSL',
+        'ssl.keystore.type': 'PEM',
+        'ssl.keystore.location': ca.keyStore('node.pem'),
+        'ssl.truststore.location': trustStore,
+        'ssl.truststore.password': 'changeit',
+        'ssl.client.auth': 'required',
+        'ssl.principal.mapping.rules': 'RULE:^CN=(alice)$/$1/,DEFAULT',
+        'super.users': 'User:CN=node;User:alice',
+        'allow.everyone.if.no.acl.found': false,
+        'sasl.enabled.mechanisms': 'OAUTHBEARER,SCRAM-SHA-256',
+        'listener.name.sasl.oauthbearer.sasl.jaas.config': `${SECURITY}.oauthbearer.OAuthBearerLoginModule required;`,
+        'listener.name.sasl.oauthbearer.sasl.server.callback.handler.class': `${SECURITY}.oauthbearer.OAuthBearerValidatorCallbackHandler`,
+        'sasl.oauthbearer.jwks.endpoint.url': keysUrl,
+        'sasl.oauthbearer.expected.audience': CLAIMS.aud,
+        'sasl.oauthbearer.expected.issuer': CLAIMS.iss,
+        'listener.name.unsigned.sasl.enabled.mechanisms': 'OAUTHBEARER',
+        'listener.name.unsigned.oauthbearer.sasl.jaas.config': `${SECURITY}.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="node";`,
+        'listener.name.unsigned.oauthbearer.sasl.server.callback.handler.class': `${SECURITY}.${unsigned}`,
+        'delegation.token.secret.key': 'the secret',
+        'offsets.topic.num.partitions': 1,
+      },
+      `UNSIGNED://${unsignedBootstrap}`,
+    )
     try {
       await node.format('odradek', '--add-scram', 'SCRAM-SHA-256=[name=alice,password=secret]')
       for (const program of ['odradek', 'apache']) {

@@ -1,4 +1,4 @@
-// Writes a record with franz-go over TLS, for compat/security. The only argument is a client as JSON.
+// Writes a record with franz-go over TLS and reads it back, for compat/security. The only argument is a client as JSON.
 package main
 
 import (
@@ -48,5 +48,12 @@ func main() {
 	limited, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	check(client.Ping(limited))
-	check(client.ProduceSync(limited, &kgo.Record{Topic: "secure", Value: []byte("go")}).FirstErr())
+	written, err := client.ProduceSync(limited, &kgo.Record{Topic: "secure", Value: []byte("go")}).First()
+	check(err)
+	client.AddConsumePartitions(map[string]map[int32]kgo.Offset{"secure": {0: kgo.NewOffset().At(written.Offset)}})
+	fetched := client.PollRecords(limited, 1)
+	check(fetched.Err())
+	if value := string(fetched.Records()[0].Value); value != "go" {
+		log.Fatalf("read %q", value)
+	}
 }
