@@ -52,3 +52,12 @@ t.test('the table knows ranges of offsets in which all records have later ones',
     [true, false, true, false, true],
   )
 })
+
+t.test('two keys with the same MurmurHash3 (x86, 128 bits, seed 0) keep their own offsets', async (t) => {
+  const first = Buffer.from('first key of two that collide...')
+  const second = Buffer.from('7365636f6e64206b6579202e2e2e2e2ee85b0a0f98d8f7eefc862289c7fe6530', 'hex')
+  const keys = new KeyOffsets({ records: 10, maxBytes: 1000, loadFactor: 0.9 }, SECRET)
+  keys.set(0, first)
+  keys.set(1, second)
+  t.same([keys.get(first), keys.get(second)], [0, 1])
+})

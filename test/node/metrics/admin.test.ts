@@ -161,3 +161,15 @@ t.test('the error for a port in use names the address', async (t) => {
   const taken = `127.0.0.1:${broker.adminAddress!.port}`
   await t.rejects(started(t, { 'odradek.admin.listener': taken }), { code: 'EADDRINUSE', message: new RegExp(taken) })
 })
+
+t.test("compaction has Apache Kafka's metrics, and one for the dirty bytes", async (t) => {
+  const names = [...(await scrape(await started(t, { 'odradek.admin.listener': '0' }))).keys()].map(
+    (name) => name.split('{')[0],
+  )
+  const ofManager = ['uncleanable_partitions_count', 'uncleanable_bytes', 'max_dirty_percent']
+  for (const name of [
+    ...ofManager.map((end) => `kafka_log_logcleanermanager_${end}`),
+    'odradek_log_cleaner_dirty_bytes',
+  ])
+    t.ok(names.includes(name), name)
+})

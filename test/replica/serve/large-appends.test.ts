@@ -5,6 +5,7 @@ import { withPackageLoader } from '../../../protocol/compression/packages.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BatchField, BatchView, writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
+import { buildMessageSet } from '../../../protocol/records/legacy.ts'
 import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { silentLogger } from '../../../src/base/logger.ts'
@@ -137,6 +138,17 @@ t.test('the work on a batch in later turns is reported for the quota of its clie
   const request = { acks: 1, timeoutMs: 1000, origin: 'client', apiVersion: 9, entries, onLaterWork } as const
   t.match(await settled(w, Promise.resolve(w.replicas.append(request))), [{ errorCode: ErrorCode.NONE }])
   t.ok(onLaterWork.calls.length > 1)
+})
+
+t.test('messages of an old producer count for the budget of their request, and give way to others', async (t) => {
+  const message = { offset: 0, timestamp: 1767225600000, key: null, value: Buffer.alloc(6 * MIB) }
+  const records = Buffer.concat(Array(4).fill(buildMessageSet({ magic: 1, codec: Codec.GZIP, records: [message] })))
+  const w = await world()
+  const entries = [{ topic: 't', topicId: ZERO_UUID, partition: 0, records }]
+  const appending = w.replicas.append({ acks: 1, timeoutMs: 1000, origin: 'client', apiVersion: 2, entries })
+  t.equal(w.partition('t').log.logEndOffset, 0, 'their sum is too much for one turn')
+  t.match(await settled(w, Promise.resolve(appending)), [{ errorCode: ErrorCode.NONE }])
+  t.equal(w.partition('t').log.logEndOffset, 4)
 })
 
 t.test('a missing native package is named in one warning, and its codec still works', async (t) => {
