@@ -15,14 +15,30 @@ let re2: typeof Re2 | undefined
  * @throws ProtocolError INVALID_REGULAR_EXPRESSION
  */
 export function compilePattern(pattern: string): (text: string) => boolean {
+  const compiled = compile(pattern, () => pattern)
+  return (text) => compiled.testExact(text)
+}
+
+export interface Search {
+  /** The number of RE2's instructions. A search takes at most so many steps for each character. */
+  readonly size: number
+  isIn(text: string): boolean
+}
+
+/** Like `compilePattern`, for a pattern in JavaScript's syntax that may match anywhere in a text. */
+export function compileSearch(pattern: string): Search {
+  const compiled = compile(pattern, ({ RE2JS }) => RE2JS.translateRegExp(pattern))
+  return { size: compiled.programSize(), isIn: (text) => compiled.test(text) }
+}
+
+function compile(pattern: string, translate: (library: typeof Re2) => string): Re2.RE2JS {
   if (expandedLength(pattern) > MAX_EXPANDED_LENGTH) {
     const message = `the pattern has more than ${MAX_EXPANDED_LENGTH} characters when its repetitions are written out`
     throw new ProtocolError(ErrorCode.INVALID_REGULAR_EXPRESSION, message)
   }
   re2 ??= createRequire(import.meta.url)('re2js') as typeof Re2
   try {
-    const compiled = re2.RE2JS.compile(pattern)
-    return (text) => compiled.testExact(text)
+    return re2.RE2JS.compile(translate(re2))
   } catch (cause) {
     throw new ProtocolError(ErrorCode.INVALID_REGULAR_EXPRESSION, (cause as Error).message, { cause })
   }

@@ -1,5 +1,7 @@
 import { AvroSchema } from './avro/avro.ts'
+import { JsonSchema } from './json-schema/json-schema.ts'
 import { MAX_REFERENCES, MAX_SCHEMA_BYTES } from './limits.ts'
+import { ProtobufSchema } from './protobuf/protobuf.ts'
 import {
   type Dependency,
   type Format,
@@ -11,7 +13,7 @@ import {
   type SchemaType,
 } from './schema.ts'
 
-const FORMATS: Partial<Record<SchemaType, Format>> = { AVRO: AvroSchema }
+const FORMATS: Record<SchemaType, Format> = { AVRO: AvroSchema, JSON: JsonSchema, PROTOBUF: ProtobufSchema }
 
 /** Returns the schema that a reference names, or undefined if its subject has no such version. */
 export type FindReference = (reference: SchemaReference) => SchemaSource | undefined
@@ -21,16 +23,13 @@ export type FindReference = (reference: SchemaReference) => SchemaSource | undef
  * @throws SchemaError with the cause
  */
 export function parseSchema(source: SchemaSource, find: FindReference = () => undefined): Schema {
-  const type = source.schemaType ?? 'AVRO'
-  const format = FORMATS[type]
-  if (format === undefined) throw new SchemaError(`schemas of type ${type} are not supported`)
   const dependencies = dependenciesOf(source, find)
   const bytes = dependencies.reduce((sum, { text }) => sum + Buffer.byteLength(text), Buffer.byteLength(source.schema))
   if (bytes > MAX_SCHEMA_BYTES) {
     const what = dependencies.length === 0 ? 'the schema has' : 'the schema and its references have'
     throw new SchemaTooLargeError(`${what} ${bytes} bytes; the limit is ${MAX_SCHEMA_BYTES}`)
   }
-  return new format(withoutMark(source.schema), dependencies)
+  return new FORMATS[source.schemaType ?? 'AVRO'](withoutMark(source.schema), dependencies)
 }
 
 /** A client that reads a file as UTF-8 keeps its byte-order mark. */

@@ -32,9 +32,11 @@ export interface Schema {
   /** Returns the reasons why this schema cannot read all that `writer` can write; none if it can. */
   incompatibilities(writer: Schema): Incompatibility[]
   /**
-   * Reads what follows the id in a record; for Protobuf that begins with the indexes of the message.
+   * Checks a payload: what follows the id in a record. For Protobuf it begins with the indexes of the message.
    * @throws ValueError if the payload does not fit the schema
    */
+  validate(payload: Buffer): void
+  /** @throws ValueError if the payload cannot be read. JSON can be read also if it does not fit its schema. */
   decode(payload: Buffer): Json
   /**
    * The reverse of `decode`.
@@ -79,7 +81,7 @@ export const describeIncompatibility = ({ code, path, reason }: Incompatibility)
   `${path}: ${reason} (${code})`
 
 /** Adds the name of a reference to the errors of `parse`. */
-export function inReference<T>({ name }: Dependency, parse: () => T): T {
+export function inReference<T>({ name }: { readonly name: string }, parse: () => T): T {
   try {
     return parse()
   } catch (error) {

@@ -3,11 +3,10 @@ import { type Incompatibility, type Schema, SchemaTooLargeError, ValueError } fr
 
 // The budgets of the three tasks of a format: to parse a schema, to compare two, and to read or write a value.
 
-export const declarationBudget = (): Budget =>
-  new Budget(
-    MAX_DECLARATIONS,
-    () => new SchemaTooLargeError(`the schema and its references have more than ${MAX_DECLARATIONS} declarations`),
-  )
+export const tooManyDeclarations = (): Error =>
+  new SchemaTooLargeError(`the schema and its references have more than ${MAX_DECLARATIONS} declarations`)
+
+export const declarationBudget = (): Budget => new Budget(MAX_DECLARATIONS, tooManyDeclarations)
 
 export const valueBudget = (): Budget =>
   new Budget(MAX_VALUE_STEPS, (excess) => new ValueError(`the value ${excess} with this schema`))
@@ -22,13 +21,15 @@ export function compare<S extends Schema>(
 ): Incompatibility[] {
   if (reader.type !== writer.type) {
     const reason = `a schema of type ${reader.type} cannot read data of type ${writer.type}`
-    return [{ code: 'SCHEMA_TYPE_CHANGED', path: '#', reason }]
+    return [{ code: 'SCHEMA_TYPE_CHANGED', path: 'schemaType', reason }]
   }
   try {
     const budget = new Budget(MAX_COMPARISON_STEPS, (excess) => new TooComplex(`the comparison ${excess}`))
     return run(writer as S, budget).slice(0, MAX_INCOMPATIBILITIES)
   } catch (error) {
-    if (error instanceof TooComplex) return [{ code: 'TOO_COMPLEX', path: '#', reason: error.message }]
+    // A comparison validates the values of an `enum`, which fails for a pattern that cannot be run.
+    if (error instanceof TooComplex || error instanceof ValueError)
+      return [{ code: 'TOO_COMPLEX', path: 'schema', reason: error.message }]
     throw error
   }
 }

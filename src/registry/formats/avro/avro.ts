@@ -35,6 +35,10 @@ export class AvroSchema implements Schema {
     return compare<AvroSchema>(this, writer, (other, budget) => resolutionProblems(this.#root, other.#root, budget))
   }
 
+  validate(payload: Buffer): void {
+    this.decode(payload)
+  }
+
   decode(payload: Buffer): Json {
     return decodeAvro(this.#root, payload)
   }

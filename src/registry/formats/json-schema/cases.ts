@@ -1,0 +1,128 @@
+import type { Json } from '../json.ts'
+import type { Budget } from '../limits.ts'
+import { type Bound, type Node, typeOf, VALUE_TYPES, type ValueType } from './node.ts'
+import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
+import type { Validator } from './validator.ts'
+
+/** How deep `isEmpty` follows required properties. A discriminator is at the first level. */
+const MAX_EMPTY_DEPTH = 3
+
+/** The values of one type that fit all `parts` and none of `excluded`. */
+export interface Case {
+  readonly type: ValueType
+  readonly parts: readonly Node[]
+  readonly excluded: readonly Node[]
+}
+
+type Count = 'Length' | 'Items' | 'Properties'
+
+export const least = ({ parts }: Case, count: Count): number =>
+  parts.reduce((most, part) => Math.max(most, part[`min${count}`] ?? 0), 0)
+export const most = ({ parts }: Case, count: Count): number =>
+  parts.reduce((fewest, part) => Math.min(fewest, part[`max${count}`] ?? fewest), Number.POSITIVE_INFINITY)
+
+export function boundsOf({ type, parts }: Case, side: Side): Bound[] {
+  const bounds = parts.flatMap((part) => part[side] ?? [])
+  return type === 'integer' ? bounds.map((bound) => wholeBound(bound, side)) : bounds
+}
+
+/** True if only its own keywords evaluate properties and items, so that "unevaluated" means "additional". */
+export const standsAlone = (node: Node): boolean =>
+  !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)
+
+/** Splits what a writer may produce into cases. Together they have all its values, and perhaps more. */
+export class Cases {
+  readonly #budget: Budget
+  readonly #validator: Validator
+
+  constructor(budget: Budget, validator: Validator) {
+    this.#budget = budget
+    this.#validator = validator
+  }
+
+  /** Returns the cases of the values that fit all `nodes`. */
+  of(nodes: readonly Node[]): Case[] {
+    return VALUE_TYPES.flatMap((type) => this.narrowed({ type, parts: [], excluded: [] }, nodes))
+  }
+
+  narrowed(base: Case, nodes: readonly Node[]): Case[] {
+    return nodes.reduce<Case[]>((cases, node) => cases.flatMap((each) => this.#with(each, node)), [base])
+  }
+
+  #with(base: Case, node: Node): Case[] {
+    const { type } = base
+    if (node.types?.includes(type) === false) return []
+    if (type === 'fraction' && node.multipleOf !== undefined && isMultiple(node.multipleOf, 1)) return []
+    this.#budget.spend(base.parts.length >> 2)
+    if (base.parts.includes(node)) return [base]
+    this.#budget.enter()
+    const { allOf = [], anyOf, oneOf, not } = node
+    const excluded = not === undefined ? base.excluded : [...base.excluded, not]
+    let cases = this.narrowed({ type, parts: [...base.parts, node], excluded }, allOf)
+    if (anyOf !== undefined) cases = cases.flatMap((each) => anyOf.flatMap((branch) => this.#branch(each, branch, [])))
+    if (oneOf !== undefined)
+      cases = cases.flatMap((each) => oneOf.flatMap((branch) => this.#branch(each, branch, oneOf)))
+    this.#budget.leave()
+    return cases
+  }
+
+  #branch(base: Case, branch: Node, rivals: readonly Node[]): Case[] {
+    this.#budget.spend(0.25)
+    return this.#with(base, branch).map((each) => {
+      this.#budget.spend((each.excluded.length + rivals.length) >> 4)
+      return { ...each, excluded: [...each.excluded, ...rivals.filter((rival) => rival !== branch)] }
+    })
+  }
+
+  /** Returns all values of a case, if a list has them. */
+  values({ type, parts, excluded }: Case): Json[] | undefined {
+    const listed =
+      type === 'null'
+        ? [null]
+        : type === 'boolean'
+          ? [true, false]
+          : parts.find((part) => part.values)?.values?.values()
+    if (listed === undefined) return undefined
+    const fits = (node: Node, value: Json) => this.#validator.misfit(node, value) === undefined
+    return [...listed].filter((value) => {
+      this.#budget.spend(0.1)
+      return (
+        typeOf(value) === type &&
+        parts.every((part) => fits(part, value)) &&
+        !excluded.some((node) => fits(node, value))
+      )
+    })
+  }
+
+  /** Returns the subschemas that the value of a property fits. */
+  ofProperty({ parts }: Case, name: string): Node[] {
+    this.#budget.spend(parts.length)
+    return parts.flatMap((part) => {
+      const nodes = this.#validator.ofProperty(part, name)
+      return nodes.length === 0 && part.unevaluatedProperties && standsAlone(part)
+        ? [part.unevaluatedProperties]
+        : nodes
+    })
+  }
+
+  /** True if it is certain that no value fits all `nodes`. */
+  allowNothing(nodes: readonly Node[], depth = 0): boolean {
+    return this.of(nodes).every((each) => this.isEmpty(each, depth))
+  }
+
+  isEmpty(one: Case, depth = 0): boolean {
+    this.#budget.spend(one.parts.length)
+    const values = this.values(one)
+    if (values !== undefined) return values.length === 0
+    if (one.type === 'string') return least(one, 'Length') > most(one, 'Length')
+    if (one.type === 'array') return least(one, 'Items') > most(one, 'Items')
+    if (one.type !== 'object') {
+      const beyond = (lower: Bound, upper: Bound) =>
+        isWithin(lower, { ...upper, isExclusive: !upper.isExclusive }, 'lower')
+      const uppers = boundsOf(one, 'upper')
+      return boundsOf(one, 'lower').some((lower) => uppers.some((upper) => beyond(lower, upper)))
+    }
+    const required = depth < MAX_EMPTY_DEPTH ? one.parts.flatMap((part) => [...(part.required ?? [])]) : []
+    return required.some((name) => this.allowNothing(this.ofProperty(one, name), depth + 1))
+  }
+}

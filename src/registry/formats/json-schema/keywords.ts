@@ -1,0 +1,96 @@
+import { isList, isNumber, isObject, type Json, type JsonObject, printJson, shown, withSortedKeys } from '../json.ts'
+import { SchemaError } from '../schema.ts'
+import type { Draft } from './drafts.ts'
+import { ANYTHING, type Bound, type Node, type ValueType } from './node.ts'
+
+const MAX_PATTERN_LENGTH = 10_000
+const COUNTS = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minProperties', 'maxProperties'] as const
+
+/** Equal values have the same key. */
+export const keyOf = (value: Json): string => printJson(withSortedKeys(value))
+
+type Subschema = (json: Json) => Node
+
+/** Returns what the keywords of a valid subschema assert, without `$ref`. */
+export function assertionsOf(json: JsonObject, draft: Draft, subschema: Subschema): Node {
+  const one = (keyword: string, since: Draft = 4) =>
+    draft < since || json[keyword] === undefined ? undefined : subschema(json[keyword])
+  const list = (keyword: string) => (json[keyword] as Json[] | undefined)?.map((each) => subschema(each))
+  const byName = (keyword: string) =>
+    isObject(json[keyword])
+      ? new Map(Object.entries(json[keyword]).map(([name, each]) => [name, subschema(each)]))
+      : undefined
+  const tuple = draft === 2020 ? 'prefixItems' : 'items'
+  const hasTuple = isList(json[tuple])
+  const [test, whenValid = ANYTHING, otherwise = ANYTHING] = ['if', 'then', 'else'].map((keyword) => one(keyword, 7))
+  const keywords: { [Key in keyof Node]: Node[Key] | undefined } = {
+    types: json.type === undefined ? undefined : [...new Set([json.type].flat().flatMap(typesOf))].sort(),
+    values: valuesOf(json, draft),
+    lower: boundsOf(json.minimum, json.exclusiveMinimum),
+    upper: boundsOf(json.maximum, json.exclusiveMaximum),
+    multipleOf: json.multipleOf as number | undefined,
+    ...Object.fromEntries(COUNTS.map((keyword) => [keyword, countOf(json[keyword])])),
+    pattern: json.pattern as string | undefined,
+    prefixItems: hasTuple ? list(tuple) : undefined,
+    items: one(hasTuple && draft < 2020 ? 'additionalItems' : 'items'),
+    unevaluatedItems: one('unevaluatedItems', 2019),
+    contains: one('contains', 6),
+    ...(draft >= 2019 && { minContains: countOf(json.minContains), maxContains: countOf(json.maxContains) }),
+    uniqueItems: json.uniqueItems === true || undefined,
+    properties: byName('properties'),
+    patternProperties: byName('patternProperties'),
+    additionalProperties: one('additionalProperties'),
+    unevaluatedProperties: one('unevaluatedProperties', 2019),
+    propertyNames: one('propertyNames', 6),
+    required: json.required === undefined ? undefined : new Set(json.required as string[]),
+    dependentSchemas: dependentsOf(json, draft, subschema),
+    allOf: list('allOf'),
+    anyOf: list('anyOf'),
+    oneOf: list('oneOf'),
+    not: one('not'),
+    condition: test && { test, whenValid, otherwise },
+  }
+  if (keywords.pattern !== undefined) checkPattern(keywords.pattern)
+  for (const pattern of keywords.patternProperties?.keys() ?? []) checkPattern(pattern)
+  return Object.fromEntries(Object.entries(keywords).filter(([, value]) => value !== undefined))
+}
+
+const typesOf = (name: unknown): ValueType[] => (name === 'number' ? ['integer', 'fraction'] : [name as ValueType])
+const countOf = (json: Json | undefined) => (json === undefined ? undefined : Number(json))
+
+function valuesOf(json: JsonObject, draft: Draft): Node['values'] {
+  const values = isList(json.enum) ? new Map(json.enum.map((value) => [keyOf(value), value])) : undefined
+  if (json.const === undefined || draft === 4) return values
+  const key = keyOf(json.const)
+  return new Map(values === undefined || values.has(key) ? [[key, json.const]] : [])
+}
+
+/** In draft 4, `exclusive` is a boolean that belongs to `inclusive`. */
+function boundsOf(inclusive: Json | undefined, exclusive: Json | undefined): Bound[] | undefined {
+  const bounds: Bound[] = []
+  if (isNumber(inclusive)) bounds.push({ value: inclusive, isExclusive: exclusive === true })
+  if (isNumber(exclusive)) bounds.push({ value: exclusive, isExclusive: true })
+  return bounds.length === 0 ? undefined : bounds
+}
+
+function dependentsOf(json: JsonObject, draft: Draft, subschema: Subschema): Node['dependentSchemas'] {
+  const dependents = new Map<string, Node>()
+  for (const keyword of ['dependencies', ...(draft >= 2019 ? ['dependentRequired', 'dependentSchemas'] : [])]) {
+    for (const [name, each] of Object.entries(json[keyword] ?? {})) {
+      const node = subschema(isList(each) ? { required: each } : each)
+      dependents.set(name, dependents.has(name) ? { allOf: [dependents.get(name)!, node] } : node)
+    }
+  }
+  return dependents.size === 0 ? undefined : dependents
+}
+
+/** Checks only the syntax: the RegExp is never run. Flags such as `(?i)` are Java's, and RE2 has them too. */
+function checkPattern(pattern: string): void {
+  if (pattern.length > MAX_PATTERN_LENGTH)
+    throw new SchemaError(`the pattern ${shown(pattern)} has more than ${MAX_PATTERN_LENGTH} characters`)
+  try {
+    new RegExp(pattern.replace(/^\(\?[ims]+\)/, ''))
+  } catch (cause) {
+    throw new SchemaError(`the pattern ${shown(pattern)} is not valid: ${(cause as Error).message.split(': ').at(-1)}`)
+  }
+}

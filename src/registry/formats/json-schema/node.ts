@@ -1,0 +1,64 @@
+import type { Json } from '../json.ts'
+
+/** A number is an `integer` or a `fraction`, so that each value has one type. */
+export const VALUE_TYPES = ['null', 'boolean', 'integer', 'fraction', 'string', 'array', 'object'] as const
+export type ValueType = (typeof VALUE_TYPES)[number]
+
+export interface Bound {
+  readonly value: number | bigint
+  readonly isExclusive: boolean
+}
+
+/** What a subschema asserts, in the same form for all drafts. It has no annotations, and `$ref` is a part of `allOf`. */
+export interface Node {
+  types?: readonly ValueType[]
+  /** `enum` and `const`, by their `keyOf`. */
+  values?: ReadonlyMap<string, Json>
+  lower?: readonly Bound[]
+  upper?: readonly Bound[]
+  multipleOf?: number | bigint
+  minLength?: number
+  maxLength?: number
+  pattern?: string
+  prefixItems?: readonly Node[]
+  /** For the items after `prefixItems`. */
+  items?: Node
+  unevaluatedItems?: Node
+  contains?: Node
+  minContains?: number
+  maxContains?: number
+  minItems?: number
+  maxItems?: number
+  uniqueItems?: true
+  properties?: ReadonlyMap<string, Node>
+  patternProperties?: ReadonlyMap<string, Node>
+  additionalProperties?: Node
+  unevaluatedProperties?: Node
+  propertyNames?: Node
+  required?: ReadonlySet<string>
+  /** Also `dependentRequired`, as subschemas with `required`. */
+  dependentSchemas?: ReadonlyMap<string, Node>
+  minProperties?: number
+  maxProperties?: number
+  allOf?: readonly Node[]
+  anyOf?: readonly Node[]
+  oneOf?: readonly Node[]
+  not?: Node
+  condition?: { readonly test: Node; readonly whenValid: Node; readonly otherwise: Node }
+}
+
+export const ANYTHING: Node = {}
+export const NOTHING: Node = { types: [] }
+
+export function typeOf(value: Json): ValueType {
+  if (value === null) return 'null'
+  if (Array.isArray(value)) return 'array'
+  if (typeof value === 'bigint' || Number.isInteger(value)) return 'integer'
+  return typeof value === 'number' ? 'fraction' : (typeof value as ValueType)
+}
+
+/** Returns types in the words of JSON Schema. */
+export function typeNames(types: readonly ValueType[]): string {
+  const shown = types.includes('fraction') ? types.filter((type) => type !== 'integer') : types
+  return shown.map((type) => (type === 'fraction' ? 'number' : type)).join(' or ')
+}

@@ -1,0 +1,60 @@
+import type { DescMessage, Message } from '@bufbuild/protobuf'
+import type { FieldDescriptorProto, FileDescriptorProto } from '@bufbuild/protobuf/wkt'
+
+/** The numbers of `FieldDescriptorProto.Type`. */
+export const SCALARS: ReadonlyMap<string, number> = new Map(
+  Object.entries({
+    ...{ double: 1, float: 2, int64: 3, uint64: 4, int32: 5, fixed64: 6, fixed32: 7, bool: 8, string: 9 },
+    ...{ bytes: 12, uint32: 13, sfixed32: 15, sfixed64: 16, sint32: 17, sint64: 18 },
+  }),
+)
+export const SCALAR_NAMES: ReadonlyMap<number, string> = new Map([...SCALARS].map(([name, type]) => [type, name]))
+export const Type = { GROUP: 10, MESSAGE: 11, ENUM: 14 } as const
+export const Label = { OPTIONAL: 1, REQUIRED: 2, REPEATED: 3 } as const
+export const EDITIONS: ReadonlyMap<string, number> = new Map([
+  ['2023', 1000],
+  ['2024', 1001],
+])
+/** By the numbers of `SymbolVisibility`. */
+export const VISIBILITIES = ['', 'local', 'export']
+
+export const MAX_FIELD_NUMBER = 2 ** 29 - 1
+export const MAX_ENUM_NUMBER = 2 ** 31 - 1
+/** The limit of protoc. */
+export const MAX_MESSAGE_NESTING = 32
+
+export interface HasOptions {
+  options?: Message | undefined
+}
+
+/** An `option` of the text. It is interpreted when the extensions that it may name are known. */
+export interface OptionStatement {
+  readonly owner: HasOptions
+  /** The type of `owner.options`. */
+  readonly schema: DescMessage
+  /** The full name of the declaration around the owner, without the package. */
+  readonly scope: string
+  /** The parts of the name; that of an extension is in parentheses. */
+  readonly name: readonly string[]
+  /** In Protobuf's text format. */
+  readonly value: string
+  readonly line: number
+}
+
+export interface ParsedFile {
+  readonly file: FileDescriptorProto
+  readonly options: readonly OptionStatement[]
+}
+
+export const inScope = (scope: string, name: string): string =>
+  scope === '' || name === '' ? scope + name : `${scope}.${name}`
+
+export const jsonNameOf = (name: string): string => name.replace(/_+(.?)/g, (_, next: string) => next.toUpperCase())
+
+export const mapEntryName = (field: string): string => `${jsonNameOf(`_${field}`)}Entry`
+
+/** Protobuf-ES keeps the defaults of fields that are not set in the prototype. */
+export const has = (field: FieldDescriptorProto, key: keyof FieldDescriptorProto): boolean => Object.hasOwn(field, key)
+
+/** True for a member of a `oneof` of the text, as opposed to the one that stands for `optional` in proto3. */
+export const isInOneof = (field: FieldDescriptorProto): boolean => has(field, 'oneofIndex') && !field.proto3Optional

@@ -1,0 +1,17 @@
+import { createRequire } from 'node:module'
+import type * as Core from '@bufbuild/protobuf'
+import type * as TextFormat from '@bufbuild/protobuf/txtpb'
+import type * as Wire from '@bufbuild/protobuf/wire'
+import type * as WellKnown from '@bufbuild/protobuf/wkt'
+
+type Library = typeof Core & typeof TextFormat & typeof Wire & typeof WellKnown
+
+let library: Library | undefined
+
+/** Returns Protobuf-ES, which is loaded at its first use. It interprets descriptors, and compiles no code. */
+export function pb(): Library {
+  if (library !== undefined) return library
+  const require = createRequire(import.meta.url)
+  library = Object.assign({}, ...['', '/txtpb', '/wire', '/wkt'].map((part) => require(`@bufbuild/protobuf${part}`)))
+  return library!
+}

@@ -1,0 +1,176 @@
+import { isUtf8 } from 'node:buffer'
+import type { DescField, DescMessage, Registry } from '@bufbuild/protobuf'
+import { shortened } from '../json.ts'
+import type { Budget } from '../limits.ts'
+import { ValueError } from '../schema.ts'
+import { SCALAR_NAMES } from './descriptors.ts'
+
+const Wire = { VARINT: 0, BITS_64: 1, LENGTH: 2, START_GROUP: 3, END_GROUP: 4, BITS_32: 5 } as const
+/** `FeatureSet.FieldPresence.LEGACY_REQUIRED` */
+export const REQUIRED = 3
+/** The limit of Protobuf's own parsers. */
+const MAX_NESTING = 100
+
+/** A field, or the key or the value of a map. */
+interface Slot {
+  readonly name: string
+  readonly wire: number
+  readonly isRepeated: boolean
+  readonly isText: boolean
+  readonly layout: (() => Layout) | undefined
+}
+
+interface Layout {
+  readonly typeName: string
+  readonly slots: ReadonlyMap<number, Slot>
+  readonly required: readonly number[]
+}
+
+const layouts = new WeakMap<DescMessage, Layout>()
+
+/**
+ * Checks that bytes are a message of a type, within a budget. The reader of Protobuf-ES has no budget, and takes a field
+ * of the wrong wire type for a value. Unknown fields are allowed, as everywhere in Protobuf.
+ *
+ * @param registry has the types that an `Any` may name
+ * @throws ValueError
+ */
+export function checkWire(type: DescMessage, bytes: Buffer, budget: Budget, registry?: Registry): void {
+  new Walk(bytes, budget, registry, type.name).message(layoutOf(type), bytes.length)
+}
+
+function layoutOf(type: DescMessage): Layout {
+  const layout = layouts.get(type) ?? {
+    typeName: type.typeName,
+    slots: new Map(type.fields.map((field) => [field.number, slotOf(field)])),
+    required: type.fields.filter((field) => field.presence === REQUIRED).map((field) => field.number),
+  }
+  layouts.set(type, layout)
+  return layout
+}
+
+function slotOf(field: DescField): Slot {
+  const slot = (name: string, scalar: number | undefined, message: DescMessage | undefined): Slot => ({
+    name,
+    wire: message === undefined ? wireOf(SCALAR_NAMES.get(scalar ?? 0) ?? 'enum') : Wire.LENGTH,
+    isRepeated: field.fieldKind === 'list',
+    isText: SCALAR_NAMES.get(scalar ?? 0) === 'string' && field.utf8Validation,
+    layout: message && (() => layoutOf(message)),
+  })
+  const own = slot(field.name, field.scalar, field.message)
+  if (field.fieldKind !== 'map')
+    return 'delimitedEncoding' in field && field.delimitedEncoding ? { ...own, wire: Wire.START_GROUP } : own
+  const slots = new Map([
+    [1, slot('key', field.mapKey, undefined)],
+    [2, { ...own, name: 'value' }],
+  ])
+  return { ...own, wire: Wire.LENGTH, isText: false, layout: () => ({ typeName: '', slots, required: [] }) }
+}
+
+function wireOf(scalar: string): number {
+  if (scalar === 'string' || scalar === 'bytes') return Wire.LENGTH
+  if (scalar === 'double' || scalar.endsWith('fixed64')) return Wire.BITS_64
+  return scalar === 'float' || scalar.endsWith('fixed32') ? Wire.BITS_32 : Wire.VARINT
+}
+
+const UNKNOWN: Layout = { typeName: '', slots: new Map(), required: [] }
+
+class Walk {
+  readonly #bytes: Buffer
+  readonly #budget: Budget
+  readonly #registry: Registry | undefined
+  readonly #path: string[]
+  #at = 0
+
+  constructor(bytes: Buffer, budget: Budget, registry: Registry | undefined, name: string) {
+    this.#bytes = bytes
+    this.#budget = budget
+    this.#registry = registry
+    this.#path = [name]
+  }
+
+  #error(problem: string): ValueError {
+    return new ValueError(`${shortened(this.#path.join('.'), 300)}: ${problem}`)
+  }
+
+  /** @param group the number of the field whose end tag ends the message */
+  message(layout: Layout, end: number, group?: number): void {
+    if (this.#path.length > MAX_NESTING) throw this.#error(`messages nest more than ${MAX_NESTING} levels deep`)
+    // A reader creates each message with all its fields.
+    this.#budget.spend(4 + layout.slots.size)
+    const starts = new Map<number, number>()
+    while (this.#at < end || group !== undefined) {
+      const tag = this.#varint(end)
+      const [number, wire] = [Math.floor(tag / 8), tag % 8]
+      if (wire === Wire.END_GROUP && number === group) break
+      if (number === 0 || tag >= 2 ** 32) throw this.#error(`a field has the number ${number}`)
+      const slot = layout.slots.get(number)
+      if (wire === slot?.wire) starts.set(number, this.#at)
+      this.#path.push(slot?.name ?? String(number))
+      this.#field(slot, number, wire, end)
+      this.#path.pop()
+    }
+    const missing = layout.required.find((number) => !starts.has(number))
+    if (missing !== undefined) throw this.#error(`the required field ${layout.slots.get(missing)!.name} is missing`)
+    if (layout.typeName === 'google.protobuf.Any') this.#any(starts.get(1), starts.get(2), end)
+  }
+
+  #field(slot: Slot | undefined, number: number, wire: number, end: number): void {
+    this.#budget.spend(2)
+    const isPacked = slot?.isRepeated && wire === Wire.LENGTH && slot.wire !== wire && slot.layout === undefined
+    if (slot !== undefined && slot.wire !== wire && !isPacked)
+      throw this.#error(`the field has the wire type ${wire}, but its type in the schema has ${slot.wire}`)
+    if (wire === Wire.START_GROUP) this.message(slot?.layout?.() ?? UNKNOWN, end, number)
+    else if (wire !== Wire.LENGTH) this.#number(wire, end)
+    else this.#delimited(slot, this.#endOf(this.#varint(end), end))
+  }
+
+  #delimited(slot: Slot | undefined, end: number): void {
+    if (slot?.layout !== undefined) this.message(slot.layout(), end)
+    else if (slot?.isText && !isUtf8(this.#bytes.subarray(this.#at, end))) throw this.#error('a string is not UTF-8')
+    while (slot !== undefined && slot.wire !== Wire.LENGTH && this.#at < end) {
+      this.#budget.spend()
+      this.#number(slot.wire, end)
+    }
+    this.#at = end
+  }
+
+  #any(urlAt: number | undefined, valueAt: number | undefined, end: number): void {
+    if (urlAt === undefined || valueAt === undefined) return
+    const after = this.#at
+    const endOfField = (start: number) => {
+      this.#at = start
+      return this.#endOf(this.#varint(end), end)
+    }
+    const urlEnd = endOfField(urlAt)
+    const url = this.#bytes.toString('utf8', this.#at, urlEnd)
+    const type = this.#registry?.getMessage(url.slice(url.lastIndexOf('/') + 1))
+    this.#path.push('value')
+    if (type !== undefined) this.message(layoutOf(type), endOfField(valueAt))
+    this.#path.pop()
+    this.#at = after
+  }
+
+  #number(wire: number, end: number): void {
+    if (wire === Wire.VARINT) this.#varint(end)
+    else if (wire === Wire.BITS_32 || wire === Wire.BITS_64) this.#at = this.#endOf(wire === Wire.BITS_32 ? 4 : 8, end)
+    else throw this.#error(`the wire type ${wire} cannot begin a field`)
+  }
+
+  #endOf(length: number, end: number): number {
+    if (length > end - this.#at) throw this.#error('the value is cut short')
+    return this.#at + length
+  }
+
+  /** Is exact up to 2^53, which is enough for tags and lengths. */
+  #varint(end: number): number {
+    let value = 0
+    for (let factor = 1; factor < 2 ** 70; factor *= 128) {
+      this.#at = this.#endOf(1, end)
+      const byte = this.#bytes[this.#at - 1]!
+      value += (byte & 0x7f) * factor
+      if (byte < 0x80) return value
+    }
+    throw this.#error('a number has more than 64 bits')
+  }
+}

@@ -1,0 +1,111 @@
+import t from 'tap'
+import type { Json } from '../../../src/registry/formats/json.ts'
+import { jsonSchema, problems } from './helpers.ts'
+
+const $schema = 'https://json-schema.org/draft/2020-12/schema'
+const open = (properties: object, more = {}) => ({ type: 'object', properties, ...more })
+const closed = (properties: object, more = {}) => open(properties, { additionalProperties: false, ...more })
+const string = { type: 'string' }
+
+t.test('the order of keys is a part of the text, but not of the normal text', async (t) => {
+  const schema = jsonSchema('\uFEFF{ "type": "integer",\r\n "maximum": 9223372036854775807 }')
+  t.equal(schema.text, '{"type":"integer","maximum":9223372036854775807}')
+  t.equal(schema.normalText(), '{"maximum":9223372036854775807,"type":"integer"}')
+})
+
+t.test('a schema that is not valid is refused with the place and the cause', async (t) => {
+  const cases: [unknown, RegExp][] = [
+    ['{"type":', /the schema is not JSON/],
+    ['[]', /a JSON Schema is an object, true or false/],
+    [open({ a: { type: 'strnig' } }), /^#\/properties\/a\/type must be equal to one of the allowed values: array, /],
+    [{ $schema, items: [] }, /#\/items .*draft 2020/],
+    [{ $schema: 'http://json-schema.org/draft-04/schema#', minimum: 1, exclusiveMinimum: 1 }, /must be boolean/],
+    [{ $schema: 'https://json-schema.org/draft/2019-09/schema', required: 'a' }, /#\/required must be array/],
+    [{ $ref: '#/x/a', x: { a: { required: 1 } } }, /required must be array/],
+    [{ pattern: '[' }, /the pattern "\[" is not valid/],
+    [{ $ref: '#/definitions/a' }, /points to no schema/],
+    [{ $ref: '#/definitions/a', definitions: { a: { $ref: '#' } } }, /leads only to itself/],
+    [{ $ref: 'http://127.0.0.1:1/a.json' }, /names another schema; nothing is fetched/],
+  ]
+  for (const [schema, message] of cases) t.throws(() => jsonSchema(schema), { name: 'SchemaError', message })
+})
+
+t.test('a $ref finds a reference by its name or by its $id', async (t) => {
+  const referred = {
+    'customer.json': { $id: 'https://example.com/crm/c.json', $defs: { name: string }, type: 'object' },
+  }
+  const fits = (schema: object, value: Json) => t.doesNotThrow(() => jsonSchema(schema, referred).encode(value))
+  fits({ $ref: 'customer.json' }, {})
+  fits({ $id: 'https://example.com/shop/order.json', allOf: [{ $ref: 'customer.json#/$defs/name' }] }, 'a')
+  fits({ $id: 'https://example.com/shop/order.json', allOf: [{ $ref: '../crm/c.json' }] }, {})
+  fits({ $schema, $ref: '#n', $defs: { 'a/b': { $anchor: 'n', $ref: '#/$defs/c~1d%20e' }, 'c/d e': string } }, 'a')
+  t.throws(() => jsonSchema({ $ref: 'customer.json' }, referred).encode(1), /expected object, got 1/)
+})
+
+t.test('a change is compatible if the new schema accepts all values of the old one', async (t) => {
+  const kind = (name: string, more = {}) => closed({ kind: { const: name }, ...more }, { required: ['kind'] })
+  const tree = (leaf: object) => closed({ leaf, children: { type: 'array', items: { $ref: '#' } } })
+  const cases: [before: object, after: object, problem?: string][] = [
+    [closed({}), closed({ a: string })],
+    [open({ a: string }), open({})],
+    [open({}), open({ a: {} })],
+    [open({ a: string }, { required: ['a'], title: 'A' }), open({ a: { type: ['string', 'null'] } })],
+    [
+      { type: 'integer', exclusiveMinimum: 0 },
+      { type: 'number', minimum: 1 },
+    ],
+    [{ multipleOf: 0.03 }, { multipleOf: 0.01 }],
+    [{ enum: ['a'] }, { type: 'string', maxLength: 1 }],
+    [string, { oneOf: [{ type: 'null' }, string] }],
+    [{ oneOf: [kind('a'), kind('b')] }, { oneOf: [kind('c'), kind('b'), kind('a', { x: string })] }],
+    [
+      { oneOf: [open({ a: string }), open({ b: string })] },
+      { oneOf: [open({ b: string }), open({ a: string }), string] },
+    ],
+    [tree({ type: 'integer' }), tree({ type: 'number' })],
+    [
+      { items: [string], additionalItems: false },
+      { $schema, prefixItems: [string, string] },
+    ],
+    [open({}, { additionalProperties: string }), open({ a: string })],
+    [open({}), open({ a: string }), 'PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL $.a'],
+    [closed({ a: string }), closed({}), 'PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL $.a'],
+    [open({}), closed({}), 'ADDITIONAL_PROPERTIES_NARROWED $'],
+    [closed({}), closed({ a: string }, { required: ['a'] }), 'REQUIRED_ATTRIBUTE_ADDED $.a'],
+    [tree({ type: 'number' }), tree({ type: 'integer' }), 'TYPE_NARROWED $.leaf'],
+    [{ items: { enum: [1, 2] } }, { items: { enum: [1] } }, 'ENUM_ARRAY_NARROWED $[]'],
+    [{ maximum: 2 }, { exclusiveMaximum: 2 }, 'MAXIMUM_DECREASED $'],
+    [{ maxLength: 2 }, { maxLength: 1 }, 'MAX_LENGTH_DECREASED $'],
+    [{ pattern: 'a' }, { pattern: 'b' }, 'PATTERN_CHANGED $'],
+    [{ type: ['string', 'array'] }, { anyOf: [string] }, 'SUM_TYPE_NARROWED $'],
+    [string, { oneOf: [string, { maxLength: 1 }] }, 'SUM_TYPE_OVERLAPS $'],
+  ]
+  for (const [before, after, problem] of cases)
+    t.same(problems(jsonSchema(after), jsonSchema(before)), problem ? [problem] : [], JSON.stringify([before, after]))
+})
+
+t.test('a value that does not fit is refused with its path, and can still be read', async (t) => {
+  const schema = jsonSchema(
+    closed({ items: { items: open({ price: { multipleOf: 0.01 } }, { required: ['price'] }) } }),
+  )
+  const refuses = (text: string, message: string) =>
+    t.throws(() => schema.validate(Buffer.from(text)), { name: 'ValueError', message })
+  t.equal(String(schema.encode({ items: [{ price: 19.99 }] })), '{"items":[{"price":19.99}]}')
+  refuses('{"items":[{"price":1},{}]}', '$.items[1].price: the required property is missing')
+  refuses('{"constructor":1}', '$.constructor: the schema allows nothing here')
+  refuses('{"items"', 'the value is not JSON')
+  t.strictSame(schema.decode(Buffer.from('{"a":[12345678901234567890,"12345678901234567890"]}')), {
+    a: [12345678901234567890n, '12345678901234567890'],
+  })
+})
+
+t.test('a pattern runs in linear time, or not at all', async (t) => {
+  const text = `${'a'.repeat(5000)}!`
+  t.throws(() => jsonSchema({ pattern: '^(a+)+$' }).encode(text), /does not match the pattern/)
+  t.ok(jsonSchema({ pattern: '\\u00e4\\d' }).encode('-ä1-'))
+  t.throws(() => jsonSchema({ pattern: '^(?=a)(a+)\\1$' }).encode(text), /cannot be checked in linear time/)
+  t.throws(
+    () => jsonSchema({ pattern: '(.?){1000}(b?){1000}' }).encode(text),
+    /cannot be checked|more than 1000000 steps/,
+  )
+})
