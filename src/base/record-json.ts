@@ -31,22 +31,38 @@ export interface NewRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly RecordHeader[]
+  readonly subjects?: RecordSubjects
 }
+
+/** The subject of a schema registry that encodes a key or value. The key or value is its JSON until then. */
+export interface RecordSubject {
+  readonly subject: string
+  /** The name of a Protobuf message; the first of the schema by default. */
+  readonly message?: string | undefined
+}
+
+export type RecordSubjects = { readonly [Part in 'key' | 'value']?: RecordSubject | undefined }
 
 /** JSON that is not a record. */
 export class RecordJsonError extends ExpectedError {
   override name = 'RecordJsonError'
 }
 
-export function toRecordJson(topic: string, partition: number, record: DecodedRecord): RecordJson {
-  const { offset, timestamp, key, value, headers } = record
+export function toRecordJson(
+  topic: string,
+  partition: number,
+  record: DecodedRecord & Pick<NewRecord, 'subjects'>,
+): RecordJson {
+  const { offset, timestamp, key, value, headers, subjects } = record
   return {
     topic,
     partition,
     offset,
     timestamp,
     ...bytesJson('key', key),
+    ...subjectJson('key', subjects?.key),
     ...bytesJson('value', value),
+    ...subjectJson('value', subjects?.value),
     headers: headers.map((header) => ({ key: header.key, ...bytesJson('value', header.value) })),
   }
 }
@@ -59,11 +75,14 @@ function bytesJson<Name extends string>(name: Name, bytes: Buffer | null): Recor
   return fields as Record<Name, string | null>
 }
 
+const subjectJson = (name: string, given: RecordSubject | undefined) =>
+  given && { [`${name}Subject`]: given.subject, [`${name}Message`]: given.message }
+
 type Fields = Readonly<Record<string, unknown>>
 
 const RECORD_FIELDS = [
   ...['key', 'value', 'headers', 'partition', 'timestamp', 'topic', 'offset'],
-  ...['keyEncoding', 'valueEncoding'],
+  ...['keyEncoding', 'valueEncoding', 'keySubject', 'valueSubject', 'keyMessage', 'valueMessage'],
 ]
 const HEADER_FIELDS = ['key', 'value', 'valueEncoding']
 const MAX_PARTITION = 2 ** 31 - 1
@@ -83,6 +102,7 @@ export function fromRecordJson(json: unknown): NewRecord {
   if (topic !== null && typeof topic !== 'string') throw new RecordJsonError('"topic" must be a string')
   if (partition !== null && !isWhole(partition, 0, MAX_PARTITION))
     throw new RecordJsonError(`"partition" must be a whole number from 0, got ${shown(partition)}`)
+  const subjects = { key: subjectOf(json, 'key'), value: subjectOf(json, 'value') }
   return {
     topic: topic ?? undefined,
     partition: partition ?? undefined,
@@ -90,7 +110,21 @@ export function fromRecordJson(json: unknown): NewRecord {
     key: bytesOf(json.key, json.keyEncoding, 'key'),
     value: bytesOf(json.value, json.valueEncoding, 'value'),
     headers: headersOf(json.headers ?? []),
+    ...((subjects.key || subjects.value) && { subjects }),
   }
+}
+
+function subjectOf(json: Fields, field: string): RecordSubject | undefined {
+  const [subject, message] = [`${field}Subject`, `${field}Message`].map((name) => {
+    const text = json[name] ?? undefined
+    if (text !== undefined && typeof text !== 'string') throw new RecordJsonError(`"${name}" must be a string`)
+    return text
+  })
+  if (subject === undefined && message !== undefined)
+    throw new RecordJsonError(`"${field}Message" needs "${field}Subject"`)
+  if (subject !== undefined && json[`${field}Encoding`])
+    throw new RecordJsonError(`"${field}Subject" encodes JSON, but "${field}" has bytes`)
+  return subject === undefined ? undefined : { subject, message }
 }
 
 const isObject = (json: unknown): json is Fields => typeof json === 'object' && json !== null && !Array.isArray(json)

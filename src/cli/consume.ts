@@ -1,13 +1,16 @@
 import type { CommandModule } from 'yargs'
+import type { DecodedRecord } from '../../protocol/records/record.ts'
 import type { Client } from '../client/client.ts'
 import { namedPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
 import { CommandError } from './command-error.ts'
+import { RecordDecoder } from './consume-decode.ts'
 import { FORMAT_TOKENS, type OutputOptions, type RecordFormat, recordFormat } from './consume-output.ts'
 import { type Range, type RangeArguments, rangeOf, startPositions } from './consume-range.ts'
 import { GroupMember } from './group-member.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { progress } from './progress.ts'
+import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 import { isOutputClosed, writeOut } from './standard-output.ts'
 import { stopSignal } from './stop-signal.ts'
 import { withClient } from './with-client.ts'
@@ -15,7 +18,8 @@ import { withClient } from './with-client.ts'
 /** How long a member without partitions waits before it checks for a rebalance again. */
 const IDLE_MS = 200
 
-interface ConsumeArguments extends BootstrapArguments, RangeArguments, OutputOptions {
+interface ConsumeArguments extends BootstrapArguments, RangeArguments, OutputOptions, RegistryArguments {
+  decode: boolean
   topics: string[]
   partition: number | undefined
   group: string | undefined
@@ -90,7 +94,13 @@ export const consumeCommand: CommandModule = {
         type: 'boolean',
         default: false,
         describe: 'print records as JSON; values that are not UTF-8 become base64, marked by valueEncoding',
-      }),
+      })
+      .option('decode', {
+        type: 'boolean',
+        default: false,
+        describe: 'print Avro, Protobuf and JSON Schema as JSON, by the schema registry; --schema-registry implies it',
+      })
+      .options(registryOptions),
   handler: async (args) => {
     const options = { ...args, exit: args.exit || args.until !== undefined } as unknown as ConsumeArguments
     const range = rangeOf(options)
@@ -98,6 +108,7 @@ export const consumeCommand: CommandModule = {
     await withClient(options.bootstrapServer, (client) =>
       (options.group === undefined ? consume : consumeInGroup)(client, range, printer, options),
     )
+    printer.decoder?.finish()
   },
 }
 
@@ -168,12 +179,15 @@ const startIgnored = (group: string, topic: string): string =>
 
 /** Prints records up to --max-messages, and counts them. */
 class Printer {
+  readonly decoder: RecordDecoder | undefined
   readonly #format: RecordFormat
   readonly #exit: boolean
   #left: number
   #printed = 0
 
   constructor(options: ConsumeArguments) {
+    const decodes = options.decode || options.schemaRegistry !== undefined
+    this.decoder = decodes ? new RecordDecoder(registryClient(options), options.json) : undefined
     this.#format = recordFormat(options)
     this.#exit = options.exit
     this.#left = options.maxMessages
@@ -188,7 +202,7 @@ class Printer {
     for (const { position, records, next } of await reader.read(this.#exit)) {
       const wanted = records.filter(({ offset }) => !this.#exit || offset < position.end)
       const chosen = wanted.slice(0, this.#left)
-      if (chosen.length > 0) await writeOut(Buffer.concat(chosen.map((record) => this.#format(record, position))))
+      if (chosen.length > 0) await this.#write(chosen, position)
       if (isOutputClosed()) return
       this.#left -= chosen.length
       this.#printed += chosen.length
@@ -197,6 +211,14 @@ class Printer {
       else if (last !== undefined) position.offset = last.offset + 1
     }
     progress(`${this.#printed} records`)
+  }
+
+  async #write(records: readonly DecodedRecord[], source: { topic: string; partition: number }): Promise<void> {
+    if (this.decoder === undefined)
+      return writeOut(Buffer.concat(records.map((record) => this.#format(record, source))))
+    // One at a time, since JSON can be far larger than the records.
+    for (const record of records)
+      await writeOut(this.#format(await this.decoder.decode(record, source.topic, source.partition), source))
   }
 
   summarize(): void {

@@ -5,11 +5,13 @@ import type { PlacedRecord } from '../base/record-file.ts'
 import type { Client, TopicMetadata } from '../client/client.ts'
 import { BATCH_BYTES, RecordProducer } from '../client/record-producer.ts'
 import { parseTopicPartitions } from '../client/topic-partitions.ts'
+import { RecordCodec } from '../registry/records/codec.ts'
 import { CommandError } from './command-error.ts'
 import { linesOf } from './lines.ts'
 import { type BootstrapArguments, bootstrapServer, keyValue } from './options.ts'
 import { JsonLines, type LineParser, TextLines, withPauses } from './produce-input.ts'
 import { progress } from './progress.ts'
+import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
 import { withClient } from './with-client.ts'
 
 /** Text is sent when so much has been read: enough for full batches of several partitions. */
@@ -21,7 +23,10 @@ const LINGER_MS = 1000
 const CODECS = { none: Codec.NONE, gzip: Codec.GZIP, snappy: Codec.SNAPPY, lz4: Codec.LZ4, zstd: Codec.ZSTD } as const
 const ACKS = { 0: 0, 1: 1, all: -1 } as const
 
-interface ProduceArguments extends BootstrapArguments {
+interface ProduceArguments extends BootstrapArguments, RegistryArguments {
+  keySubject: string | undefined
+  valueSubject: string | undefined
+  valueMessage: string | undefined
   topic: string | undefined
   json: boolean
   repartition: boolean
@@ -84,7 +89,21 @@ export const produceCommand: CommandModule = {
         nargs: 1,
         default: [],
         describe: 'a header for each record, key=value; may be repeated',
-      }),
+      })
+      .option('value-subject', {
+        alias: 'subject',
+        type: 'string',
+        nargs: 1,
+        describe: 'encode each value, which is JSON, by the latest schema of this subject of the schema registry',
+      })
+      .option('key-subject', { type: 'string', nargs: 1, describe: 'encode each key by this subject' })
+      .option('value-message', {
+        type: 'string',
+        nargs: 1,
+        implies: 'value-subject',
+        describe: 'the Protobuf message of the values; by default the first of the schema',
+      })
+      .options(registryOptions),
   handler: async (args) => {
     const options = args as unknown as ProduceArguments
     if (options.json && options.keySeparator !== undefined)
@@ -101,7 +120,7 @@ async function produce(client: Client, parser: LineParser, options: ProduceArgum
     onSent: (sent) => progress(`${sent} records`),
   })
   const add = await recordRouter(client, producer, options)
-  const maxHeldBytes = options.json ? HELD_JSON_BYTES : HELD_TEXT_BYTES
+  const maxHeldBytes = options.json || options.valueSubject !== undefined ? HELD_JSON_BYTES : HELD_TEXT_BYTES
   try {
     for await (const lines of withPauses(linesOf(process.stdin), process.stdin.isTTY ? 0 : LINGER_MS)) {
       await add((lines ?? []).flatMap((line) => parser.parse(line)))
@@ -125,6 +144,7 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
     const [key, value] = keyValue('header', pair)
     return { key, value: Buffer.from(value) }
   })
+  const encoded = recordEncoder(options)
   const topics = new Map<string, TopicMetadata>()
   const lookUp = async (name: string): Promise<TopicMetadata> => {
     const [topic] = await client.topics([name], { create: true })
@@ -136,7 +156,7 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
   }
   if (target.topic !== undefined) await lookUp(target.topic)
   return async (records: readonly PlacedRecord[]): Promise<void> => {
-    for (const record of records) {
+    for (const record of await encoded(records)) {
       const name = target.topic ?? record.topic
       if (name === undefined) throw new CommandError(`${record.place} has no "topic": name a topic after produce.`)
       const topic = topics.get(name) ?? (await lookUp(name))
@@ -148,6 +168,21 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
         )
       producer.add(topic, { ...record, partition, headers: [...record.headers, ...headers] })
     }
+  }
+}
+
+/** Returns a function that encodes keys and values by the subjects of the options, or else by those of each record. */
+function recordEncoder(options: ProduceArguments) {
+  const { keySubject, valueSubject, valueMessage: message } = options
+  const given = {
+    ...(keySubject !== undefined && { key: { subject: keySubject } }),
+    ...(valueSubject !== undefined && { value: { subject: valueSubject, message } }),
+  }
+  let codec: RecordCodec | undefined
+  return async (records: readonly PlacedRecord[]): Promise<readonly PlacedRecord[]> => {
+    if (!given.key && !given.value && records.every(({ subjects }) => subjects === undefined)) return records
+    codec ??= new RecordCodec(registryClient(options))
+    return codec.encodeRecords(records.map((record) => ({ ...record, subjects: { ...record.subjects, ...given } })))
   }
 }
 

@@ -38,6 +38,8 @@ export interface Schema {
   validate(payload: Buffer): void
   /** @throws ValueError if the payload cannot be read. JSON can be read also if it does not fit its schema. */
   decode(payload: Buffer): Json
+  /** Returns the name of the Protobuf message of a payload, unless that is the first of the schema. */
+  messageOf?(payload: Buffer): string | undefined
   /**
    * The reverse of `decode`.
    * @param message name of a Protobuf message; the first of the file by default

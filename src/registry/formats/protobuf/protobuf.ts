@@ -6,7 +6,7 @@ import { isSerialized, loadFile } from './files.ts'
 import { pb } from './library.ts'
 import { type LinkedFile, printProto } from './printer.ts'
 import { updateProblems } from './rules.ts'
-import { checkPayload, decodePayload, encodePayload } from './values.ts'
+import { checkPayload, decodePayload, encodePayload, splitPayload } from './values.ts'
 
 export class ProtobufSchema implements Schema {
   readonly type = 'PROTOBUF'
@@ -42,6 +42,11 @@ export class ProtobufSchema implements Schema {
 
   decode(payload: Buffer): Json {
     return decodePayload(this.#file, this.#linked.registry, payload)
+  }
+
+  messageOf(payload: Buffer): string | undefined {
+    const { type } = splitPayload(this.#file, payload)
+    return type === this.#file.messages[0] ? undefined : type.typeName
   }
 
   encode(value: Json, message?: string): Buffer {

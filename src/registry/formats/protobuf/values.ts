@@ -9,12 +9,8 @@ import { checkWire } from './wire.ts'
 
 // A payload is the path to its message in the file, as a count and indexes in zigzag varints, and then the message.
 
-/** Returns the message of a payload with its bytes, which fit it. */
-export function checkPayload(
-  file: DescFile,
-  registry: Registry,
-  payload: Buffer,
-): { type: DescMessage; bytes: Buffer } {
+/** Returns the message of a payload with its bytes. */
+export function splitPayload(file: DescFile, payload: Buffer): { type: DescMessage; bytes: Buffer } {
   const reader = new (pb().BinaryReader)(payload)
   const next = () => {
     try {
@@ -29,7 +25,12 @@ export function checkPayload(
   const indexes = count === 0 ? [0] : Array.from({ length: count }, next)
   const type = messageAt(file, indexes)
   if (type === undefined) throw new ValueError(`the schema has no message with the indexes [${indexes.join(', ')}]`)
-  const bytes = payload.subarray(reader.pos)
+  return { type, bytes: payload.subarray(reader.pos) }
+}
+
+/** Like `splitPayload`, for bytes that fit their message. */
+export function checkPayload(file: DescFile, registry: Registry, payload: Buffer) {
+  const { type, bytes } = splitPayload(file, payload)
   checkWire(type, bytes, valueBudget(), registry)
   return { type, bytes }
 }

@@ -1,0 +1,140 @@
+import type { RecordHeader } from '../../../protocol/records/record.ts'
+import type { PlacedRecord } from '../../base/record-file.ts'
+import { type Json, parseJson, printJson } from '../formats/json.ts'
+import { MAX_REFERENCES } from '../formats/limits.ts'
+import { parseSchema } from '../formats/parse.ts'
+import { type Schema, SchemaError, type SchemaSource, type SchemaType, ValueError } from '../formats/schema.ts'
+import { describeName, frame, type RecordPart, type SchemaName, schemaHeader, unframe } from './framing.ts'
+import type { RegisteredSchema, SchemaLookup } from './lookup.ts'
+
+const MAX_PARSED_SCHEMAS = 200
+
+export interface Decoded {
+  readonly value: Json
+  /** The value as JSON, with all digits of large numbers. */
+  readonly text: string
+  readonly type: SchemaType
+  readonly id?: number
+  readonly guid?: string
+  /** The name of a Protobuf message that is not the first of its schema. */
+  readonly message: string | undefined
+}
+
+const invalidValue = (problem: string) => new ValueError(`the value ${problem}`)
+
+/** Reads and writes the keys and values of Confluent's serializers. Its methods reject with a ValueError. */
+export class RecordCodec {
+  readonly #lookup: SchemaLookup
+  /** By the object of the lookup and not by id, since ids begin again after a reset. */
+  readonly #parsed = new Map<SchemaSource, Schema | SchemaError>()
+
+  constructor(lookup: SchemaLookup) {
+    this.#lookup = lookup
+  }
+
+  /** Returns undefined for bytes that name no schema. */
+  async decode(bytes: Buffer | null, headers: readonly RecordHeader[], part: RecordPart): Promise<Decoded | undefined> {
+    const framed = bytes === null ? undefined : unframe(bytes, headers, part)
+    if (framed === undefined) return undefined
+    const { name, payload } = framed
+    const schema = await this.schema(name)
+    const value = schema.decode(payload)
+    return {
+      ...name,
+      value,
+      text: printJson(value, invalidValue),
+      type: schema.type,
+      message: schema.messageOf?.(payload),
+    }
+  }
+
+  /** A key that does not fit stays as it is: a small number in binary begins with a zero byte, like a framed key. */
+  decodeKey(bytes: Buffer | null, headers: readonly RecordHeader[]): Promise<Decoded | undefined> {
+    return this.decode(bytes, headers, 'key').catch((error) =>
+      error instanceof ValueError ? undefined : Promise.reject(error),
+    )
+  }
+
+  /**
+   * Encodes by the latest version of a subject.
+   * @param text JSON, or a string without its quotes
+   */
+  async encode(subject: string, text: string, message?: string): Promise<Buffer> {
+    return this.#encode(await this.#latest(subject), text, message)
+  }
+
+  /** Encodes the keys and values that have a subject. An error begins with the place of its record. */
+  async encodeRecords(records: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
+    const latest = new Map<string, RegisteredSchema>()
+    const encoded: PlacedRecord[] = []
+    for (const { subjects, ...given } of records) {
+      let record: PlacedRecord = given
+      for (const part of ['key', 'value'] as const) {
+        const { subject, message } = subjects?.[part] ?? {}
+        if (subject === undefined || record[part] === null) continue
+        try {
+          if (!latest.has(subject)) latest.set(subject, await this.#latest(subject))
+          const bytes = await this.#encode(latest.get(subject)!, record[part].toString(), message)
+          // Readers would take the schema from such a header, and the prefix for a part of the payload.
+          record = { ...record, [part]: bytes, headers: record.headers.filter(({ key }) => key !== schemaHeader(part)) }
+        } catch (cause) {
+          if (!(cause instanceof ValueError)) throw cause
+          throw new ValueError(`${record.place}: the ${part} cannot be encoded by ${subject}: ${cause.message}`, {
+            cause,
+          })
+        }
+      }
+      encoded.push(record)
+    }
+    return encoded
+  }
+
+  async schema(name: SchemaName): Promise<Schema> {
+    const source = await ('id' in name ? this.#lookup.byId(name.id) : this.#lookup.byGuid(name.guid))
+    if (source === undefined) throw new ValueError(`the schema registry has no schema with the ${describeName(name)}`)
+    return this.#parse(source)
+  }
+
+  async #latest(subject: string): Promise<RegisteredSchema> {
+    const latest = await this.#lookup.byVersion(subject, 'latest')
+    if (latest === undefined) throw new ValueError(`the schema registry has no subject ${subject}`)
+    return latest
+  }
+
+  async #encode(source: RegisteredSchema, text: string, message: string | undefined): Promise<Buffer> {
+    const schema = await this.#parse(source)
+    const encode = (value: Json) => frame(source.id, schema.encode(value, message))
+    try {
+      return encode(parseJson(text, invalidValue))
+    } catch (error) {
+      if (!(error instanceof ValueError) || /^\s*["[{]/.test(text)) throw error
+      return encode(text)
+    }
+  }
+
+  async #parse(source: SchemaSource): Promise<Schema> {
+    const parsed = this.#parsed.get(source) ?? (await this.#withReferences(source))
+    this.#parsed.delete(source)
+    this.#parsed.set(source, parsed)
+    if (this.#parsed.size > MAX_PARSED_SCHEMAS) this.#parsed.delete(this.#parsed.keys().next().value!)
+    if (parsed instanceof SchemaError) throw new ValueError(`the schema cannot be used: ${parsed.message}`)
+    return parsed
+  }
+
+  async #withReferences(source: SchemaSource): Promise<Schema | SchemaError> {
+    const found = new Map<string, SchemaSource | undefined>()
+    const wanted = [...(source.references ?? [])]
+    for (const { subject, version } of wanted) {
+      if (found.has(`${version} ${subject}`) || found.size > MAX_REFERENCES) continue
+      const referred = await this.#lookup.byVersion(subject, version)
+      found.set(`${version} ${subject}`, referred)
+      wanted.push(...(referred?.references ?? []))
+    }
+    try {
+      return parseSchema(source, ({ subject, version }) => found.get(`${version} ${subject}`))
+    } catch (error) {
+      if (error instanceof SchemaError) return error
+      throw error
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import type { RecordHeader } from '../../../protocol/records/record.ts'
+import { ValueError } from '../formats/schema.ts'
+
+// How Confluent's serializers name the schema of a key or value: by a prefix, or by a header.
+
+export type RecordPart = 'key' | 'value'
+export type SchemaName = { readonly id: number } | { readonly guid: string }
+
+const WITH_ID = 0
+const WITH_GUID = 1
+const ID_END = 5
+const GUID_END = 17
+
+export const schemaHeader = (part: RecordPart): string => `__${part}_schema_id`
+
+export const describeName = (name: SchemaName): string => ('id' in name ? `id ${name.id}` : `GUID ${name.guid}`)
+
+/**
+ * Returns undefined for bytes that name no schema.
+ * @throws ValueError if the name is cut short
+ */
+export function unframe(
+  bytes: Buffer,
+  headers: readonly RecordHeader[],
+  part: RecordPart,
+): { name: SchemaName; payload: Buffer } | undefined {
+  const header = headers.findLast(({ key }) => key === schemaHeader(part))?.value
+  if (!header && bytes[0] !== WITH_ID) return undefined
+  const prefix = header ?? bytes
+  const end = prefix[0] === WITH_GUID ? GUID_END : ID_END
+  if (prefix[0]! > WITH_GUID) throw new ValueError(`the header ${schemaHeader(part)} begins with the byte ${prefix[0]}`)
+  if (prefix.length < end)
+    throw new ValueError(`the ${header ? 'header' : part} is cut short within the id of its schema`)
+  const guid = () => prefix.toString('hex', 1, end).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  return {
+    name: end === ID_END ? { id: prefix.readInt32BE(1) } : { guid: guid() },
+    // The indexes of a Protobuf message follow the name, also in a header.
+    payload: header ? Buffer.concat([header.subarray(end), bytes]) : bytes.subarray(end),
+  }
+}
+
+export function frame(id: number, payload: Buffer): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(ID_END, WITH_ID), payload])
+  bytes.writeInt32BE(id, 1)
+  return bytes
+}

@@ -1,0 +1,133 @@
+import type { IncomingMessage } from 'node:http'
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import { urlForLog } from '../../base/read-url.ts'
+import type { SchemaSource } from '../formats/schema.ts'
+import type { SchemaName } from './framing.ts'
+import type { RegisteredSchema, SchemaLookup } from './lookup.ts'
+
+const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json'
+const DEFAULT_TIMEOUT_MS = 30_000
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
+const MAX_REMEMBERED = 1000
+
+export interface RegistryClientOptions {
+  /** The header. By default from the user and password of the URL. */
+  readonly authorization?: string | undefined
+  /** Certificates to trust, as PEM. */
+  readonly ca?: string | undefined
+  readonly timeoutMs?: number | undefined
+}
+
+export class RegistryClientError extends ExpectedError {
+  override name = 'RegistryClientError'
+  /** Such as 40401; undefined if no registry has answered. */
+  readonly errorCode: number | undefined
+
+  constructor(message: string, errorCode?: number) {
+    super(message)
+    this.errorCode = errorCode
+  }
+}
+
+export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`
+
+/**
+ * A client of any schema registry. As a `SchemaLookup` it remembers its answers, also the latest version of a subject, so
+ * it suits one command or one request.
+ */
+export class RegistryClient implements SchemaLookup {
+  readonly #url: URL
+  readonly #options: RegistryClientOptions
+  readonly #answers = new Map<string, Promise<unknown>>()
+
+  constructor(url: string | URL, options: RegistryClientOptions = {}) {
+    this.#url = new URL(url)
+    this.#options = options
+  }
+
+  byId(id: number): Promise<SchemaSource | undefined> {
+    return this.#remembered(`/schemas/ids/${id}`)
+  }
+
+  byGuid(guid: string): Promise<SchemaSource | undefined> {
+    return this.#remembered(`/schemas/guids/${guid}`)
+  }
+
+  byVersion(subject: string, version: number | 'latest'): Promise<RegisteredSchema | undefined> {
+    return this.#remembered(`${subjectPath(subject)}/versions/${version}${version === 'latest' ? '' : '?deleted=true'}`)
+  }
+
+  async subjectsOf(name: SchemaName): Promise<readonly string[] | undefined> {
+    const id =
+      'id' in name ? name.id : (await this.#remembered<{ id: number }[]>(`/schemas/guids/${name.guid}/ids`))?.[0]?.id
+    return id === undefined ? undefined : this.#remembered(`/schemas/ids/${id}/subjects`)
+  }
+
+  #remembered<T>(path: string): Promise<T | undefined> {
+    if (this.#answers.size >= MAX_REMEMBERED) this.#answers.clear()
+    if (!this.#answers.has(path)) this.#answers.set(path, this.get(path))
+    return this.#answers.get(path) as Promise<T | undefined>
+  }
+
+  /** Returns undefined for what the registry does not have. */
+  get<T>(path: string): Promise<T | undefined> {
+    return this.request<T>('GET', path).catch((error: RegistryClientError) =>
+      String(error.errorCode).startsWith('404') ? undefined : Promise.reject(error),
+    )
+  }
+
+  /** Follows no redirect. @throws RegistryClientError */
+  async request<T>(method: string, path: string, body?: object): Promise<T> {
+    const where = `The schema registry at ${urlForLog(this.#url).replace(/\/$/, '')}`
+    const { status, text } = await this.#exchange(method, path, body).catch((cause: NodeJS.ErrnoException) => {
+      throw new RegistryClientError(`${where} cannot be reached: ${cause.message || cause.code}`)
+    })
+    const json = jsonOf(text)
+    if (status < 300 && json !== undefined) return json as T
+    if (status === 401)
+      throw new RegistryClientError(`${where} needs a login: put user:password@ into its URL.`, status)
+    const { error_code: code, message } = (json ?? {}) as Record<string, unknown>
+    if (typeof code === 'number' && typeof message === 'string') throw new RegistryClientError(message, code)
+    throw new RegistryClientError(`${where} answered with the HTTP status ${status}, and not as a registry does.`)
+  }
+
+  async #exchange(method: string, path: string, body: object | undefined): Promise<{ status: number; text: string }> {
+    const { authorization, ca, timeoutMs = DEFAULT_TIMEOUT_MS } = this.#options
+    const http = this.#url.protocol === 'https:' ? await import('node:https') : await import('node:http')
+    const headers = {
+      accept: CONTENT_TYPE,
+      ...(body && { 'content-type': CONTENT_TYPE }),
+      ...(authorization && { authorization }),
+    }
+    // As an option the path is not normalized, so a subject may be `..`.
+    const options = {
+      method,
+      headers,
+      ca,
+      agent: false,
+      path: this.#url.pathname.replace(/\/$/, '') + path,
+      timeout: timeoutMs,
+    }
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const request = http.request(this.#url, options, resolve).on('error', reject)
+      request.on('timeout', () => request.destroy(new Error(`no answer within ${timeoutMs} ms`)))
+      request.end(body && JSON.stringify(body))
+    })
+    const chunks: Buffer[] = []
+    let bytes = 0
+    for await (const chunk of response) {
+      bytes += chunk.length
+      if (bytes > MAX_RESPONSE_BYTES) throw new Error(`its answer has more than ${MAX_RESPONSE_BYTES} bytes`)
+      chunks.push(chunk)
+    }
+    return { status: response.statusCode!, text: Buffer.concat(chunks).toString() }
+  }
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
