@@ -1,0 +1,92 @@
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { tasksOf } from '../../api/streams-commands.ts'
+import { Harness } from './harness.ts'
+import { beat, described } from './streams-client.ts'
+
+const config = { 'group.streams.assignment.interval.ms': 0, 'group.streams.initial.rebalance.delay.ms': 0 }
+const owning = (active: string) => ({ activeTasks: tasksOf(active), standbyTasks: [], warmupTasks: [] })
+const memberIds = (g: Harness) => described(g).members.map(({ memberId }) => memberId)
+
+t.test('the first members share one assignment after the initial delay, later ones after the interval', async (t) => {
+  const g = await Harness.start()
+  const delayed = (statusDetail: RegExp) => [{ statusCode: 5, statusDetail }]
+  t.match(await beat(g, 'a', 0), { memberEpoch: 1, status: delayed(/initial rebalance delay/) })
+  await g.time.run(2999)
+  await beat(g, 'b', 0)
+  t.match(described(g), { groupState: 'Assigning', groupEpoch: 3, assignmentEpoch: 1 })
+  await g.time.run(1)
+  t.same((await beat(g, 'a', 1)).activeTasks, tasksOf('0:0,2'))
+  t.match(await beat(g, 'c', 0), { memberEpoch: 3, status: delayed(/assignment interval/) })
+  await g.time.run(1000)
+  const { memberEpoch, status } = await beat(g, 'c', 3)
+  t.same([memberEpoch, status], [4, []])
+})
+
+t.test('a new coordinator has the same group, and ends the session of a silent member', async (t) => {
+  const first = await Harness.start({ config })
+  await beat(first, 'a', 0, { instanceId: 'i' })
+  await beat(first, 'b', 0)
+  await beat(first, 'a', 2, { instanceId: 'i' })
+  const before = described(first)
+  const g = await first.restart({ config })
+  t.strictSame(described(g), before)
+  await beat(g, 'a', 2, owning('0:0,1'))
+  t.equal(described(g).groupEpoch, 3, 'no rebalance')
+  await g.time.run(44_000)
+  await beat(g, 'a', 3)
+  await g.time.run(1000)
+  t.same(memberIds(g), ['a'])
+  t.equal(g.events.at(-1)?.reason, 'member b sent no heartbeat for 45000 ms')
+})
+
+t.test('a member that keeps a revoked task is removed after its rebalance timeout', async (t) => {
+  const g = await Harness.start({ config })
+  await beat(g, 'a', 0, { rebalanceTimeoutMs: 20_000 })
+  await beat(g, 'b', 0)
+  await beat(g, 'a', 2)
+  await g.time.run(19_999)
+  t.equal((await beat(g, 'a', 2, owning('0:0,1,2'))).errorCode, ErrorCode.NONE)
+  await g.time.run(1)
+  t.same((await beat(g, 'b', 3)).activeTasks, tasksOf('0:0,1,2'))
+  t.equal((await beat(g, 'a', 2)).errorCode, ErrorCode.UNKNOWN_MEMBER_ID)
+})
+
+t.test('a member that has missed a response gets its tasks again', async (t) => {
+  const g = await Harness.start({ config })
+  await beat(g, 'a', 0)
+  await beat(g, 'b', 0)
+  await beat(g, 'a', -1)
+  await beat(g, 'b', 3)
+  t.match(await beat(g, 'b', 3, owning('')), { memberEpoch: 4, activeTasks: tasksOf('0:0,1,2') })
+  t.notOk((await beat(g, 'b', 4, owning('0:0,1,2'))).activeTasks)
+})
+
+t.test('a join that cannot be written leaves no group and no topology', async (t) => {
+  const g = await Harness.start({ config })
+  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+  t.equal((await beat(g, 'a', 0)).errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE)
+  t.equal(described(g).errorCode, ErrorCode.GROUP_ID_NOT_FOUND)
+  t.same((await beat(g, 'b', 0, {}, '0:payments')).activeTasks, tasksOf('0:0'))
+})
+
+t.test('a transaction commits offsets only for the tasks that its member has had since its epoch', async (t) => {
+  const g = await Harness.start({ config })
+  await beat(g, 'a', 0)
+  await beat(g, 'b', 0)
+  await beat(g, 'a', 2, owning('0:0,1'))
+  const commit = async (version: number, partitionIndex: number) => {
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex, committedOffset: 5, committedMetadata: '' }] }]
+    return g.now(g.commitInTransaction(version, { memberId: 'a', generationIdOrMemberEpoch: 2, topics }))
+  }
+  t.match(await commit(5, 1), [{ errorCode: ErrorCode.NONE }])
+  t.match(await commit(5, 2), [{ errorCode: ErrorCode.ILLEGAL_GENERATION }])
+})
+
+t.test('ListGroups finds a group that is not ready by both names of its state', async (t) => {
+  const g = await Harness.start({ config })
+  await beat(g, 'a', 0, {}, '0:missing')
+  for (const state of ['NotReady', 'not_ready']) {
+    t.match(await g.now(g.list(5, { statesFilter: [state], typesFilter: ['Streams'] })), { groups: [{ groupId: 'g' }] })
+  }
+})
