@@ -5,7 +5,7 @@ import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, keyValue } from './options.ts'
 import { withClient } from './with-client.ts'
 
-const ENTITIES = { topic: 2, broker: 4 } as const
+const ENTITIES = { topic: 2, broker: 4, group: 32 } as const
 type Entity = keyof typeof ENTITIES
 const OPERATION = { SET: 0, DELETE: 1 } as const
 /** AdminClient's names of config sources, by code. */
@@ -16,15 +16,19 @@ const SOURCES = [
   'DYNAMIC_DEFAULT_BROKER_CONFIG',
   'STATIC_BROKER_CONFIG',
   'DEFAULT_CONFIG',
+  'DYNAMIC_BROKER_LOGGER_CONFIG',
+  'DYNAMIC_CLIENT_METRICS_CONFIG',
+  'DYNAMIC_GROUP_CONFIG',
 ]
 /** Sources of an entity's dynamic configs: all that `describe` shows without --all. */
-const OWN = { topic: [1], broker: [2], defaults: [3] } as const
+const OWN = { topic: [1], broker: [2], defaults: [3], group: [8] } as const
 
 interface EntityArguments extends BootstrapArguments {
   entity: string | undefined
   name: string | undefined
   topic: string | undefined
   broker: string | undefined
+  group: string | undefined
   entityType: string | undefined
   entityName: string | undefined
   entityDefault: boolean
@@ -42,7 +46,7 @@ type Config = ApiOf<typeof API_KEY.DESCRIBE_CONFIGS>['response']['T']['results']
 /** `odradek configs describe|alter`, with the output of kafka-configs. */
 export const configsCommand: CommandModule = {
   command: 'configs',
-  describe: 'show and change dynamic configs of topics and brokers',
+  describe: 'show and change dynamic configs of topics, brokers and groups',
   builder: (yargs) =>
     yargs
       .options(bootstrapServer)
@@ -62,15 +66,16 @@ export const configsCommand: CommandModule = {
 /** Names stay text, as a topic may be called 007. */
 const entityOptions = (yargs: Argv) =>
   yargs
-    .positional('entity', { type: 'string', describe: 'topic or broker' })
+    .positional('entity', { type: 'string', describe: 'topic, broker or group' })
     .positional('name', {
       type: 'string',
-      describe: 'topic name or broker id; without an id, the default of all brokers',
+      describe: 'topic name, group id or broker id; without an id, the default of all brokers',
     })
     .option('topic', { type: 'string', describe: 'same as topic NAME' })
     .option('broker', { type: 'string', describe: 'same as broker ID' })
-    .option('entity-type', { type: 'string', describe: 'topics or brokers, as in kafka-configs' })
-    .option('entity-name', { type: 'string', describe: 'topic name or broker id, with --entity-type' })
+    .option('group', { type: 'string', describe: 'same as group ID' })
+    .option('entity-type', { type: 'string', describe: 'topics, brokers or groups, as in kafka-configs' })
+    .option('entity-name', { type: 'string', describe: 'topic name, broker id or group id, with --entity-type' })
     .option('entity-default', { type: 'boolean', default: false, describe: 'the default of all brokers' })
 
 const describeOptions = (yargs: Argv) =>
@@ -150,19 +155,22 @@ function setting(pair: string) {
 
 /** Returns the entity named by the arguments or the options. Throws CommandError unless there is exactly one. */
 function entityOf(args: Omit<EntityArguments, 'bootstrapServer'>): { entity: Entity; name: string | undefined } {
-  const { topic, broker, entityType, entityName, entityDefault } = args
+  const { topic, broker, group, entityType, entityName, entityDefault } = args
   if (args.entity?.includes('=')) throw new CommandError(`${args.entity}: write it as --add-config ${args.entity}.`)
   const ways: { entity: string; name: string | undefined }[] = []
   if (args.entity !== undefined) ways.push({ entity: args.entity, name: args.name })
   if (topic !== undefined) ways.push({ entity: 'topic', name: topic })
   if (broker !== undefined) ways.push({ entity: 'broker', name: broker })
+  if (group !== undefined) ways.push({ entity: 'group', name: group })
   if (entityType !== undefined) ways.push({ entity: entityType, name: entityName })
   const [way] = ways
   if (way === undefined || ways.length > 1)
-    throw new CommandError('Name exactly one entity: topic NAME, broker ID, or broker for the default of all brokers.')
+    throw new CommandError(
+      'Name exactly one entity: topic NAME, group ID, broker ID, or broker for the default of all brokers.',
+    )
   const entity = way.entity.replace(/s$/, '')
   if (!Object.hasOwn(ENTITIES, entity))
-    throw new CommandError(`Configs of "${way.entity}" are not supported: choose topic or broker.`)
+    throw new CommandError(`Configs of "${way.entity}" are not supported: choose topic, broker or group.`)
   if (entityDefault && (entity !== 'broker' || way.name !== undefined))
     throw new CommandError('--entity-default stands for all brokers: leave out the topic or the broker id.')
   return { entity: entity as Entity, name: way.name }
@@ -170,6 +178,7 @@ function entityOf(args: Omit<EntityArguments, 'bootstrapServer'>): { entity: Ent
 
 function nameOf(entity: Entity, name = ''): string {
   if (entity === 'topic' && name === '') throw new CommandError('Missing: the name of the topic.')
+  if (entity === 'group' && name === '') throw new CommandError('Missing: the id of the group.')
   if (entity === 'broker' && !/^\d*$/.test(name))
     throw new CommandError(`"${name}" is not a broker id: write a whole number.`)
   return name
@@ -183,4 +192,4 @@ async function serverOf(client: Client, entity: Entity, name: string): Promise<P
 }
 
 const entityText = (entity: Entity, name: string): string =>
-  name === '' ? 'The default of all brokers' : `${entity === 'topic' ? 'Topic' : 'Broker'} ${name}`
+  name === '' ? 'The default of all brokers' : `${entity[0]!.toUpperCase()}${entity.slice(1)} ${name}`

@@ -220,7 +220,7 @@ t.test('commands for a single broker', async (t) => {
     refused(t, await odradek([...alter.slice(0, 4)]), /--add-config/)
     refused(t, await odradek(['configs', 'alter', 'topic', '--add-config', 'a=b']), /Missing: the name of the topic/)
     refused(t, await odradek(['configs', 'describe', 'broker', '9']), /Broker 9 is not available/)
-    refused(t, await odradek(['configs', 'describe', 'group', 'g']), /group/)
+    refused(t, await odradek(['configs', 'describe', 'user', 'u']), /"user" are not supported/)
   })
 
   t.test('healthcheck succeeds while the broker answers', async (t) => {

@@ -53,6 +53,14 @@ t.test('the controls, the commands and the metrics know a streams group', async 
   t.match(await resetOffsets(), /has members \(Stable\)/)
   t.match(await odradek('consume', 'rates', '--group', groupId), /streams group takes no consumers/)
 
+  await odradek('configs', 'alter', 'group', groupId, '--add-config', 'streams.num.standby.replicas=1')
+  t.match(
+    await odradek('configs', 'describe', '--group', groupId),
+    /are:\n {2}streams.num.standby.replicas=1 .*GROUP_CONFIG.*\n$/,
+  )
+  await heartbeat()
+  t.equal(reasons().at(-1), "the group's configs changed: num.standby.replicas=1")
+
   const fault = broker.faults.error('StreamsGroupHeartbeat', 'NOT_COORDINATOR', { times: 1 })
   t.match(
     [await heartbeat(), await heartbeat(), fault.hits],
