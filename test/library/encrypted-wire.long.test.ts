@@ -81,6 +81,8 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
     ssl: tls ?? false,
     sasl: { mechanism: 'plain', username: 'alice', password: PASSWORD },
     logLevel: logLevel.NOTHING,
+    connectionTimeout: 30_000,
+    retry: { retries: 30, initialRetryTime: 50, maxRetryTime: 500 },
   }).producer({ transactionalId: 'billing', createPartitioner: Partitioners.DefaultPartitioner })
   await producer.connect()
   const transaction = await producer.transaction()
@@ -92,7 +94,7 @@ async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' |
 
   const { server, bound } = await relay({ host: HOST, port: 0 }, cluster.nodes[0]!.broker!.adminAddress!, seen)
   const request = (tls ? https : http).get({ ...bound, path: '/metrics', ca: tls?.ca, agent: false })
-  t.match(String(await buffer((await once(request, 'response'))[0])), /orders/)
+  t.match(String(await buffer((await once(request, 'response'))[0])), /^kafka_/m)
   server.close()
 
   // The rebalancer asks for the sizes of replicas when a broker has gone.

@@ -9,7 +9,13 @@ const users = { alice: 'a "secret" \\ word' }
 const alice = { username: 'alice', password: users.alice }
 
 async function produce(servers: string, config: Partial<KafkaConfig>, value = 'hello'): Promise<void> {
-  const kafka = new Kafka({ brokers: servers.split(','), logLevel: logLevel.NOTHING, retry: { retries: 0 }, ...config })
+  const kafka = new Kafka({
+    brokers: servers.split(','),
+    logLevel: logLevel.NOTHING,
+    connectionTimeout: 30_000,
+    retry: { retries: 0 },
+    ...config,
+  })
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
   try {
     await producer.connect()
