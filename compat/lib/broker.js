@@ -2,7 +2,7 @@
 // For the latter there are two optional variables:
 //   RESTART_COMMAND  restarts the broker with its data; needed by the restart scenarios
 //   DATA_DIR         its log directory; needed to check record batches on disk
-import { execFileSync, spawn } from 'node:child_process'
+import { execFile, execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ const LOG_LINES_KEPT = 40
 /**
  * `config` has broker properties, `scramUsers` SCRAM credentials as for `storage format --add-scram`. The result has
  * `bootstrap` ('host:port'), `dataDir` (or null), `external`, `restart({ signal })` (SIGTERM or SIGKILL; keeps port and
- * data), `stop()` and `recentLog()`.
+ * data), `stop()` and `recentLog()`. `stop` rejects if `odradek doctor` has findings then, or had some before a restart.
  */
 export async function startBroker({ config = {}, scramUsers = [] } = {}) {
   return process.env.BOOTSTRAP_SERVERS ? externalBroker(process.env) : ownBroker(config, scramUsers)
@@ -50,6 +50,14 @@ function format(dataDir, scramUsers) {
   execFileSync(process.execPath, [...args, ...scramUsers.flatMap((user) => ['--add-scram', user])])
   rmSync(file)
 }
+
+/** Returns what `odradek doctor` has printed, if it has findings or has failed. */
+const diagnose = (bootstrap) =>
+  new Promise((resolve) => {
+    execFile(process.execPath, [BINARY, 'doctor', '--bootstrap-server', bootstrap], (error, stdout, stderr) =>
+      resolve(error ? stdout + stderr : ''),
+    )
+  })
 
 async function ownBroker(config, scramUsers) {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-compat-'))
@@ -97,7 +105,12 @@ async function ownBroker(config, scramUsers) {
     })
   }
 
+  // Doctor has no login. A kill is not delayed, since scenarios aim it at a busy moment.
+  const isOpen = !Object.keys(config).some((key) => /listener|sasl|ssl|authorizer/.test(key))
+  let findings = ''
+
   async function end(signal) {
+    if (isOpen && signal === 'SIGTERM') findings += await diagnose(running.bootstrap)
     running.child.kill(signal)
     let timer
     const late = new Promise((resolve) => {
@@ -119,7 +132,10 @@ async function ownBroker(config, scramUsers) {
     external: false,
     dataDir,
     recentLog: () => log.join('\n'),
-    stop: () => end('SIGTERM'),
+    async stop() {
+      await end('SIGTERM')
+      if (findings) throw new Error(`healthy scenarios must leave no findings:\n${findings}`)
+    },
     async restart({ signal = 'SIGTERM' } = {}) {
       await end(signal)
       running = await launch(port)

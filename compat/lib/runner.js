@@ -102,7 +102,7 @@ export async function run(suite, { brokerConfig = {}, scramUsers = [], ownNodes 
   }
   await broker?.stop().catch((error) => {
     counts.fail++
-    console.log(`not ok - the broker did not stop: ${describe(error)}`)
+    console.log(`not ok - at the stop of the broker: ${describe(error)}`)
   })
   console.log(`# ${suite}: ${counts.pass} passed, ${counts.fail} failed, ${counts.skip} skipped`)
   process.exit(counts.fail ? 1 : 0)

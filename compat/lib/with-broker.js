@@ -41,7 +41,7 @@ async function runWithBroker(command, config) {
   restarts.server.close()
   if (code !== 0) console.log(`# log of the broker:\n#   ${broker.recentLog().replaceAll('\n', '\n#   ')}`)
   await broker.stop().catch((error) => {
-    console.log(`not ok - the broker did not stop: ${error.message}`)
+    console.log(`not ok - at the stop of the broker: ${error.message}`)
     code = 1
   })
   return code

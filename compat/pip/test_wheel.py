@@ -95,6 +95,19 @@ def test_the_fixture_has_reset_records_and_faults(odradek_broker):
     assert (values(odradek_broker), odradek_broker.faults.list()) == ([], [])
 
 
+def test_a_consumer_that_begins_at_the_end_is_a_finding(odradek_broker):
+    odradek_broker.produce("orders", ["a"])
+    assert odradek_broker.findings() == []
+    consumer = Consumer({"bootstrap.servers": odradek_broker.bootstrap_servers, "group.id": "late"})
+    consumer.subscribe(["orders"])
+    for _ in range(600):
+        consumer.poll(0.1)
+        if findings := odradek_broker.findings():
+            break
+    consumer.close()
+    assert [(one["kind"], one["group_id"]) for one in findings] == [("missed-records", "late")]
+
+
 def test_groups_and_activity_are_shown(odradek_broker):
     producer = send(odradek_broker, b"a", **{"enable.idempotence": True})
     servers = odradek_broker.bootstrap_servers

@@ -5,9 +5,9 @@ import type { Client, Connection, TopicMetadata } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
 import { observationsOf } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
-import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
+import { groupBy, type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
-import { type Group, type GroupOffset, groupsOf, offsetsOf } from './groups.ts'
+import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
 
 /** Fetches after which the search for a record that is neither a marker nor aborted gives up. */
 const MAX_FETCHES = 3
@@ -38,6 +38,7 @@ export class Survey {
   /** The brokers that have told their history, with the time on their clocks. */
   readonly #clocks = new Map<number, number>()
   readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
+  #subscriptions: Map<string, { readonly group: Group }[]> | undefined
   #offsets: Promise<GroupOffset[]> | undefined
 
   private constructor(client: Client) {
@@ -67,6 +68,15 @@ export class Survey {
   isSettled({ groupId, isStable }: Group, forMs: number): boolean {
     const history = this.groupHistory.get(groupId)
     return isStable && (history === undefined ? !this.hasAllHistory : this.nowMs - history.changedMs >= forMs)
+  }
+
+  /** Returns the ids of the groups that subscribe to a topic. */
+  groupsOf(topic: string): string[] {
+    this.#subscriptions ??= groupBy(
+      [...this.groups.values()].flatMap((group) => Array.from(topicsOf(group), (topic) => ({ topic, group }))),
+      ({ topic }) => topic,
+    )
+    return this.#subscriptions.get(topic)?.map(({ group }) => group.groupId) ?? []
   }
 
   /** Returns the committed offsets of all groups. */

@@ -1,3 +1,4 @@
+import kafkajs, { type PartitionAssigner } from 'kafkajs'
 import t from 'tap'
 import { start } from '../instruments/setup.ts'
 import { consume, fetched, KEEP_SESSIONS, kindsOf, onlyFinding, until } from './setup.ts'
@@ -41,6 +42,37 @@ t.test('a request for a missing topic is a finding only if the topic has a twin'
   await broker.reset()
   t.same(await kindsOf(broker), [], 'a reset forgets it')
 })
+
+t.test('a subscription to a topic that does not exist is a finding until the topic is created', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  // kafkajs refuses to subscribe to a missing topic. This assigner names the topic, as the Java client does.
+  const assigner: PartitionAssigner = (context) => {
+    const { protocol, ...rest } = kafkajs.PartitionAssigners.roundRobin(context)
+    return { ...rest, protocol: ({ topics }) => protocol.call(rest, { topics: [...topics, 'refunds'] }) }
+  }
+  await consume(t, kafka, 'orders', { partitionAssigners: [assigner] })
+  await broker.clock.advance('15s', KEEP_SESSIONS)
+  t.match(await onlyFinding(t, broker), { kind: 'missing-topic', groupId: 'billing', advice: /topics create refunds$/ })
+  await broker.produce('refunds', ['a'])
+  t.same(await kindsOf(broker), [])
+})
+
+t.test(
+  'a consumer that leaves and joins again three times without a restart keeps its group rebalancing',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    const consumer = await consume(t, kafka, 'orders')
+    for (let round = 0; round < 3; round++) {
+      await consumer.stop()
+      await broker.clock.advance('5m')
+      await consumer.run({ eachMessage: async () => {} })
+    }
+    t.match(await onlyFinding(t, broker), {
+      kind: 'group-rebalancing',
+      evidence: [/10 minutes ago: client kafkajs left/],
+    })
+  },
+)
 
 t.test('a group with more members than partitions has idle members, once it has settled', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })

@@ -32,10 +32,12 @@ t.test('a transaction that stays open is a finding when it holds up a reader', a
   t.same(await kindsOf(broker), [], 'a young transaction')
 })
 
-t.test('a partition is hot because of one key, and not because of a burst without keys', async (t) => {
-  const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 } })
+t.test('a partition is hot because of one key, and not because of a burst without keys, nor in a table', async (t) => {
+  const table = { partitions: 4, config: { 'cleanup.policy': 'compact' } }
+  const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 }, table })
   const producer = await producerOf(t, kafka)
   const many = <T>(make: (index: number) => T) => Array.from({ length: 1200 }, (_, index) => make(index))
+  await producer.send({ topic: 'table', messages: many(() => ({ key: 'total', value: 'x' })) })
   await producer.send({ topic: 'burst', messages: many(() => ({ value: 'x', partition: 2 })) })
   await producer.send({ topic: 'clicks', messages: many((i) => ({ key: i % 10 ? 'guest' : `user-${i}`, value: 'x' })) })
   t.match(await onlyFinding(t, broker), {

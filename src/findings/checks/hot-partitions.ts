@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { topicConfigs } from '../../client/topic-configs.ts'
 import { groupBy } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Span, Survey } from '../survey.ts'
@@ -28,7 +29,14 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
     return sizeOf(hot) >= Math.max(MIN_RECORDS, MIN_FACTOR * average) ? { hot, total, partitions: spans.length } : []
   })
   const findings: Finding[] = []
-  for (const { hot, total, partitions } of uneven.sort((one, other) => other.total - one.total).slice(0, MAX_READ)) {
+  const configs = await topicConfigs(
+    survey.client,
+    uneven.map(({ hot }) => hot.topic),
+    ['cleanup.policy'],
+  )
+  // A table, such as the offsets of Kafka Connect or the state of Kafka Streams, may well have one busy key.
+  const streams = uneven.filter(({ hot }) => !configs.get(hot.topic)?.[0]?.value?.includes('compact'))
+  for (const { hot, total, partitions } of streams.sort((one, other) => other.total - one.total).slice(0, MAX_READ)) {
     const read = () => survey.firstRecords(hot, hot.stable - SAMPLE.most, hot.stable)
     const records = (await survey.attempt('Hot partitions', read)) ?? []
     const byKey = groupBy(

@@ -82,7 +82,7 @@ function findingOf(stalls: readonly (Stall & { readonly lag: number })[]): Findi
       ),
     advice:
       'The consumer fails or hangs at this record, or no longer commits: see its log. ' +
-      `To see the record: ${look}. To skip it, stop the consumers and run: ${skip}`,
+      `"${look}" shows the record. To skip it, stop the consumers and run: ${skip}`,
     groupId,
     topic,
     partition,

@@ -2,7 +2,6 @@ import { type OpenTransaction, openTransactions } from '../../client/open-transa
 import { groupBy, partitionKey } from '../../client/topic-partitions.ts'
 import { listTransactions, transactionInfo } from '../../client/transaction-info.ts'
 import type { Finding } from '../finding.ts'
-import { topicsOf } from '../groups.ts'
 import type { Span, Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 
@@ -37,13 +36,10 @@ export async function openTransactionsOf(survey: Survey): Promise<Finding[]> {
 }
 
 /** Without a broker's history the isolation level of a reader is unknown, and every group of the topic counts. */
-function readersOf({ partitionHistory, hasAllHistory, groups }: Survey, span: Span): string[] {
-  const reader = partitionHistory.get(partitionKey(span))?.committedReader
+function readersOf(survey: Survey, span: Span): string[] {
+  const reader = survey.partitionHistory.get(partitionKey(span))?.committedReader
   if (reader !== undefined) return [`client ${reader}`]
-  if (hasAllHistory) return []
-  return [...groups.values()]
-    .filter((group) => topicsOf(group).has(span.topic))
-    .map(({ groupId }) => `group ${groupId}`)
+  return survey.hasAllHistory ? [] : survey.groupsOf(span.topic).map((groupId) => `group ${groupId}`)
 }
 
 const heldUpText = (survey: Survey, parts: readonly OpenTransaction[]): string[] =>
