@@ -25,8 +25,8 @@ COPY --from=build /src/dist/program dist/program
 ENV NODE_ENV=production ODRADEK_CONTAINER_DATA=/var/lib/odradek
 USER node
 VOLUME /var/lib/odradek
-# 8081 is the port of --schema-registry.
-EXPOSE 9092 8081
+# 8081 is the port of --schema-registry, and 9080 that of --console.
+EXPOSE 9092 8081 9080
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=5s --start-period=30s --retries=3 \
   CMD if [ -n "$HEALTHCHECK_BOOTSTRAP" ]; then odradek healthcheck -b "$HEALTHCHECK_BOOTSTRAP"; else odradek healthcheck --container; fi

@@ -20,6 +20,8 @@ export interface StartedBroker extends Target {
   /** Time from the start of the process until it printed 'bootstrap:' and 'ready in'. */
   readonly readyMs: number
   readonly spawnedAt: number
+  /** What it has printed until then. */
+  readonly output: string
 }
 
 /** Starts bin/odradek.js as a user would. `spawnedAt` is a time of performance.now(). */
@@ -51,7 +53,7 @@ export function startBroker(
       child.stderr.resume()
       child.removeAllListeners('exit')
       const readyMs = performance.now() - spawnedAt
-      resolve({ address, pid: child.pid!, readyMs, spawnedAt, stop: () => endOf(child, 'SIGTERM') })
+      resolve({ address, pid: child.pid!, readyMs, spawnedAt, output: said, stop: () => endOf(child, 'SIGTERM') })
     }
     child.stdout.setEncoding('utf8').on('data', onText)
     child.stderr.setEncoding('utf8').on('data', onText)

@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { background } from './background.ts'
 import { compare } from './compare/compare.ts'
+import { consoleBench } from './console.ts'
 import { cores } from './cores/cores.ts'
 import { cost } from './cost.ts'
 import { growth } from './growth.ts'
@@ -13,7 +14,7 @@ import { fetch, produce } from './throughput.ts'
 import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|tls-crowd|cost|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|tls-crowd|cost|console|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
@@ -31,7 +32,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|tra
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
-  --seconds N          latency: seconds per round (default: 5)
+  --seconds N          latency, console: seconds per round (default: 5)
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
 
@@ -56,7 +57,7 @@ export interface Settings {
 
 /** What needs nothing but this repository. */
 const OWN = { start, produce, fetch, latency, background, reset, growth }
-const VERBS = { ...OWN, transactions, cores, 'tls-crowd': tlsCrowd, cost, guard, compare }
+const VERBS = { ...OWN, transactions, cores, 'tls-crowd': tlsCrowd, cost, console: consoleBench, guard, compare }
 const TAKE_NAMES = ['guard', 'compare', 'growth']
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
 

@@ -3,6 +3,7 @@ import { isAscii } from 'node:buffer'
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { build } from 'esbuild'
+import { bundlePage } from './bundle-page.js'
 import { isFresh } from './freshness.js'
 import { lazyBuiltins } from './lazy-builtins.js'
 
@@ -33,6 +34,7 @@ const bundleUrl = "const bundleUrl = require('node:url').pathToFileURL(__filenam
 export async function bundle() {
   if (isFresh('dist/index.mjs')) return
   await bundleProgram()
+  await bundlePage()
   await bundleLibrary()
 }
 

@@ -34,7 +34,7 @@ const PORTS: readonly [what: string, pattern: RegExp][] = [
 const PORT_MODULES = ['fs', 'fs/promises', 'net', 'tls', 'dgram', 'child_process', 'timers', 'timers/promises', 'dns']
 const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
 const REAL_PORTS = /^src\/base\/system\//
-const PROCESS_FOLDERS = /^src\/(?:node|instruments|library|process|cli)\//
+const PROCESS_FOLDERS = /^src\/(?:node|instruments|console|library|process|cli)\//
 
 /** Files outside the ports that may read the code of a package from disk, as `import` cannot load it. */
 const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
@@ -175,7 +175,7 @@ function filesUnder(folder: string, ends: RegExp): string[] {
     .sort()
 }
 
-const sources = [...filesUnder('protocol', /\.ts$/), ...filesUnder('src', /\.ts$/)]
+const sources = [...filesUnder('protocol', /\.ts$/), ...filesUnder('src', /\.tsx?$/)]
 t.test('source files import only what is allowed, and reach the operating system through ports', async (t) => {
   t.ok(sources.length > 50, 'the sources were found')
   for (const path of sources) t.same(violationsIn(path, read(path)), [], path)
@@ -231,7 +231,7 @@ t.test('every test of a handler has the name of an existing handler', async (t) 
   }
 })
 
-const TEXT = /\.(?:ts|js|mjs|cjs|json|md|txt|sh|java|yml|yaml)$|^Dockerfile$|^run$/
+const TEXT = /\.(?:tsx?|js|mjs|cjs|json|md|txt|sh|java|yml|yaml)$|^Dockerfile$|^run$/
 const texts = ['protocol', 'src', 'test', 'bench', 'scripts', 'compat', 'docs', 'bin', '.ci']
   .flatMap((folder) => filesUnder(folder, TEXT))
   .concat(readdirSync('.').filter((name) => name.endsWith('.md') || name === 'package.json'))

@@ -13,6 +13,9 @@ export interface RequestHeader {
 /** `softwareName` of a node on its connections to other nodes. */
 export const NODE_SOFTWARE_NAME = 'odradek-node'
 
+/** Client id of the web console. */
+export const CONSOLE_CLIENT_ID = 'odradek-console'
+
 /** Client connection of a request. */
 export interface ClientConnection {
   /** Name of the listener; it determines which advertised addresses the client gets (KIP-103). */

@@ -3,6 +3,7 @@ import type { LogLevel } from '../base/logger.ts'
 import { LOG_LEVELS } from '../base/logger.ts'
 import { brokerConfig, readPropertiesFile } from '../node/config/config.ts'
 import { parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
+import { DEFAULT_CONSOLE_PORT } from '../node/config/console.ts'
 import type { ProcessOptions } from '../process/process.ts'
 import { DEFAULT_REGISTRY_PORT } from '../registry/config.ts'
 import { CommandError } from './command-error.ts'
@@ -11,6 +12,7 @@ import { keyValue } from './options.ts'
 /** All brokers of a process share one thread, so more of them only slow each other down. */
 const MAX_BROKERS = 16
 const MAX_PROCESSES = 64
+const CONSOLE_KEY = 'odradek.console.listener'
 
 interface StartArguments {
   port: number | undefined
@@ -26,6 +28,7 @@ interface StartArguments {
   nodeId: number | undefined
   metrics: string | undefined
   controls: string | undefined
+  console: string | undefined
   brokers: number
   processes: number | undefined
   owned: boolean
@@ -113,6 +116,10 @@ const START_OPTIONS = {
     type: 'string',
     describe: 'like --metrics; tests also control the broker there: odradek control --help',
   },
+  console: {
+    type: 'string',
+    describe: `also serve the web console, at a port on 127.0.0.1 or at host:port [default port: ${DEFAULT_CONSOLE_PORT}]`,
+  },
   'node-id': { type: 'number', describe: 'id of this node [default: 1]' },
   'log-level': { alias: 'l', choices: LOG_LEVELS, describe: 'least severe level to log [default: info]' },
   'log-format': { choices: ['text', 'json'], describe: 'format of log lines [default: text]' },
@@ -133,13 +140,14 @@ async function start(args: StartArguments): Promise<void> {
   const file = args.config === undefined ? {} : readPropertiesFile(args.config)
   const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
   const plain = {
-    file,
+    file: { ...(args.console === '' && { [CONSOLE_KEY]: String(DEFAULT_CONSOLE_PORT) }), ...file },
     owned: args.owned,
     environment: process.env,
     flags: {
       ...settings(args.set ?? []),
       ...given(args.asVersion, 'odradek.as.version'),
       ...httpSettings(args),
+      ...given(args.console || undefined, CONSOLE_KEY),
     },
     topics: await startTopics(args),
     ...given(args.port, 'port'),

@@ -2,6 +2,7 @@ import type { Argv } from 'yargs'
 import { aclsCommand } from './acls.ts'
 import { clusterCommand } from './cluster.ts'
 import { configsCommand } from './configs.ts'
+import { consoleCommand } from './console.ts'
 import { consumeCommand } from './consume.ts'
 import { controlCommand } from './control.ts'
 import { doctorCommand } from './doctor.ts'
@@ -38,6 +39,7 @@ export function addTools(program: Argv): void {
     .command(electCommand)
     .command(storageCommand)
     .command(dumpLogCommand)
+    .command(consoleCommand)
     .command(controlCommand)
     .command(doctorCommand)
     .command(healthcheckCommand)

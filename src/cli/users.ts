@@ -1,17 +1,11 @@
 import { buffer } from 'node:stream/consumers'
 import type { Argv, CommandModule } from 'yargs'
-import type { AlterUserScramCredentialsRequest } from '../../protocol/api/51-alter-user-scram-credentials.ts'
-import { API_KEY } from '../../protocol/api/index.ts'
-import { systemRandom } from '../base/system/random.ts'
 import { decodeTextFile } from '../base/text-file.ts'
-import { type Client, check } from '../client/client.ts'
-import { SCRAM_ITERATIONS, SCRAM_NUMBER, type ScramMechanism, scramMechanism } from '../metadata/scram.ts'
-import { randomText, saltedPassword } from '../security/scram.ts'
+import { credentialsOf, MECHANISMS, removePasswords, setPassword } from '../client/scram-users.ts'
+import { SCRAM_ITERATIONS, type ScramMechanism } from '../metadata/scram.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer, table } from './options.ts'
 import { withClient } from './with-client.ts'
-
-const MECHANISMS = Object.keys(SCRAM_NUMBER) as ScramMechanism[]
 
 type UserArguments = BootstrapArguments & { name: string; mechanism?: ScramMechanism }
 
@@ -47,18 +41,6 @@ const setOptions = (yargs: Argv) =>
     })
     .option('iterations', { type: 'number', default: SCRAM_ITERATIONS.min, describe: 'rounds of the password hash' })
 
-async function credentialsOf(client: Client) {
-  const { errorCode, errorMessage, results } = await client.send(API_KEY.DESCRIBE_USER_SCRAM_CREDENTIALS, {
-    users: null,
-  })
-  check(errorCode, 'Users', errorMessage)
-  return results
-    .toSorted((one, other) => one.user.localeCompare(other.user))
-    .flatMap(({ user, credentialInfos }) =>
-      credentialInfos.map(({ mechanism, iterations }) => ({ user, mechanism: scramMechanism(mechanism)!, iterations })),
-    )
-}
-
 async function list({ bootstrapServer, json }: BootstrapArguments & { json?: boolean }): Promise<void> {
   const found = await withClient(bootstrapServer, credentialsOf)
   const rows = found.map(({ user, mechanism, iterations }) => [user, mechanism, iterations])
@@ -72,15 +54,7 @@ async function set(args: UserArguments & { password?: string; iterations: number
     throw new CommandError(`--iterations ${iterations}: expected ${min} to ${max}.`)
   const password = args.password ?? (await passwordFromInput())
   if (password === '') throw new CommandError('Missing: --password, or a password on standard input.')
-  const upsertions = (args.mechanism === undefined ? MECHANISMS : [args.mechanism]).map((mechanism) => {
-    const salt = Buffer.from(randomText(systemRandom))
-    const salted = saltedPassword(mechanism, password, salt, iterations)
-    return { name, mechanism: SCRAM_NUMBER[mechanism], iterations, salt, saltedPassword: salted }
-  })
-  // Apache Kafka refuses a request that names a user twice.
-  await withClient(args.bootstrapServer, async (client) => {
-    for (const upsertion of upsertions) await alter(client, name, { upsertions: [upsertion], deletions: [] })
-  })
+  await withClient(args.bootstrapServer, (client) => setPassword(client, name, password, args.mechanism, iterations))
   process.stdout.write(`The password of ${name} is set.\n`)
 }
 
@@ -96,18 +70,7 @@ async function passwordFromInput(): Promise<string> {
 
 async function remove({ bootstrapServer, name, mechanism: only }: UserArguments): Promise<void> {
   const what = only === undefined ? `User ${name}` : `The ${only} password of ${name}`
-  await withClient(bootstrapServer, async (client) => {
-    const found = (await credentialsOf(client)).filter(
-      (one) => one.user === name && one.mechanism === (only ?? one.mechanism),
-    )
-    if (found.length === 0) throw new CommandError(`${what} does not exist.`)
-    for (const { mechanism } of found)
-      await alter(client, name, { upsertions: [], deletions: [{ name, mechanism: SCRAM_NUMBER[mechanism] }] })
-  })
+  const existed = await withClient(bootstrapServer, (client) => removePasswords(client, name, only))
+  if (!existed) throw new CommandError(`${what} does not exist.`)
   process.stdout.write(`${what} is removed.\n`)
-}
-
-async function alter(client: Client, name: string, request: AlterUserScramCredentialsRequest): Promise<void> {
-  const { results } = await client.send(API_KEY.ALTER_USER_SCRAM_CREDENTIALS, request)
-  for (const { errorCode, errorMessage } of results) check(errorCode, `User ${name}`, errorMessage)
 }

@@ -17,7 +17,7 @@ export async function withClient<T>(
   use: (client: Client) => Promise<T>,
   clientId = CLIENT_ID,
 ): Promise<T> {
-  const addresses = servers.split(',').map((server) => parseServer(server.trim()))
+  const addresses = parseServers(servers)
   const closedHint = security.login === undefined ? SASL_HINT : undefined
   const client = await Client.connect(createSystem(), addresses, {
     clientId,
@@ -35,6 +35,9 @@ export async function withClient<T>(
     await client.close()
   }
 }
+
+export const parseServers = (servers: string): HostPort[] =>
+  servers.split(',').map((server) => parseServer(server.trim()))
 
 function parseServer(server: string): HostPort {
   const match = /^(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(server)

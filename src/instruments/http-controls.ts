@@ -11,7 +11,7 @@ import { WaitTimeout } from './waits.ts'
 const MAX_BODY_BYTES = 64 * 1024
 const MAX_RECORDS_BYTES = 32 * 1024 * 1024
 
-interface Controlled {
+export interface Controlled {
   readonly controls: TestControls
   /** Returns the nodes of a cluster in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
@@ -26,7 +26,7 @@ export function controlsTable(controlled: Controlled, token: string | null): Rou
   return {
     routes: [
       { method: 'GET', path: '/openapi.json', run: () => jsonReply(openApi(VERSION)) },
-      ...ALL_ROUTES.map((endpoint) => routeOf(endpoint, controlled)),
+      ...ALL_ROUTES.map((endpoint) => controlRoute(endpoint, controlled)),
     ],
     guard: allOf(noWebPages('web pages may not control the broker'), access),
     failure: (error) => jsonReply({ error: error.message }, statusOfFailure(error)),
@@ -38,7 +38,7 @@ function statusOfFailure(error: Error): number {
   return error instanceof BodyTooLarge ? 400 : statusOf(error, 400)
 }
 
-const routeOf = (endpoint: Endpoint, { controls, members }: Controlled): Route => ({
+export const controlRoute = (endpoint: Endpoint, { controls, members }: Controlled): Route => ({
   method: endpoint.method,
   path: endpoint.path,
   run: async (request, path) => {

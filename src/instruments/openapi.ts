@@ -1,3 +1,4 @@
+import type { JsonFields } from '../http/fields.ts'
 import { ALL_ROUTES, type Endpoint } from './http-routes.ts'
 import { listOf, ref, SCHEMAS, type Schema } from './http-schemas.ts'
 
@@ -5,22 +6,31 @@ const content = (schema: Schema) => ({ content: { 'application/json': { schema }
 const failure = (description: string) => ({ description, ...content(ref('Error')) })
 
 const FAILURES = {
-  400: failure('The request is wrong.'),
-  401: failure('The broker has a token, and the request lacks it.'),
-  403: failure('The request comes from a web page or, without a token, not from this machine.'),
-  504: failure('The wait has reached its time limit.'),
+  400: 'The request is wrong.',
+  401: 'The broker has a token, and the request lacks it.',
+  403: 'The request comes from a web page or, without a token, not from this machine.',
+  504: 'The wait has reached its time limit.',
 }
 
-/** Describes the routes for programs, in OpenAPI 3.1. */
-export function openApi(version: string): object {
+type Described = Omit<Endpoint, 'run' | 'body'> & { readonly body?: JsonFields }
+
+export const openApi = (version: string): object =>
+  describeRoutes({ title: 'Odradek in tests', version }, ALL_ROUTES, FAILURES)
+
+/**
+ * Describes routes for programs, in OpenAPI 3.1.
+ * @param failures what each status means
+ */
+export function describeRoutes(info: object, routes: readonly Described[], failures: Record<number, string>): object {
+  const failed = Object.fromEntries(Object.entries(failures).map(([status, text]) => [status, failure(text)]))
   const paths: Record<string, Record<string, object>> = {}
-  for (const route of ALL_ROUTES) {
-    paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operationOf(route) }
+  for (const route of routes) {
+    paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operationOf(route, failed) }
   }
-  return { openapi: '3.1.0', info: { title: 'Odradek in tests', version }, paths, components: { schemas: SCHEMAS } }
+  return { openapi: '3.1.0', info, paths, components: { schemas: SCHEMAS } }
 }
 
-function operationOf({ path, doc, query = {}, body, takesRecords, returns }: Endpoint): object {
+function operationOf({ path, doc, query = {}, body, takesRecords, returns }: Described, failed: object): object {
   const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({
     name,
     in: 'path',
@@ -31,6 +41,7 @@ function operationOf({ path, doc, query = {}, body, takesRecords, returns }: End
     name,
     in: 'query',
     description: field.doc,
+    ...(field.required && { required: true }),
     schema: { type: field.type },
   }))
   const schema = takesRecords ? RECORDS : body && schemaOf(body)
@@ -38,13 +49,13 @@ function operationOf({ path, doc, query = {}, body, takesRecords, returns }: End
     summary: doc,
     parameters: [...inPath, ...inQuery],
     ...(schema && { requestBody: { required: true, ...content(schema) } }),
-    responses: { 200: { description: 'Done.', ...content(returns) }, ...FAILURES },
+    responses: { 200: { description: 'Done.', ...content(returns) }, ...failed },
   }
 }
 
 const RECORDS = { type: 'object', required: ['records'], properties: { records: listOf(ref('NewRecord')) } }
 
-const schemaOf = (fields: NonNullable<Endpoint['body']>) => ({
+const schemaOf = (fields: JsonFields) => ({
   type: 'object',
   required: Object.keys(fields).filter((name) => fields[name]!.required),
   properties: Object.fromEntries(

@@ -3,6 +3,7 @@ import { loopbackHost } from '../base/loopback.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { randomUuid } from '../base/random.ts'
+import { maybeOpenConsole, type OpenConsole } from '../console/open.ts'
 import { prepareRegistry } from '../instruments/cluster-admin.ts'
 import type { TestControls } from '../instruments/controls.ts'
 import { Instruments } from '../instruments/instruments.ts'
@@ -54,6 +55,9 @@ export class Cluster {
   readonly #warnings: Logger
   readonly #instruments: Instruments | undefined
   readonly #schemas: ClusterSetup['schemas']
+  readonly #common: BrokerConfig
+  /** One for all nodes, which outlives each of them. */
+  #console: OpenConsole | undefined
   /** Topics of the start. */
   #topics: readonly TopicToCreate[] = []
 
@@ -66,6 +70,7 @@ export class Cluster {
     refuseSingleNode(setup.dataDir)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
     const common = resolveConfig(setup.options).values
+    this.#common = common
     const links = new NodeLinks(system.network, system.timers)
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
       this.#instruments = new Instruments(system, {
@@ -94,6 +99,10 @@ export class Cluster {
   /** Test controls of all nodes together; undefined unless the setup enables them. */
   get controls(): TestControls | undefined {
     return this.#instruments?.controls
+  }
+
+  get consoleUrl(): string | undefined {
+    return this.#console?.url
   }
 
   get #components(): NodeComponents[] {
@@ -126,6 +135,13 @@ export class Cluster {
       const view = seedingView(this.#system, () => this.#components)
       await prepareRegistry(view, this.#schemas)
       await writeSeeds(view, topics, this.#system.clock.wallMs(), this.#warnings)
+      const members = () => this.nodes.map((node) => node.forTests())
+      const running = () => this.nodes.flatMap(({ broker }) => broker ?? [])
+      this.#console = await maybeOpenConsole(
+        this.#common,
+        running,
+        this.controls && { controls: this.controls, members },
+      )
     } catch (error) {
       await this.stop()
       throw error
@@ -135,6 +151,7 @@ export class Cluster {
   /** Stops all brokers at once, since none could take over leadership for long. The controllers stop last. */
   async stop(): Promise<void> {
     this.#instruments?.close()
+    await this.#console?.close()
     await Promise.all(this.nodes.map((node) => node.broker?.stopBroker({ handOver: false })))
     await Promise.all(this.nodes.map((node) => node.stop({ handOver: false })))
     await Promise.all(this.nodes.map((node) => node.closeAdmin()))

@@ -33,6 +33,15 @@ export function controlsSettings(port: number | undefined): Record<string, strin
   return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
 }
 
+/** Returns the setting for the option `console`. @throws ConfigError */
+export function consoleSetting(option: boolean | number | undefined, config: Config): Record<string, string> {
+  const key = 'odradek.console.listener'
+  if (option === undefined || option === false) return {}
+  if (option === true) return { [key]: String(config[key] ?? 0) }
+  if (Number.isInteger(option) && option >= 0 && option <= MAX_PORT) return { [key]: String(option) }
+  throw new ConfigError(`console must be true, or a port; got ${option}`)
+}
+
 /** Returns the settings for the options `tls` and `sasl`; undefined without them. @throws ConfigError */
 export async function securityOf(
   ...[options, sources]: Parameters<typeof localSecurity>

@@ -3,6 +3,7 @@ import { loopbackHost } from '../base/loopback.ts'
 import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { removeTemporaryDirectory } from '../base/system/temporary-directory.ts'
+import { maybeOpenConsole, type OpenConsole } from '../console/open.ts'
 import type { TestControls } from '../instruments/controls.ts'
 import { instrumentedNode } from '../instruments/instrumented-node.ts'
 import { formatHostPort } from '../net/listener.ts'
@@ -14,6 +15,7 @@ import {
   checkLogLevel,
   checkOptions,
   configTexts,
+  consoleSetting,
   controlsSettings,
   controlsUrlOf,
   registryOf,
@@ -48,6 +50,8 @@ export interface BrokerOptions {
   controls?: number
   /** Starts a schema registry too. The result has `schemaRegistryUrl`. Default: none. */
   schemaRegistry?: boolean | SchemaRegistryOptions
+  /** Serves the web console on loopback: on a free port, or on this port. The result has `consoleUrl`. Default: none. */
+  console?: boolean | number
   /** Makes clients log in. Default: they do not. */
   sasl?: SaslOptions
   /** Makes a CA and certificates, and serves clients with TLS. The result has `tls` for them. Default: no TLS. */
@@ -66,6 +70,7 @@ const OPTIONS = [
   'asVersion',
   'controls',
   'schemaRegistry',
+  'console',
   'sasl',
   'tls',
   'logLevel',
@@ -82,6 +87,8 @@ export interface RunningBroker extends TestControls, AsyncDisposable {
   readonly controlsUrl: string | undefined
   /** Such as `http://127.0.0.1:8081`; undefined without a schema registry. */
   readonly schemaRegistryUrl: string | undefined
+  /** Such as `http://127.0.0.1:9080`; undefined without a console. */
+  readonly consoleUrl: string | undefined
   /** Undefined without the option `tls`. */
   readonly tls: ClientCertificates | undefined
   /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
@@ -104,6 +111,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     ...asVersionSetting(options.asVersion),
     ...controlsSettings(options.controls),
     ...registry?.flags,
+    ...consoleSetting(options.console, config),
   }
   const security = await securityOf(
     { ...options, isCluster: false },
@@ -131,16 +139,19 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   const removeData = async () => {
     if (setup.temporary) await Promise.all(setup.dataDirs.map(removeTemporaryDirectory))
   }
+  let webConsole: OpenConsole | undefined
   try {
     await awaitDataDirs(setup.dataDirs, logger)
     await broker.start()
+    webConsole = await maybeOpenConsole(setup.config.values, () => [broker], { controls, members: undefined })
   } catch (error) {
+    await instrumented.stop()
     await removeData()
     throw error
   }
   let stopped: Promise<void> | undefined
   const stop = () => {
-    stopped ??= instrumented.stop().then(removeData)
+    stopped ??= Promise.all([webConsole?.close(), instrumented.stop()]).then(removeData)
     return stopped
   }
   const { advertised } = broker.listeners[0]!
@@ -155,6 +166,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     tls: security?.tls,
     controlsUrl: controlsUrlOf(broker.adminAddress),
     schemaRegistryUrl: broker.registry?.url,
+    consoleUrl: webConsole?.url,
     ...controls,
     stop,
     [Symbol.asyncDispose]: stop,

@@ -13,6 +13,7 @@ import {
   checkLogLevel,
   checkOptions,
   configTexts,
+  consoleSetting,
   controlsSettings,
   controlsUrlOf,
   registryOf,
@@ -53,6 +54,8 @@ export interface ClusterOptions {
   controls?: number
   /** Starts a schema registry too. The result has `schemaRegistryUrl`. Default: none. */
   schemaRegistry?: boolean | SchemaRegistryOptions
+  /** Serves the web console on loopback: on a free port, or on this port. The result has `consoleUrl`. Default: none. */
+  console?: boolean | number
   /** Makes clients log in. Default: they do not. */
   sasl?: SaslOptions
   /** Makes a CA and certificates, and serves clients with TLS. The result has `tls` for them. Default: no TLS. */
@@ -71,6 +74,7 @@ const OPTIONS = [
   'asVersion',
   'controls',
   'schemaRegistry',
+  'console',
   'sasl',
   'tls',
   'logLevel',
@@ -84,6 +88,8 @@ export interface RunningCluster extends TestControls, AsyncDisposable {
   readonly controlsUrl: string | undefined
   /** Such as `http://127.0.0.1:8081`, of node 1; undefined without a schema registry. */
   readonly schemaRegistryUrl: string | undefined
+  /** Such as `http://127.0.0.1:9080`; undefined without a console. */
+  readonly consoleUrl: string | undefined
   /** Undefined without the option `tls`. */
   readonly tls: ClientCertificates | undefined
   /** Returns the node with this id, 1 to N. @throws RangeError */
@@ -115,6 +121,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     ...asVersionSetting(options.asVersion),
     ...controlsSettings(options.controls),
     ...registry?.flags,
+    ...consoleSetting(options.console, config),
   }
   const security = await securityOf({ ...options, isCluster: true }, { flags })
   const { warnings } = resolveConfig({ flags })
@@ -159,6 +166,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
     tls: security?.tls,
     controlsUrl: controlsUrlOf(cluster.nodes[0]!.broker!.adminAddress),
     schemaRegistryUrl: nodes[0]!.schemaRegistryUrl,
+    consoleUrl: cluster.consoleUrl,
     clusterId: cluster.clusterId,
     node(id) {
       const node = nodes[id - 1]

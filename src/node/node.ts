@@ -126,6 +126,11 @@ export class Node {
     return this.#registry
   }
 
+  /** What the console needs to become a client of this node. It stays valid after the stop. */
+  get security(): { readonly tls: NodeTls | undefined; mechanismsOf(listener: string): readonly string[] } {
+    return { tls: this.#tls, mechanismsOf: (listener) => this.#sasl?.listeners.get(listener)?.mechanisms ?? [] }
+  }
+
   /** Parts of the running node; undefined before the start and after the stop. */
   get components(): NodeComponents | undefined {
     return this.#components

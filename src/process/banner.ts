@@ -24,6 +24,7 @@ export function banner(node: Node, own: NodeAddresses, data: DataDirs, children:
     ...addressLine('schemaRegistry', [own]),
     ...addressLine('metrics', [own]),
     ...addressLine('controls', [own]),
+    ...addressLine('console', [own]),
     ...children.map(({ addresses, pid }) =>
       [`node ${addresses.id}: ${addresses.bootstrap}`, `pid ${pid}`, ...addressLine('metrics', [addresses])].join('  '),
     ),
@@ -40,6 +41,7 @@ export function clusterBanner(clusterId: string, nodes: readonly NodeAddresses[]
     ...addressLine('schemaRegistry', nodes),
     ...addressLine('metrics', nodes),
     ...addressLine('controls', nodes),
+    ...addressLine('console', nodes.slice(0, 1)),
   ])
 }
 

@@ -30,7 +30,16 @@ const volume = (): string | undefined => process.env.ODRADEK_CONTAINER_DATA || u
 /** Adds the defaults of the image, each only if no flag, variable or file decides the matter. Throws ConfigError. */
 export function withContainerDefaults<T extends StartOptions>(options: T, isCluster: boolean): T {
   const dataDir = volume()
-  return dataDir === undefined ? options : withRegistryDefaults(withBrokerDefaults(options, dataDir, isCluster))
+  return dataDir === undefined
+    ? options
+    : withConsoleDefault(withRegistryDefaults(withBrokerDefaults(options, dataDir, isCluster)))
+}
+
+/** As for the registry, a port alone binds all interfaces. The console then needs a login. */
+function withConsoleDefault<T extends StartOptions>(options: T): T {
+  const key = 'odradek.console.listener'
+  const port = resolveConfig(options).values[key] ?? ''
+  return /^\d+$/.test(port) ? { ...options, flags: { ...options.flags, [key]: `0.0.0.0:${port}` } } : options
 }
 
 /**

@@ -29,7 +29,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
     end.begin()
   })
   end.beforeStop = () => children.stop()
-  const node = await runNode({ ...first, topics: [] }, logger, end)
+  const { node, openConsole } = await runNode({ ...first, topics: [] }, logger, end)
   const reports = await Promise.all(
     others.map((other) => children.start({ options: other, clusterId: node.clusterId })),
   )
@@ -39,7 +39,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
     throw error
   })
   warnOfOtherTopics(node, first.topics, logger)
-  const own = nodeAddresses(node, first.config.values)
+  const own = nodeAddresses(node, first.config.values, await openConsole())
   const all = [own, ...reports.map(({ addresses }) => addresses)]
   announce(
     options.owned ? readyLine(node.clusterId, all, clientDir) : banner(node, own, { ...first, clientDir }, reports),
@@ -54,7 +54,7 @@ export async function startChildProcess(): Promise<void> {
   // The channel must not keep this process alive after a failed start.
   process.channel?.unref()
   const setup = { ...setUp(options), clusterId, topics: [] }
-  const node = await runNode(setup, loggerOf(setup), end)
+  const { node } = await runNode(setup, loggerOf(setup), end)
   const addresses = nodeAddresses(node, setup.config.values)
   process.send!({ addresses, pid: process.pid } satisfies ChildReport, (error: Error | null) => error && end.begin())
 }

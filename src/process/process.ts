@@ -5,6 +5,7 @@ import { isLoopback } from '../base/loopback.ts'
 import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { ignoreWriteErrors } from '../base/system/output.ts'
+import { maybeOpenConsole } from '../console/open.ts'
 import { instrumentedNode } from '../instruments/instrumented-node.ts'
 import { withSeeds } from '../instruments/seeds.ts'
 import { Cluster } from '../library/cluster.ts'
@@ -41,10 +42,10 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   refuseRemoteSeeds(setup)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const node = await runNode(setup, logger, end)
+  const { node, openConsole } = await runNode(setup, logger, end)
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
-  const addresses = nodeAddresses(node, setup.config.values)
+  const addresses = nodeAddresses(node, setup.config.values, await openConsole())
   const { owned, clientDir } = options
   announce(owned ? readyLine(node.clusterId, [addresses], clientDir) : banner(node, addresses, { ...setup, clientDir }))
 }
@@ -53,8 +54,14 @@ export function announce(text: string): void {
   ignoreWriteErrors(process.stdout).write(text)
 }
 
+interface RunningNode {
+  readonly node: Node
+  /** Opens the console if the configuration has one, and returns its URL. */
+  openConsole(): Promise<string | undefined>
+}
+
 /** Starts a node and resolves when it is ready. `end` stops the node; a failure of the node ends the process. */
-export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShutdown): Promise<Node> {
+export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShutdown): Promise<RunningNode> {
   await awaitDataDirs(setup.dataDirs, logger)
 
   const fail = (error: Error) => {
@@ -85,7 +92,16 @@ export async function runNode(setup: NodeSetup, logger: Logger, end: ProcessShut
   for (const { advertised } of broker.listeners) {
     if (!isLoopback(advertised.host)) warnIfUnresolvable(advertised.host, logger)
   }
-  return broker
+  const openConsole = async () => {
+    try {
+      return (await maybeOpenConsole(setup.config.values, () => [broker], controls && { controls, members: undefined }))
+        ?.url
+    } catch (error) {
+      end.begin()
+      throw error
+    }
+  }
+  return { node: broker, openConsole }
 }
 
 /** Runs a cluster as this process. Each node has its own directory in the data directory. */
@@ -126,7 +142,11 @@ export async function startClusterProcess(given: ProcessOptions & { brokers: num
   noteListener(cluster.nodes[0]!.broker!, logger, clientDir)
   warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
   const nodes = cluster.nodes.map(({ broker }, place) =>
-    nodeAddresses(broker!, { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) }),
+    nodeAddresses(
+      broker!,
+      { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) },
+      cluster.consoleUrl,
+    ),
   )
   const data = { dataDirs: [dataDir], temporary, clientDir }
   announce(

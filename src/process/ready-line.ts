@@ -10,10 +10,11 @@ export interface NodeAddresses {
   readonly bootstrap: string | null
   readonly controls: string | null
   readonly metrics: string | null
+  readonly console: string | null
   readonly schemaRegistry: string | null
 }
 
-export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
+export function nodeAddresses(node: Node, config: BrokerConfig, consoleUrl?: string): NodeAddresses {
   const { nodeId, listeners, adminAddress } = node
   const metricsAddress = adminAddress && (parseHttpAddress(config['odradek.metrics.listener'] ?? '') ?? adminAddress)
   return {
@@ -21,6 +22,7 @@ export function nodeAddresses(node: Node, config: BrokerConfig): NodeAddresses {
     bootstrap: listeners[0] ? formatHostPort(listeners[0].advertised) : null,
     controls: config['odradek.controls.enable'] && adminAddress ? httpUrl(adminAddress) : null,
     metrics: metricsAddress ? `${httpUrl(metricsAddress)}/metrics` : null,
+    console: consoleUrl ?? null,
     schemaRegistry: node.registry?.url.replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, '//localhost:') ?? null,
   }
 }
@@ -31,6 +33,7 @@ export function readyLine(clusterId: string, nodes: readonly NodeAddresses[], cl
     bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,
     controls: nodes[0]!.controls,
     metrics: nodes[0]!.metrics,
+    console: nodes[0]!.console,
     schemaRegistry: nodes[0]!.schemaRegistry,
     clusterId,
     nodes,

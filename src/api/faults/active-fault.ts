@@ -1,6 +1,7 @@
 import { OffsetFetchRequest } from '../../../protocol/api/09-offset-fetch.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
-import { isFromNode } from '../../base/request.ts'
+import { CONSOLE_CLIENT_ID, isFromNode } from '../../base/request.ts'
 import type { Handler, RequestContext } from '../handler.ts'
 import type { Fault, FaultOptions, HitOptions } from './fault.ts'
 import type { Effect, Run } from './faults.ts'
@@ -95,11 +96,12 @@ export class ActiveFault implements Fault {
     }
   }
 
-  /** Other nodes of a cluster are only concerned if the fault names their client id. */
+  /** Other nodes of a cluster, and the reads of the console, are only concerned if the fault names their client id. */
   concerns({ key }: Handler, { clientId, connection }: RequestContext): boolean {
     if (key !== this.#apiKey) return false
     const { clientId: wanted } = this.#options
-    if (isFromNode(connection) && wanted !== clientId) return false
+    const isExempt = isFromNode(connection) || (clientId === CONSOLE_CLIENT_ID && key !== API_KEY.PRODUCE)
+    if (isExempt && wanted !== clientId) return false
     this.#requests++
     this.#lastClientId = clientId
     return wanted === undefined || wanted === clientId

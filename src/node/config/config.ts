@@ -33,6 +33,7 @@ import { tlsConfig } from '../../security/tls/config.ts'
 import { problemOfControls } from '../metrics/admin-server.ts'
 import { acceptedKeys } from './accepted-keys.ts'
 import { ConfigError, mergeSources } from './config-sources.ts'
+import { consoleConfig } from './console.ts'
 import { withDefaultsOf } from './release-defaults.ts'
 import { settingWarnings } from './setting-warnings.ts'
 
@@ -96,6 +97,7 @@ export const brokerConfig = mergeTables(
   securityConfig,
   tlsConfig,
   registryConfig,
+  consoleConfig,
 )
 export type BrokerConfig = ConfigOf<typeof brokerConfig>
 

@@ -20,6 +20,7 @@ const hasHttps = (config: BrokerConfig): boolean =>
     config['odradek.admin.listener'],
     config['odradek.metrics.listener'],
     config['odradek.schema.registry.listener'],
+    config['odradek.console.listener'],
   ].some((at) => at?.startsWith('https:/'))
 
 export function tlsUses(config: BrokerConfig, listeners: NodeListeners, hasOtherNodes: boolean): TlsUse[] {

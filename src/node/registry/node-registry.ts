@@ -2,7 +2,7 @@
 import type { Logger } from '../../base/logger.ts'
 import type { System } from '../../base/ports.ts'
 import { httpUrl, parseHttpAddress } from '../../http/address.ts'
-import { HttpError } from '../../http/routes.ts'
+import { HttpError, type RouteTable } from '../../http/routes.ts'
 import { openHttpServer } from '../../http/server.ts'
 import { RegistryError } from '../../registry/errors.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
@@ -23,6 +23,8 @@ export interface NodeRegistryOptions extends SchemasTopicOptions {
 export interface NodeRegistry {
   readonly url: string
   readonly lookup: SchemaLookup
+  /** The REST API without its login, for the console in this process. */
+  readonly table: RouteTable
   /**
    * Registers the schemas of the start.
    * @param isComplete whether all brokers are there, so that the topic can be created with its replicas. Otherwise the
@@ -49,6 +51,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
   return {
     url: httpUrl(server.address),
     lookup: registry.lookup,
+    table: { ...registry.table, guard },
     async prepare(schemas, isComplete) {
       try {
         if (isComplete) await topic.prepare()

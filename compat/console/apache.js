@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { SharedNode } from '../apache/node.js'
+import { run, scenario } from '../lib/runner.js'
+import { anyKafka } from './any-kafka.js'
+import { openTab } from './browser.js'
+import { startProgram } from './program.js'
+import { Shop } from './shop.js'
+
+const node = await SharedNode.create({ 'transaction.state.log.num.partitions': 1 })
+await node.format('apache')
+await node.start('apache')
+const { bootstrap } = node
+const [{ url }, tab, shop] = await Promise.all([
+  startProgram('console', '--bootstrap-server', bootstrap, '--port', '0'),
+  openTab(),
+  Shop.open({ bootstrap }),
+])
+
+anyKafka({ tab, shop, url, bootstrap })
+
+scenario('the other pages show what the protocol tells', async () => {
+  const { page, rows, sees } = tab
+  await tab.open(url, 'cluster')
+  await sees('broker, active controller', rows('Nodes'))
+  await tab.open(url, 'topic', { name: 'orders', tab: 'partitions' })
+  const [{ high }] = (await shop.admin.fetchTopicOffsets('orders')).filter(({ partition }) => partition === 0)
+  await sees(high, page.locator('.replicas').first())
+  for (const path of ['', 'clients', 'access', 'schemas', 'controls']) {
+    await tab.open(url, path)
+    assert.equal(await page.getByRole('alert').count(), 0, path)
+  }
+  tab.assertNoFaults()
+})
+
+scenario('Apache Kafka stops cleanly', () => shop.close().then(() => node.remove()))
+
+await run('console of Apache Kafka', { ownNodes: true })

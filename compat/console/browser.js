@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict'
+import axe from 'axe-core'
+import { chromium } from 'playwright-core'
+
+const TIMEOUT_MS = 30_000
+const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update']
+
+export const DESKTOP = { width: 1280, height: 800 }
+export const PHONE = { width: 375, height: 740 }
+
+/** One tab, which notes every error of its script and every request to another server. */
+export async function openTab(options = {}) {
+  const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: FLAGS })
+  const page = await browser.newPage({ viewport: DESKTOP, ...options })
+  page.setDefaultTimeout(TIMEOUT_MS)
+  const faults = []
+  const consoles = new Set()
+  page.on('pageerror', (error) => faults.push(error.stack))
+  page.on('console', (line) => /Content Security Policy|Trusted/.test(line.text()) && faults.push(line.text()))
+  page.on('request', (request) => consoles.has(new URL(request.url()).origin) || faults.push(request.url()))
+  return {
+    page,
+    /** Opens a page of the console at `url`, and waits until it has loaded. */
+    async open(url, path, query = {}) {
+      consoles.add(url)
+      await page.goto(`${url}/#/${path}?${new URLSearchParams(query)}`)
+      await page.evaluate(() => new Promise((resolve) => setTimeout(resolve)))
+      await page.locator('h1').waitFor()
+      await page.waitForFunction(() => !/Loading…|Searching…/.test(document.body.textContent))
+    },
+    button: (name) => page.getByRole('button', { name, exact: true }).last(),
+    rows: (table) => page.getByRole('table', { name: table, exact: true }).locator('tbody tr'),
+    sees: (text, within = page) => within.getByText(text).first().waitFor(),
+    assertNoFaults: () => assert.deepEqual(faults.splice(0), []),
+    /** Returns what axe-core finds serious or critical. */
+    async violations(rules) {
+      if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source)
+      const options = { resultTypes: ['violations'], ...(rules && { runOnly: rules }) }
+      const { violations } = await page.evaluate((options) => window.axe.run(options), options)
+      return violations
+        .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+        .map(({ id, nodes }) => `${id}: ${nodes[0].html.slice(0, 200)} ${nodes[0].failureSummary}`)
+    },
+    close: () => browser.close(),
+  }
+}

@@ -1,0 +1,19 @@
+/** Each page with what it needs of the shop: name, path, query. */
+export const PAGES = [
+  ['overview', ''],
+  ['topics', 'topics'],
+  ['records', 'topic', { name: 'orders' }],
+  ['record', 'topic', { name: 'orders', record: '0:5' }],
+  ['partitions', 'topic', { name: 'orders', tab: 'partitions' }],
+  ['configuration', 'topic', { name: 'customers', tab: 'configuration' }],
+  ['groups', 'groups'],
+  ['group', 'group', { id: 'billing' }],
+  ['transactions', 'transactions'],
+  ['schemas', 'schemas'],
+  ['subject', 'subject', { name: 'customers-value' }],
+  ['clients', 'clients'],
+  ['client', 'client', { id: 'billing-1' }],
+  ['cluster', 'cluster'],
+  ['access', 'access'],
+  ['controls', 'controls'],
+]

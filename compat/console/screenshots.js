@@ -1,0 +1,52 @@
+// Saves each page as FOLDER/NAME-light.png, -dark.png and -phone.png. Further arguments choose pages by name.
+// docs/console.png is overview-light.png.
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { DESKTOP, openTab, PHONE } from './browser.js'
+import { PAGES } from './pages.js'
+import { startCluster } from './program.js'
+import { ORDERS, order, Shop } from './shop.js'
+
+/** Time in which the plots of a page get their points. */
+const PLOT_MS = 12_000
+const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
+
+const [folder, ...names] = process.argv.slice(2)
+const [cluster, tab] = await Promise.all([startCluster(), openTab()])
+const shop = await Shop.open(cluster)
+await shop.commit('reports', 100)
+await shop.consume('billing', 'billing-1')
+await shop.consume('billing', 'billing-2')
+await (await shop.pay('payments-1', '{"order":41,"amount":46.79}')).abort()
+await shop.pay('payments-2', '{"order":42,"amount":125.98}')
+const acl = {
+  resourceType: 2,
+  resourceName: 'orders',
+  resourcePatternType: 4,
+  host: '*',
+  operation: 3,
+  permissionType: 3,
+}
+await shop.admin.createAcls({ acl: [{ ...acl, principal: 'User:billing' }] })
+await shop.admin.createTopics({ topics: [{ topic: 'order', numPartitions: 1 }] })
+await shop.consume('shipping', 'shipping-1', 'order')
+
+let next = ORDERS
+setInterval(() => {
+  const length = Math.round(60 + 30 * Math.sin(Date.now() / 1700))
+  void shop.producer.send({ topic: 'orders', messages: Array.from({ length }, () => order(next++)) })
+}, 500)
+
+const { page } = tab
+for (const [name, path, query] of PAGES.filter(([name]) => names.length === 0 || names.includes(name))) {
+  await tab.open(cluster.url, path, query)
+  if ((await page.locator('.plot').count()) > 0) await sleep(PLOT_MS)
+  for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
+    await page.emulateMedia({ colorScheme })
+    await page.setViewportSize(viewport)
+    await page.screenshot({ path: join(folder, `${name}-${look}.png`) })
+  }
+}
+tab.assertNoFaults()
+await tab.close()
+process.exit()

@@ -1,0 +1,68 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { allOf, basicLogin, type Login, localHost, loginOf, sameOrigin } from '../http/guards.ts'
+import { type Guard, HttpError, type HttpRequest } from '../http/routes.ts'
+import { ACL_CODES } from '../metadata/acls.ts'
+import { isSameSecret } from '../security/secrets.ts'
+import { isWrongLogin, keyOf, Sessions, type Target } from './sessions.ts'
+
+const REALM = 'Odradek console'
+const MAX_OPERATORS = 100
+
+/**
+ * Decides who may use the console, and as whom. With SASL each user logs in to the cluster. Otherwise all users share
+ * one connection, behind a password or on loopback.
+ */
+export class Access {
+  readonly sessions: Sessions
+  readonly guard: Guard
+  readonly #hasUsers: boolean
+  /** Logins that may use the controls. They still may when no broker is left to ask, so that they can start a node. */
+  readonly #operators = new Set<string>()
+
+  constructor(target: Target, password: string | null) {
+    this.sessions = new Sessions(target)
+    this.#hasUsers = target.mechanisms.length > 0
+    const others =
+      password === null
+        ? localHost('A console without a login answers only to localhost.')
+        : basicLogin(REALM, (login) => isSameSecret(login.password, password))
+    this.guard = allOf(sameOrigin, this.#hasUsers ? basicLogin(REALM, (login) => this.#isValid(login)) : others)
+  }
+
+  /** Returns the login with which a request reaches the cluster. */
+  loginOf(request: HttpRequest): Login | undefined {
+    return this.#hasUsers ? loginOf(request) : undefined
+  }
+
+  async #isValid(login: Login): Promise<boolean> {
+    try {
+      await this.sessions.clientOf(login)
+      return true
+    } catch (error) {
+      if (isWrongLogin(error)) this.#operators.delete(keyOf(login))
+      else if (!this.#operators.has(keyOf(login))) throw error
+      return !isWrongLogin(error)
+    }
+  }
+
+  /** The controls bypass all ACLs, so a user needs ALTER on the cluster, with which it could grant itself anything. */
+  async mayControl(request: HttpRequest): Promise<boolean> {
+    const login = this.loginOf(request)
+    if (login === undefined) return true
+    const operations = await this.sessions
+      .clientOf(login)
+      .then((client) => client.send(API_KEY.DESCRIBE_CLUSTER, { includeClusterAuthorizedOperations: true }))
+      .then(({ clusterAuthorizedOperations }) => clusterAuthorizedOperations)
+      .catch(() => undefined)
+    const key = keyOf(login)
+    if (operations === undefined) return this.#operators.has(key)
+    const mayAlter = (operations & (1 << ACL_CODES.OPERATION.ALTER)) !== 0
+    this.#operators.delete(key)
+    if (mayAlter && this.#operators.size < MAX_OPERATORS) this.#operators.add(key)
+    return mayAlter
+  }
+
+  readonly controlsGuard: Guard = async (request) => {
+    if (!(await this.mayControl(request))) throw new HttpError(403, 'The controls need ALTER on the cluster.')
+  }
+}

@@ -1,0 +1,236 @@
+// What the routes of the console return. A number is null if its broker does not answer, or the login may not see it.
+import { boolean, doc, integer, list, number, object, oneOf, orNull, type TypeOf, text } from './shape.ts'
+
+const count = orNull(integer)
+const timeMs = doc(integer, 'Milliseconds since 1970.')
+const PARTITION = { topic: text, partition: integer }
+
+export const Done = object({})
+
+export const About = object({
+  version: text,
+  bootstrapServers: text,
+  user: orNull(text),
+  isReadOnly: boolean,
+  hasControls: boolean,
+  hasNodeControls: boolean,
+  hasRegistry: boolean,
+})
+export type About = TypeOf<typeof About>
+
+const Health = oneOf('offline', 'under-min-isr', 'under-replicated', 'healthy')
+export type Health = TypeOf<typeof Health>
+
+export const Cluster = object({
+  clusterId: text,
+  nodes: list(
+    object({
+      id: integer,
+      address: orNull(text),
+      rack: orNull(text),
+      isBroker: boolean,
+      isLive: boolean,
+      leaders: integer,
+      replicas: integer,
+      bytes: count,
+    }),
+  ),
+  quorum: orNull(
+    object({
+      leaderId: integer,
+      epoch: integer,
+      highWatermark: integer,
+      members: list(object({ id: integer, isVoter: boolean, logEnd: count, lastFetchMs: orNull(timeMs) })),
+    }),
+  ),
+  topics: integer,
+  partitions: integer,
+  written: doc(count, 'Sum of the high watermarks of all topics that are not internal.'),
+  unhealthy: doc(
+    list(object({ ...PARTITION, health: Health, leader: count, replicas: list(integer), isr: list(integer) })),
+    'Offline partitions first.',
+  ),
+  reassignments: list(
+    object({ ...PARTITION, adding: list(integer), removing: list(integer), copiedBytes: count, totalBytes: count }),
+  ),
+})
+export type Cluster = TypeOf<typeof Cluster>
+
+const offsets = doc(count, 'Offsets between log start and high watermark; compaction and markers leave fewer records.')
+
+export const TopicSummary = object({
+  name: text,
+  isInternal: boolean,
+  partitions: integer,
+  replicationFactor: integer,
+  health: Health,
+  records: offsets,
+  bytes: doc(count, 'Size on the leaders.'),
+})
+export type TopicSummary = TypeOf<typeof TopicSummary>
+
+export const Topic = object({
+  name: text,
+  isInternal: boolean,
+  minIsr: count,
+  partitions: list(
+    object({
+      partition: integer,
+      health: Health,
+      leader: count,
+      logStart: count,
+      highWatermark: count,
+      replicas: list(object({ nodeId: integer, isInSync: boolean, logEnd: count, bytes: count })),
+    }),
+  ),
+})
+export type Topic = TypeOf<typeof Topic>
+
+export const Config = object({ name: text, value: orNull(text), isOwn: boolean, doc: orNull(text) })
+export type Config = TypeOf<typeof Config>
+
+const Data = object({
+  bytes: doc(integer, 'Size of the whole.'),
+  base64: doc(text, 'The first bytes.'),
+  decoded: orNull(object({ schemaId: count, type: text, json: text, isCut: boolean })),
+  problem: doc(orNull(text), 'Why data that names a schema was not decoded.'),
+})
+export type Data = TypeOf<typeof Data>
+
+export const ShownRecord = object({
+  partition: integer,
+  offset: integer,
+  timestamp: timeMs,
+  transaction: doc(
+    orNull(oneOf('committed', 'aborted', 'unstable')),
+    'Unstable: at or after the first open transaction of the partition.',
+  ),
+  key: orNull(Data),
+  value: orNull(Data),
+  headerCount: integer,
+  headers: doc(list(object({ key: text, value: orNull(Data) })), 'The first headers; none in a search.'),
+})
+export type ShownRecord = TypeOf<typeof ShownRecord>
+
+export const Found = object({
+  records: list(ShownRecord),
+  cursor: doc(orNull(text), 'Continues the search; null when all offsets were searched.'),
+  ends: doc(orNull(text), 'For `after`, to get only later records. Null in the answer to a cursor.'),
+  searched: doc(integer, 'Offsets that this request has searched.'),
+  remaining: integer,
+  problems: doc(list(text), 'Partitions that were left out, with the reason.'),
+})
+export type Found = TypeOf<typeof Found>
+
+export const Written = object({ ...PARTITION, offset: integer })
+export type Written = TypeOf<typeof Written>
+
+const GROUP = { id: text, type: doc(text, 'Such as classic, consumer, share or streams.'), state: text, lag: count }
+
+export const GroupSummary = object({ ...GROUP, members: count, topics: list(text) })
+export type GroupSummary = TypeOf<typeof GroupSummary>
+
+export const Groups = object({ groups: list(GroupSummary), problems: list(text) })
+export type Groups = TypeOf<typeof Groups>
+
+export const Group = object({
+  ...GROUP,
+  assignor: text,
+  members: list(object({ id: text, clientId: text, host: text, partitions: list(object(PARTITION)) })),
+  partitions: list(object({ ...PARTITION, committed: count, end: count, lag: count })),
+})
+export type Group = TypeOf<typeof Group>
+
+export const Reset = object({
+  changes: list(object({ ...PARTITION, current: count, offset: integer })),
+  notes: list(text),
+})
+export type Reset = TypeOf<typeof Reset>
+
+export const Transaction = object({
+  id: text,
+  state: text,
+  producerId: text,
+  ageMs: integer,
+  timeoutMs: integer,
+  partitions: list(
+    object({
+      ...PARTITION,
+      firstOffset: count,
+      heldUp: doc(count, 'Offsets that read_committed consumers cannot read yet.'),
+    }),
+  ),
+})
+export type Transaction = TypeOf<typeof Transaction>
+
+export const Subject = object({ name: text, compatibility: orNull(text), versions: list(integer) })
+export type Subject = TypeOf<typeof Subject>
+
+export const SchemaVersion = object({ version: integer, id: integer, type: text, schema: text })
+export type SchemaVersion = TypeOf<typeof SchemaVersion>
+
+export const Acl = object({
+  principal: text,
+  permission: text,
+  operation: text,
+  resourceType: text,
+  patternType: text,
+  resourceName: text,
+  host: text,
+})
+export type Acl = TypeOf<typeof Acl>
+
+export const User = object({ name: text, mechanisms: list(text) })
+export type User = TypeOf<typeof User>
+
+const entity = doc(orNull(text), 'A name, or <default>.')
+export const Quota = object({ user: entity, clientId: entity, ip: entity, key: text, value: number })
+export type Quota = TypeOf<typeof Quota>
+
+const unchecked = doc(list(text), 'What the cluster or the login could not tell, in sentences.')
+
+export const Findings = object({
+  findings: list(
+    object({
+      kind: text,
+      severity: oneOf('error', 'warning'),
+      summary: text,
+      evidence: list(text),
+      advice: text,
+      topic: orNull(text),
+      groupId: orNull(text),
+      clientId: orNull(text),
+    }),
+  ),
+  unchecked,
+})
+export type Findings = TypeOf<typeof Findings>
+
+export const GroupEvents = object({ events: list(object({ atMs: timeMs, event: text, reason: text })), unchecked })
+export type GroupEvents = TypeOf<typeof GroupEvents>
+
+export const Clients = object({
+  clients: list(
+    object({
+      clientId: text,
+      software: list(text),
+      hosts: list(text),
+      users: list(text),
+      connections: doc(integer, '0 for a client that has gone.'),
+      lastMs: timeMs,
+      requests: integer,
+      errors: integer,
+    }),
+  ),
+  unchecked,
+})
+export type Clients = TypeOf<typeof Clients>
+
+const REQUEST = { api: text, version: integer }
+
+export const Requests = object({
+  apis: list(object({ ...REQUEST, count: integer, errors: integer, bytes: integer, lastMs: timeMs })),
+  failures: doc(list(object({ ...REQUEST, atMs: timeMs, nodeId: integer, error: text })), 'The newest first.'),
+  unchecked,
+})
+export type Requests = TypeOf<typeof Requests>

@@ -1,0 +1,45 @@
+// The page, as scripts/bundle-page.js has built it.
+import { existsSync, readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import type { Route } from '../http/routes.ts'
+import { ConfigError } from '../node/config/config.ts'
+
+/** The folder of the page as seen from the bundled program, from the bundled library, and from this file. */
+const FOLDERS = ['console/', 'program/console/', '../../program/console/']
+
+const TYPES = {
+  'index.html': 'text/html; charset=utf-8',
+  'page.js': 'text/javascript; charset=utf-8',
+  'page.css': 'text/css; charset=utf-8',
+  'icon.svg': 'image/svg+xml',
+}
+
+/** The page loads only its own files, turns no text into markup, and is shown in no frame. */
+const POLICY = [
+  "default-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+].join('; ')
+
+const HEADERS = { 'content-security-policy': POLICY, 'cache-control': 'no-cache', vary: 'accept-encoding' }
+
+/** Reads all files at once: an upgrade may replace them while the node runs. @throws ConfigError */
+export function fileRoutes(): Route[] {
+  const folder = FOLDERS.map((path) => new URL(path, import.meta.url)).find((url) =>
+    existsSync(new URL('page.js.gz', url)),
+  )
+  if (folder === undefined) throw new ConfigError('The page of the console is not built: run npm run build.')
+  return Object.entries(TYPES).map(([name, type]) => {
+    const compressed = readFileSync(new URL(`${name}.gz`, folder))
+    return {
+      method: 'GET',
+      path: name === 'index.html' ? '/' : `/${name}`,
+      run: ({ headers }) =>
+        /\bgzip\b/.test(String(headers['accept-encoding']))
+          ? { type, headers: { ...HEADERS, 'content-encoding': 'gzip' }, body: compressed }
+          : { type, headers: HEADERS, body: gunzipSync(compressed) },
+    }
+  })
+}

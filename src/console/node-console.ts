@@ -1,0 +1,79 @@
+// Loaded only for odradek.console.listener. The console is a client of its own node, and lives outside of it.
+import { isLoopback, loopbackHost } from '../base/loopback.ts'
+import type { HostPort, Network } from '../base/network.ts'
+import { createSystem } from '../base/system/create-system.ts'
+import { parseHttpAddress } from '../http/address.ts'
+import type { Controlled } from '../instruments/http-controls.ts'
+import { formatHostPort, isWildcard, usesSasl } from '../net/listener.ts'
+import { type BrokerConfig, ConfigError } from '../node/config/config.ts'
+import type { Node } from '../node/node.ts'
+
+import type { OpenConsole } from './open.ts'
+import { localRegistry } from './registry.ts'
+import { openConsole } from './server.ts'
+import { isPasswordMechanism, type Target } from './sessions.ts'
+
+const KEY = 'odradek.console.listener'
+
+/**
+ * @param running returns the running nodes of this process, at first all. They keep their addresses when they start again.
+ * @throws ConfigError or NetworkError
+ */
+export async function openNodeConsole(
+  config: BrokerConfig,
+  running: () => readonly Node[],
+  controlled: Controlled | undefined,
+): Promise<OpenConsole> {
+  const at = parseHttpAddress(config[KEY]!)!
+  const nodes = running()
+  const target = targetOf(nodes)
+  const password = config['odradek.console.password'] || null
+  const hasLogin = target.mechanisms.length > 0 || password !== null
+  if (!hasLogin && !isLoopback(at.host))
+    throw new ConfigError(
+      `${KEY}: others reach the console at ${at.host}, so it needs a login. Set odradek.console.password, or give the broker a listener with SASL.`,
+    )
+  return openConsole({
+    at,
+    key: KEY,
+    tls: nodes[0]!.security.tls,
+    target,
+    password,
+    isReadOnly: config['odradek.console.read.only'],
+    isBesideBroker: true,
+    registry: nodes[0]!.registry && (() => localRegistry(running().find(({ components }) => components)?.registry)),
+    // Without a login, the console would open to all what the token closes.
+    controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
+  })
+}
+
+/** Prefers a listener on which users can log in, so that their ACLs hold. */
+function targetOf(nodes: readonly Node[]): Target {
+  const { listeners, security } = nodes[0]!
+  if (listeners.length === 0) throw new ConfigError(`${KEY} needs a broker. For a controller, use odradek console.`)
+  const mechanismsOf = (name: string) => security.mechanismsOf(name).filter(isPasswordMechanism)
+  const chosen =
+    listeners.find(({ name }) => mechanismsOf(name).length > 0) ??
+    listeners.find(({ securityProtocol }) => !usesSasl(securityProtocol))
+  if (chosen === undefined) throw new ConfigError(`${KEY} needs a listener with PLAIN or SCRAM, or without SASL.`)
+  const own = nodes.map((node) => node.listeners.find(({ name }) => name === chosen.name)!)
+  const bound = new Map(own.map(({ advertised, bound }) => [formatHostPort(advertised), reachable(bound[0]!)]))
+  const system = createSystem()
+  const network: Network = {
+    listen: (...args) => system.network.listen(...args),
+    // The advertised address of a node is meant for other machines, and may not work from its own.
+    connect: (address, options) => {
+      const local = bound.get(formatHostPort(address))
+      const tls = local && options.tls ? { ...options.tls, checksHostName: false } : options.tls
+      return system.network.connect(local ?? address, { ...options, tls })
+    },
+  }
+  return {
+    system: { ...system, network },
+    servers: own.map(({ advertised }) => advertised),
+    security: { tls: security.tls?.client(chosen.name) },
+    mechanisms: mechanismsOf(chosen.name),
+  }
+}
+
+const reachable = ({ host, port }: HostPort): HostPort => ({ host: isWildcard(host) ? loopbackHost() : host, port })

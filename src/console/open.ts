@@ -1,0 +1,13 @@
+// The only file of the console that a broker without a console loads.
+import type { openNodeConsole } from './node-console.ts'
+
+export interface OpenConsole {
+  readonly url: string
+  close(): Promise<void>
+}
+
+/** Opens the console of the nodes in this process if odradek.console.listener is set. */
+export async function maybeOpenConsole(...args: Parameters<typeof openNodeConsole>): Promise<OpenConsole | undefined> {
+  if (args[0]['odradek.console.listener'] === null) return undefined
+  return (await import('./node-console.ts')).openNodeConsole(...args)
+}

@@ -1,0 +1,46 @@
+// The address holds all that a page shows, after the #, so that it can be shared and works behind any proxy.
+import { useEffect, useState } from 'preact/hooks'
+
+export type Query = Readonly<Record<string, string | number | null | undefined>>
+
+export interface Address {
+  readonly path: string
+  readonly query: Readonly<Record<string, string>>
+}
+
+export function withQuery(path: string, query: Query = {}): string {
+  const pairs = Object.entries(query).flatMap(([name, value]) => (value == null ? [] : [[name, String(value)]]))
+  return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs)}`
+}
+
+export const link = (path: string, query?: Query): string => `#/${withQuery(path, query)}`
+export const topicLink = (name: string, query?: Query): string => link('topic', { name, ...query })
+export const groupLink = (id: string): string => link('group', { id })
+export const clientLink = (id: string): string => link('client', { id })
+
+function currentAddress(): Address {
+  const [, path = '', search] = /^#?\/?([^?]*)\??(.*)$/s.exec(location.hash)!
+  return { path, query: Object.fromEntries(new URLSearchParams(search)) }
+}
+
+/** Returns the current address with some parameters changed; undefined removes a parameter. */
+export function changedLink(changes: Query): string {
+  const { path, query } = currentAddress()
+  return link(path, { ...query, ...changes })
+}
+
+export const go = (to: string): void => location.assign(to)
+
+/** Changes parameters without a new entry in the history. */
+export const change = (changes: Query): void => location.replace(changedLink(changes))
+
+export function useAddress(): Address {
+  const [, setHash] = useState(location.hash)
+  useEffect(() => {
+    const update = () => setHash(location.hash)
+    update()
+    addEventListener('hashchange', update)
+    return () => removeEventListener('hashchange', update)
+  }, [])
+  return currentAddress()
+}

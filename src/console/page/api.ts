@@ -1,0 +1,103 @@
+import { createContext } from 'preact'
+import { useContext, useEffect, useState } from 'preact/hooks'
+import type { About } from '../answers.ts'
+
+const POLL_MS = 1500
+/** A page waits so many times as long as its last request took, so that it never keeps a large cluster busy. */
+const REST_FACTOR = 10
+const MAX_POLL_MS = 10_000
+const UNAVAILABLE = 503
+
+export class ApiError extends Error {
+  readonly status: number
+
+  constructor(status: number, message: string) {
+    super(message)
+    this.status = status
+  }
+
+  /** Whether the console or the broker did not answer, which may pass. */
+  get isOutage(): boolean {
+    return this.status >= 502
+  }
+}
+
+/** Calls a route of the console. Throws ApiError. */
+export async function call<T>(method: string, path: string, body?: object, signal?: AbortSignal): Promise<T> {
+  const content = body && { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  // A relative address would inherit a password in the address of the page, which fetch refuses.
+  const url = new URL(`api/${path}`, location.origin + location.pathname)
+  let response: Response
+  let json: unknown
+  try {
+    response = await fetch(url, { method, ...content, signal: signal ?? null })
+    json = await response.json()
+  } catch {
+    throw new ApiError(UNAVAILABLE, 'The console does not answer: its process may have ended.')
+  }
+  if (!response.ok) throw new ApiError(response.status, (json as { error: string }).error)
+  return json as T
+}
+
+export const topicPath = (topic: string, rest = ''): string => `topics/${encodeURIComponent(topic)}${rest}`
+
+export interface Loaded<T> {
+  /** The last answer, which stays during an outage. */
+  readonly data?: T
+  readonly atMs?: number
+  readonly error?: ApiError
+}
+
+const reloads = new Set<() => void>()
+
+/** Makes all that is shown load again now. */
+export function reloadAll(): void {
+  for (const reload of reloads) reload()
+}
+
+document.addEventListener('visibilitychange', () => document.hidden || reloadAll())
+
+/**
+ * Loads a route, and again and again while the page is visible.
+ * @param path null loads nothing
+ * @param once for an answer that does not change
+ */
+export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T> {
+  const [state, setState] = useState<Loaded<T> & { path?: string }>({})
+  useEffect(() => {
+    if (path === null) return
+    let timer: number | undefined
+    let request = new AbortController()
+    const end = () => {
+      clearTimeout(timer)
+      request.abort()
+    }
+    const load = async () => {
+      end()
+      request = new AbortController()
+      const { signal } = request
+      const startMs = Date.now()
+      try {
+        const data = await call<T>('GET', path, undefined, signal)
+        setState({ path, data, atMs: Date.now() })
+        if (once) return void reloads.delete(load)
+      } catch (cause) {
+        if (signal.aborted) return
+        const error = cause as ApiError
+        setState((last) => ({ ...(error.isOutage && last.path === path && last), path, error }))
+      }
+      const restMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, REST_FACTOR * (Date.now() - startMs)))
+      if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), restMs)
+    }
+    reloads.add(load)
+    void load()
+    return () => {
+      reloads.delete(load)
+      end()
+    }
+  }, [path, once])
+  return state.path === path ? state : {}
+}
+
+export const AboutContext = createContext<About | undefined>(undefined)
+export const useAbout = (): About => useContext(AboutContext)!

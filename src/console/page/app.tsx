@@ -1,0 +1,103 @@
+import type { ComponentType } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import type { About } from '../answers.ts'
+import { link, useAddress } from './address.ts'
+import { AboutContext, useLoad } from './api.ts'
+import { AccessPage } from './pages/access.tsx'
+import { ClientPage, ClientsPage } from './pages/clients.tsx'
+import { ClusterPage } from './pages/cluster.tsx'
+import { ControlsPage } from './pages/controls.tsx'
+import { GroupPage } from './pages/group.tsx'
+import { GroupsPage } from './pages/groups.tsx'
+import { OverviewPage } from './pages/overview.tsx'
+import { SchemasPage, SubjectPage } from './pages/schemas.tsx'
+import { TopicPage } from './pages/topic.tsx'
+import { TopicsPage } from './pages/topics.tsx'
+import { TransactionsPage } from './pages/transactions.tsx'
+import { Empty, Heading, Show } from './parts/layout.tsx'
+import { ThemeChoice } from './parts/theme.tsx'
+import { Toasts } from './parts/toasts.tsx'
+
+/** The sections of the navigation, each with its pages by path. The first page is the list. */
+const SECTIONS: Readonly<Record<string, Readonly<Record<string, ComponentType>>>> = {
+  Overview: { '': OverviewPage },
+  Topics: { topics: TopicsPage, topic: TopicPage },
+  Groups: { groups: GroupsPage, group: GroupPage },
+  Transactions: { transactions: TransactionsPage },
+  Schemas: { schemas: SchemasPage, subject: SubjectPage },
+  Clients: { clients: ClientsPage, client: ClientPage },
+  Cluster: { cluster: ClusterPage },
+  Access: { access: AccessPage },
+  Controls: { controls: ControlsPage },
+}
+
+export function App() {
+  const { path, query } = useAddress()
+  const about = useLoad<About>('about')
+  const main = useRef<HTMLElement>(null)
+  const current = Object.values(SECTIONS).find((pages) => Object.hasOwn(pages, path))
+  const Page = current?.[path] ?? NoPage
+  const place = `${path} ${query.name ?? query.id}`
+  const shownPlace = useRef(place)
+  useEffect(() => {
+    document.querySelector('.side [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
+    if (shownPlace.current === place) return
+    shownPlace.current = place
+    // A screen reader and the Tab key continue in the new page, as after a real navigation.
+    main.current?.focus({ preventScroll: true })
+    scrollTo(0, 0)
+  }, [place])
+  useEffect(() => addEventListener('keydown', focusFilter), [])
+  return (
+    <>
+      <header class="side">
+        <button type="button" class="skip" onClick={() => main.current?.focus()}>
+          Skip to the page
+        </button>
+        <a class="brand" href={link('')}>
+          <img src="icon.svg" alt="" width="20" height="20" />
+          Odradek
+        </a>
+        <nav aria-label="Sections">
+          {Object.entries(SECTIONS).map(([name, pages]) => (
+            <a key={name} href={link(Object.keys(pages)[0]!)} aria-current={pages === current ? 'page' : undefined}>
+              {name}
+            </a>
+          ))}
+        </nav>
+        <div class="about">
+          {about.data?.isReadOnly && <span class="tag">Read-only</span>}
+          {about.data?.user && <span>Logged in as {about.data.user}</span>}
+          <ThemeChoice />
+        </div>
+      </header>
+      <main ref={main} tabIndex={-1}>
+        {about.data ? (
+          <AboutContext.Provider value={about.data}>
+            <Page key={place} />
+          </AboutContext.Provider>
+        ) : (
+          <Show loaded={about}>{() => null}</Show>
+        )}
+      </main>
+      <Toasts />
+    </>
+  )
+}
+
+/** The key / goes to the filter of the page. */
+function focusFilter(event: KeyboardEvent): void {
+  if (event.key !== '/' || (event.target as Element).closest('input, textarea, select, dialog')) return
+  const filter = document.querySelector<HTMLElement>('input[type=search]')
+  if (filter) event.preventDefault()
+  filter?.focus()
+}
+
+const NoPage = () => (
+  <>
+    <Heading title="No such page" />
+    <Empty>
+      This address is not part of the console. Go to the <a href={link('')}>overview</a>.
+    </Empty>
+  </>
+)

@@ -1,0 +1,49 @@
+const UNKNOWN = '–'
+const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
+
+export const count = (value: number | null): string => (value === null ? UNKNOWN : WHOLE.format(value))
+
+export const counted = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`
+
+export function size(bytes: number | null): string {
+  if (bytes === null) return UNKNOWN
+  const power = [4, 3, 2, 1].find((each) => bytes >= 0.9995 * 1000 ** each)
+  if (power === undefined) return `${bytes} B`
+  const value = bytes / 1000 ** power
+  return `${value.toFixed(value < 99.95 ? 1 : 0)} ${' kMGT'[power]}B`
+}
+
+const UNITS = [
+  [86_400_000, 'd'],
+  [3_600_000, 'h'],
+  [60_000, 'min'],
+  [1000, 's'],
+] as const
+
+export function duration(ms: number): string {
+  const [unitMs, name] = UNITS.find(([each]) => ms >= each) ?? [1, 'ms']
+  return `${Number((ms / unitMs).toFixed(ms < 10 * unitMs ? 1 : 0))} ${name}`
+}
+
+/** Returns the local time as 2026-01-31 18:30:00.000. Producers may write any number as a timestamp. */
+export function dateTime(ms: number): string {
+  if (ms < 0) return UNKNOWN
+  const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000)
+  return Number.isNaN(local.getTime()) ? String(ms) : local.toISOString().replace('T', ' ').slice(0, -1)
+}
+
+/** Like `dateTime`, without the date if it is today. */
+export const time = (ms: number): string => dateTime(ms).replace(dateTime(Date.now()).slice(0, 11), '')
+
+export const clockTime = (ms: number): string => time(ms).replace(/\.\d+$/, '')
+
+/** Writes 0, 1, 2, 5 as 0–2, 5. */
+export function ranges(numbers: readonly number[]): string {
+  const runs: [number, number][] = []
+  for (const value of numbers.toSorted((one, other) => one - other)) {
+    const last = runs.at(-1)
+    if (last?.[1] === value - 1) last[1] = value
+    else runs.push([value, value])
+  }
+  return runs.map(([first, last]) => (first === last ? first : `${first}–${last}`)).join(', ')
+}

@@ -1,0 +1,183 @@
+import type { Acl, Quota, User } from '../../answers.ts'
+import { withQuery } from '../address.ts'
+import { call, useLoad } from '../api.ts'
+import { Action } from '../parts/action.tsx'
+import { Input, Select, type Values } from '../parts/fields.tsx'
+import { Heading, Section, Show } from '../parts/layout.tsx'
+import { Status } from '../parts/status.tsx'
+import { type Column, Table } from '../parts/table.tsx'
+
+const RESOURCE_TYPES = ['TOPIC', 'GROUP', 'CLUSTER', 'TRANSACTIONAL_ID', 'DELEGATION_TOKEN', 'USER']
+const OPERATIONS = [
+  ...['READ', 'WRITE', 'DESCRIBE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'ALL'],
+  ...['CLUSTER_ACTION', 'IDEMPOTENT_WRITE', 'CREATE_TOKENS', 'DESCRIBE_TOKENS', 'TWO_PHASE_COMMIT'],
+]
+const QUOTAS = [
+  ...['producer_byte_rate', 'consumer_byte_rate', 'request_percentage'],
+  ...['controller_mutation_rate', 'connection_creation_rate'],
+]
+
+export const AccessPage = () => (
+  <>
+    <Heading title="Access" />
+    <Acls />
+    <Users />
+    <Quotas />
+  </>
+)
+
+/** The column whose button removes a row. */
+const removal = <Row,>(what: (row: Row) => string, path: (row: Row) => string): Column<Row> => ({
+  name: 'Action',
+  style: 'unnamed',
+  cell: (row) => (
+    <Action
+      label="Remove"
+      title={`Remove ${what(row)}`}
+      style="quiet"
+      isDestructive
+      run={() => call('DELETE', path(row)).then(() => `Removed ${what(row)}.`)}
+    >
+      <p>This takes effect at once.</p>
+    </Action>
+  ),
+})
+
+function Acls() {
+  const loaded = useLoad<Acl[]>('acls')
+  const add = (values: Values) => call('POST', 'acls', values).then(() => 'The ACL is added.')
+  const action = loaded.data && (
+    <Action label="Add ACL" title="Add an ACL" confirm="Add" isWide run={add}>
+      <div class="row">
+        <Input label="Principal" name="principal" hint="User:alice" required />
+        <Select label="Permission" name="permission" options={['ALLOW', 'DENY']} />
+        <Select label="Operation" name="operation" options={OPERATIONS} />
+      </div>
+      <div class="row">
+        <Select label="Resource" name="resourceType" options={RESOURCE_TYPES} />
+        <Select label="Pattern" name="patternType" options={['LITERAL', 'PREFIXED']} />
+        <Input label="Name" name="resourceName" hint="a name, *, or kafka-cluster" required />
+      </div>
+      <Input label="Host" name="host" initial="*" required />
+    </Action>
+  )
+  return (
+    <Section title="ACLs" actions={action}>
+      <Show loaded={loaded}>
+        {(acls) => (
+          <Table<Acl>
+            label="ACLs"
+            rows={acls}
+            keyOf={(acl) => JSON.stringify(acl)}
+            empty="There are no ACLs."
+            columns={[
+              { name: 'Principal', style: 'name', cell: ({ principal }) => principal },
+              {
+                name: 'Permission',
+                cell: ({ permission, operation }) => (
+                  <Status tone={permission === 'ALLOW' ? 'good' : 'bad'}>{`${permission} ${operation}`}</Status>
+                ),
+              },
+              { name: 'Resource', cell: ({ resourceType }) => resourceType },
+              {
+                name: 'Name',
+                style: 'fill',
+                cell: ({ resourceName, patternType }) => (
+                  <>
+                    {patternType === 'PREFIXED' && <span class="tag">prefix</span>}
+                    {resourceName}
+                  </>
+                ),
+              },
+              { name: 'Host', style: 'minor', cell: ({ host }) => host },
+              removal(
+                ({ principal, permission, operation }) => `${permission} ${operation} of ${principal}`,
+                (acl) => withQuery('acls', acl),
+              ),
+            ]}
+          />
+        )}
+      </Show>
+    </Section>
+  )
+}
+
+function Users() {
+  const loaded = useLoad<User[]>('users')
+  const set = (values: Values) => call('POST', 'users', values).then(() => `The password of ${values.name} is set.`)
+  const action = loaded.data && (
+    <Action label="Set password" title="Create a user, or change its password" run={set}>
+      <Input label="Name" name="name" required />
+      <Input label="Password" name="password" type="password" required />
+    </Action>
+  )
+  return (
+    <Section title="SCRAM users" actions={action}>
+      <Show loaded={loaded}>
+        {(users) => (
+          <Table<User>
+            label="Users"
+            rows={users}
+            keyOf={({ name }) => name}
+            empty="The metadata has no users. Those of --sasl or of a JAAS configuration are not listed."
+            columns={[
+              { name: 'Name', style: 'name', cell: ({ name }) => name },
+              { name: 'Mechanisms', style: 'fill', cell: ({ mechanisms }) => mechanisms.join(', ') },
+              removal(
+                ({ name }) => `user ${name}`,
+                ({ name }) => withQuery('users', { name }),
+              ),
+            ]}
+          />
+        )}
+      </Show>
+    </Section>
+  )
+}
+
+function Quotas() {
+  const loaded = useLoad<Quota[]>('quotas')
+  const set = (values: Values) =>
+    call('POST', 'quotas', { ...values, value: Number(values.value) }).then(() => `${values.key} is set.`)
+  const action = loaded.data && (
+    <Action label="Set quota" title="Set a quota" isWide run={set}>
+      <p>
+        Name a user, a client id or both, or else an address. {'<default>'} means each that has no quota of its own.
+      </p>
+      <div class="row">
+        <Input label="User" name="user" />
+        <Input label="Client id" name="clientId" />
+        <Input label="IP address" name="ip" />
+      </div>
+      <div class="row">
+        <Select label="Quota" name="key" options={QUOTAS} />
+        <Input label="Value" name="value" type="number" min={0} step="any" required />
+      </div>
+    </Action>
+  )
+  return (
+    <Section title="Quotas" actions={action}>
+      <Show loaded={loaded}>
+        {(quotas) => (
+          <Table<Quota>
+            label="Quotas"
+            rows={quotas}
+            keyOf={(quota) => JSON.stringify(quota)}
+            empty="There are no quotas."
+            columns={[
+              { name: 'User', style: 'name', cell: ({ user }) => user ?? '–' },
+              { name: 'Client id', style: 'name', cell: ({ clientId }) => clientId ?? '–' },
+              { name: 'IP address', cell: ({ ip }) => ip ?? '–' },
+              { name: 'Quota', style: 'fill mono', cell: ({ key }) => key },
+              { name: 'Value', style: 'number', cell: ({ value }) => value.toLocaleString('en-US') },
+              removal(
+                ({ key }) => key,
+                (quota) => withQuery('quotas', { ...quota, value: undefined }),
+              ),
+            ]}
+          />
+        )}
+      </Show>
+    </Section>
+  )
+}

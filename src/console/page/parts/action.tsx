@@ -1,0 +1,72 @@
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { reloadAll, useAbout } from '../api.ts'
+import { Dialog } from './dialog.tsx'
+import { type Values, valuesOf } from './fields.tsx'
+import { Notice } from './layout.tsx'
+import { toast } from './toasts.tsx'
+
+interface ActionProps {
+  /** Text of the button that opens the dialog. */
+  readonly label: string
+  readonly title: string
+  /** Text of the button that does it. Default: the label. */
+  readonly confirm?: string
+  /** Class of the button that opens the dialog: `primary` or `quiet`. */
+  readonly style?: string
+  readonly isDestructive?: boolean
+  readonly isWide?: boolean
+  readonly children: ComponentChildren
+  /** Returns the sentence that says what was done. An error is shown in the dialog, which stays open. */
+  run(values: Values): Promise<string>
+}
+
+/** A button that changes the cluster, after a dialog with fields or a question. A read-only console has none. */
+export function Action(props: ActionProps) {
+  const [isOpen, setOpen] = useState(false)
+  if (useAbout().isReadOnly) return null
+  return (
+    <>
+      <button type="button" class={props.style} title={props.title} onClick={() => setOpen(true)}>
+        {props.label}
+      </button>
+      {isOpen && <ActionDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function ActionDialog(props: ActionProps & { onClose(): void }) {
+  const { label, title, confirm = label, isDestructive, isWide, children, run, onClose } = props
+  const [isBusy, setBusy] = useState(false)
+  const [problem, setProblem] = useState('')
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault()
+    if (isBusy) return
+    setBusy(true)
+    setProblem('')
+    try {
+      toast(await run(valuesOf(event.currentTarget as HTMLFormElement)))
+      reloadAll()
+      onClose()
+    } catch (error) {
+      setProblem((error as Error).message)
+      setBusy(false)
+    }
+  }
+  return (
+    <Dialog title={title} style={isWide ? 'wide' : undefined} onClose={onClose}>
+      <form onSubmit={submit}>
+        {children}
+        {problem && <Notice tone="bad">{problem}</Notice>}
+        <div class="actions">
+          <button type="button" onClick={onClose}>
+            Cancel
+          </button>
+          <button type="submit" class={isDestructive ? 'destructive' : 'primary'} aria-disabled={isBusy}>
+            {confirm}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}

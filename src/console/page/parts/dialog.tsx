@@ -1,0 +1,41 @@
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+
+interface DialogProps {
+  readonly title: string
+  /** Class: `wide`, or `drawer` for the right edge. */
+  readonly style?: string | undefined
+  readonly children: ComponentChildren
+  onClose(): void
+}
+
+/** A modal dialog of the browser, which keeps the focus inside, closes on Escape, and gives the focus back. */
+export function Dialog({ title, style, children, onClose }: DialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  useLayoutEffect(() => {
+    const element = dialog.current!
+    const opener = document.activeElement as HTMLElement | null
+    element.showModal()
+    element.querySelector<HTMLElement>('input, select, textarea')?.focus()
+    return () => {
+      element.close()
+      opener?.focus()
+    }
+  }, [])
+  return (
+    <dialog
+      ref={dialog}
+      class={style}
+      aria-label={title}
+      onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}
+    >
+      <div class="heading">
+        <h2>{title}</h2>
+        <button type="button" class="quiet close" aria-label="Close" onClick={onClose}>
+          ×
+        </button>
+      </div>
+      {children}
+    </dialog>
+  )
+}

@@ -1,0 +1,84 @@
+// Fields keep their own state, so that a page that reloads its data does not undo what is being typed.
+import { useState } from 'preact/hooks'
+
+/** The fields of a form by name, without the empty ones. */
+export type Values = Readonly<Record<string, string | undefined>>
+
+export const valuesOf = (form: HTMLFormElement): Values =>
+  Object.fromEntries([...new FormData(form)].flatMap(([name, value]) => (value === '' ? [] : [[name, String(value)]])))
+
+export const numberOf = (text: string | undefined): number | undefined => (text ? Number(text) : undefined)
+
+interface FieldProps {
+  readonly label: string
+  readonly name: string
+  readonly initial?: string | number | null | undefined
+  onChange?(value: string): void
+}
+
+interface InputProps extends FieldProps {
+  readonly type?: 'text' | 'number' | 'password' | 'search' | 'datetime-local'
+  readonly hint?: string
+  readonly required?: boolean
+  readonly min?: number
+  readonly step?: string
+  /** Makes it a field of several lines. */
+  readonly rows?: number
+}
+
+export function Input({ label, initial, hint, onChange, rows, type = 'text', ...rest }: InputProps) {
+  const [value, setValue] = useState(String(initial ?? ''))
+  const onInput = ({ currentTarget }: Event) => {
+    const typed = (currentTarget as HTMLInputElement).value
+    setValue(typed)
+    onChange?.(typed)
+  }
+  const common = { ...rest, value, onInput, placeholder: hint, spellcheck: false, autocomplete: 'off' }
+  return (
+    // biome-ignore lint/a11y/noLabelWithoutControl: the control is inside
+    <label class={`field ${type}`}>
+      <span>{label}</span>
+      {rows ? <textarea rows={rows} {...common} /> : <input type={type as 'text'} {...common} />}
+    </label>
+  )
+}
+
+/** @param options values, or texts by value */
+export function Select(props: FieldProps & { options: readonly string[] | Readonly<Record<string, string>> }) {
+  const { label, name, initial, options, onChange } = props
+  const pairs = Array.isArray(options) ? options.map((each) => [each, each]) : Object.entries(options)
+  const [value, setValue] = useState(String(initial ?? pairs[0]?.[0]))
+  const choose = (chosen: string) => {
+    setValue(chosen)
+    onChange?.(chosen)
+  }
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <select name={name} value={value} onChange={({ currentTarget }) => choose(currentTarget.value)}>
+        {pairs.map(([each, text]) => (
+          <option key={each} value={each}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+export const Checkbox = ({ label, name }: FieldProps) => (
+  <label class="check">
+    <input type="checkbox" name={name} />
+    {label}
+  </label>
+)
+
+/** Reads lines of name=value. Throws an error that names a line without =. */
+export function pairsOf(text = ''): { key: string; value: string }[] {
+  const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '')
+  return lines.map((line) => {
+    const equals = line.indexOf('=')
+    if (equals < 0) throw new Error(`${line}: write it as name=value.`)
+    return { key: line.slice(0, equals).trim(), value: line.slice(equals + 1).trim() }
+  })
+}

@@ -1,0 +1,42 @@
+/** Deeper levels are not indented further: the text would grow with the square of the depth. */
+const MAX_INDENT = 24
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"\s*:?|[[{]\s*[\]}]|[[\]{},]|[^\s"[\]{},]+/g
+
+export interface Token {
+  readonly kind: 'name' | 'string' | 'literal' | 'sign'
+  readonly text: string
+}
+
+/** Returns why a text is not JSON; undefined if it is. */
+export function jsonProblem(text: string): string | undefined {
+  try {
+    JSON.parse(text)
+    return undefined
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+/** Indents JSON without parsing it, which would round large numbers and drop repeated names. */
+export function indented(json: string): Token[] {
+  let depth = 0
+  const line = (change: number) => {
+    depth = Math.max(0, depth + change)
+    return `\n${'  '.repeat(Math.min(depth, MAX_INDENT))}`
+  }
+  return (json.match(TOKEN) ?? []).map((text): Token => {
+    if (text.startsWith('"'))
+      return text.endsWith(':')
+        ? { kind: 'name', text: `${text.slice(0, -1).trimEnd()}: ` }
+        : { kind: 'string', text: text.trimEnd() }
+    if (text === '{' || text === '[') return { kind: 'sign', text: text + line(1) }
+    if (text === '}' || text === ']') return { kind: 'sign', text: line(-1) + text }
+    if (text === ',') return { kind: 'sign', text: text + line(0) }
+    return /^[[{]/.test(text) ? { kind: 'sign', text: text[0]! + text.at(-1) } : { kind: 'literal', text }
+  })
+}
+
+export const indentedText = (json: string): string =>
+  indented(json)
+    .map(({ text }) => text)
+    .join('')

@@ -1,0 +1,140 @@
+import type { ComponentChildren } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { change, changedLink, type Query, useAddress } from '../address.ts'
+import type { Loaded } from '../api.ts'
+import { clockTime, count } from '../format.ts'
+
+interface Children {
+  readonly children?: ComponentChildren
+}
+
+interface HeadingProps extends Children {
+  readonly title: string
+  /** The list that this page belongs to. */
+  readonly parent?: readonly [name: string, href: string]
+}
+
+/** The title of a page, with its actions as children. */
+export function Heading({ title, parent, children }: HeadingProps) {
+  useEffect(() => {
+    document.title = `${title} · Odradek`
+  }, [title])
+  return (
+    <div class="heading">
+      <div class="title">
+        {parent && <a href={parent[1]}>{parent[0]}</a>}
+        <h1>{title}</h1>
+      </div>
+      <div class="actions">{children}</div>
+    </div>
+  )
+}
+
+export const Section = ({ title, actions, children }: Children & { title: string; actions?: ComponentChildren }) => (
+  <section>
+    <div class="heading">
+      <h2>{title}</h2>
+      <div class="actions">{actions}</div>
+    </div>
+    {children}
+  </section>
+)
+
+export const Empty = ({ children }: Children) => <p class="empty">{children}</p>
+
+export const Notice = ({ tone = 'warn', children }: Children & { tone?: 'warn' | 'bad' }) => (
+  <p class={`notice ${tone}`} role="alert">
+    {children}
+  </p>
+)
+
+/** The end of a list of which only a part is shown. */
+export const More = ({ shown, total, onMore }: { shown: number; total: number; onMore(shown: number): void }) =>
+  total > shown ? (
+    <p class="more">
+      {count(shown)} of {count(total)}
+      <button type="button" onClick={() => onMore(Math.max(100, 2 * shown))}>
+        Show more
+      </button>
+    </p>
+  ) : null
+
+/** Says what the cluster could not tell. */
+export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
+  unchecked.length > 0 ? <p class="muted">{unchecked.join(' ')}</p> : null
+
+/** Shows an answer once it is there, and why it is missing or old. */
+export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data: T): ComponentChildren }) {
+  const { data, error, atMs } = loaded
+  return (
+    <>
+      {error?.isOutage && (
+        <Notice tone="bad">
+          <strong>No connection.</strong> {error.message}{' '}
+          {atMs !== undefined && `This is the state of ${clockTime(atMs)}. `}The page keeps trying.
+        </Notice>
+      )}
+      {error && !error.isOutage && <Empty>{error.message}</Empty>}
+      {data !== undefined ? children(data) : !error && <p class="loading">Loading…</p>}
+    </>
+  )
+}
+
+/** A row of figures by their names. */
+export const Facts = ({ facts }: { facts: Readonly<Record<string, ComponentChildren>> }) => (
+  <dl class="facts">
+    {Object.entries(facts).map(([name, value]) => (
+      <div key={name}>
+        <dt>{name}</dt>
+        <dd>{value}</dd>
+      </div>
+    ))}
+  </dl>
+)
+
+/** Returns the tab that the address names, and the links to all tabs. The first tab is the default. */
+export function useTabs<const Name extends string>(names: readonly Name[], reset: Query = {}) {
+  const { query } = useAddress()
+  const current = names.find((name) => name.toLowerCase() === query.tab) ?? names[0]!
+  const links = (
+    <nav class="tabs" aria-label="Parts of this page">
+      {names.map((name) => (
+        <a
+          key={name}
+          href={changedLink({ ...reset, tab: name === names[0] ? undefined : name.toLowerCase() })}
+          aria-current={name === current ? 'page' : undefined}
+        >
+          {name}
+        </a>
+      ))}
+    </nav>
+  )
+  return [current, links] as const
+}
+
+/** Returns the test for the filter in the address, and its field. */
+export function useFilter(label: string) {
+  const { q = '' } = useAddress().query
+  const wanted = q.trim().toLowerCase()
+  const field = (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={q}
+      onInput={({ currentTarget }) => change({ q: currentTarget.value || undefined })}
+    />
+  )
+  return [(...texts: string[]) => texts.some((text) => text.toLowerCase().includes(wanted)), field] as const
+}
+
+/** A checkbox for a parameter of the address. */
+export function Option({ name, label }: { name: string; label: string }) {
+  const isOn = useAddress().query[name] !== undefined
+  return (
+    <label class="check">
+      <input type="checkbox" checked={isOn} onChange={() => change({ [name]: isOn ? undefined : 1 })} />
+      {label}
+    </label>
+  )
+}

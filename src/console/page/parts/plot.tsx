@@ -1,0 +1,65 @@
+import { count, duration } from '../format.ts'
+
+const SPAN_MS = 5 * 60_000
+const MAX_SERIES = 100
+const [WIDTH, HEIGHT] = [300, 60]
+
+interface Sample {
+  readonly atMs: number
+  readonly value: number
+}
+
+/** What the pages have loaded in the last minutes. The server keeps no history. */
+const series = new Map<string, Sample[]>()
+
+function sampled(id: string, atMs: number | undefined, value: number | null | undefined): readonly Sample[] {
+  const samples = (series.get(id) ?? []).filter((sample) => sample.atMs > Date.now() - SPAN_MS)
+  if (atMs !== undefined && value != null && atMs > (samples.at(-1)?.atMs ?? 0)) samples.push({ atMs, value })
+  series.delete(id)
+  series.set(id, samples)
+  if (series.size > MAX_SERIES) series.delete(series.keys().next().value!)
+  return samples
+}
+
+/** A total that shrinks, as when a topic is deleted, counts as no growth. */
+const perSecond = (totals: readonly Sample[]): Sample[] =>
+  totals.slice(1).map(({ atMs, value }, index) => {
+    const before = totals[index]!
+    return { atMs, value: (Math.max(0, value - before.value) * 1000) / (atMs - before.atMs) }
+  })
+
+interface PlotProps {
+  /** Names the series, which continues when the page is opened again. */
+  readonly id: string
+  readonly label: string
+  readonly atMs: number | undefined
+  readonly value: number | null | undefined
+  /** The value is a total, of which the growth per second is shown. */
+  readonly isRate?: boolean
+}
+
+export function Plot({ id, label, atMs, value, isRate }: PlotProps) {
+  const all = sampled(id, atMs, value)
+  const samples = isRate ? perSecond(all) : all
+  const last = samples.at(-1)
+  const peak = Math.max(0, ...samples.map((sample) => sample.value))
+  const spanMs = last ? last.atMs - samples[0]!.atMs : 0
+  const points = samples.map((sample) => {
+    const x = WIDTH * (1 - (last!.atMs - sample.atMs) / (spanMs || 1))
+    return `${x},${HEIGHT - 1 - (sample.value / (peak || 1)) * (HEIGHT - 8)}`
+  })
+  const summary = spanMs === 0 ? 'measuring…' : `peak ${count(peak)} in ${duration(spanMs)}`
+  return (
+    <figure class="plot">
+      <figcaption>
+        <span>{label}</span>
+        <strong>{count(value == null ? null : (last?.value ?? null))}</strong>
+        <small>{summary}</small>
+      </figcaption>
+      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
+        {spanMs > 0 && <polygon points={`0,${HEIGHT} ${points.join(' ')} ${WIDTH},${HEIGHT}`} />}
+        {spanMs > 0 && <polyline points={points.join(' ')} />}
+      </svg>
+    </figure>
+  )
+}

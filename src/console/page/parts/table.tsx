@@ -1,0 +1,107 @@
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { change, useAddress } from '../address.ts'
+import { count } from '../format.ts'
+import { Empty, More } from './layout.tsx'
+
+const FIRST_ROWS = 100
+
+export interface Column<Row> {
+  readonly name: string
+  /** Replaces the name in the head. */
+  readonly head?: ComponentChildren
+  /**
+   * Classes: `number` aligns right, `fill` takes the free width and cuts its text, `name` cuts a long text, `wrap` breaks lines,
+   * `mono` is for
+   * data, `minor` is left out on a phone, `unnamed` shows the name only to a screen reader.
+   */
+  readonly style?: string
+  cell(row: Row): ComponentChildren
+  sortBy?(row: Row): string | number
+}
+
+/** A column of numbers that can be sorted. */
+export const numbers = <Row,>(
+  name: string,
+  pick: (row: Row) => number | null,
+  { format = count, style = '' } = {},
+): Column<Row> => ({
+  name,
+  style: `number ${style}`,
+  cell: (row) => format(pick(row)),
+  sortBy: (row) => pick(row) ?? -1,
+})
+
+interface TableProps<Row> {
+  readonly label: string
+  readonly columns: readonly Column<Row>[]
+  readonly rows: readonly Row[]
+  readonly empty?: ComponentChildren
+  /** Number of rows that are shown at first. */
+  readonly first?: number
+  keyOf(row: Row): string | number
+  onRowClick?(row: Row): void
+}
+
+const NAMES = new Intl.Collator('en', { numeric: true })
+
+export function Table<Row>({ label, columns, rows, empty, first = FIRST_ROWS, keyOf, onRowClick }: TableProps<Row>) {
+  const { sort = '' } = useAddress().query
+  const [limit, setLimit] = useState(first)
+  if (rows.length === 0) return empty ? <Empty>{empty}</Empty> : null
+  const sortBy = columns.find(({ name }) => name === sort.replace(/^-/, ''))?.sortBy
+  const sign = sort.startsWith('-') ? -1 : 1
+  const sorted = sortBy ? rows.toSorted((one, other) => sign * compare(sortBy(one), sortBy(other))) : rows
+  const click = (row: Row) => (event: MouseEvent) => {
+    const isOwn = (event.target as Element).closest('a, button, label') === null && getSelection()?.type !== 'Range'
+    if (isOwn) onRowClick?.(row)
+  }
+  return (
+    <>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must reach a table that scrolls */}
+      <div class="table" tabIndex={0}>
+        <table aria-label={label} class={onRowClick && 'clickable'}>
+          <thead>
+            <tr>
+              {columns.map((column) => (
+                <Head key={column.name} column={column} sort={sort} />
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {sorted.slice(0, limit).map((row) => (
+              <tr key={keyOf(row)} onClick={onRowClick && click(row)}>
+                {columns.map(({ name, style, cell }) => (
+                  <td key={name} class={style}>
+                    {cell(row)}
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      <More shown={limit} total={rows.length} onMore={setLimit} />
+    </>
+  )
+}
+
+const compare = (one: string | number, other: string | number): number =>
+  typeof one === 'number' ? one - Number(other) : NAMES.compare(one, String(other))
+
+function Head<Row>({ column: { name, head, style, sortBy }, sort }: { column: Column<Row>; sort: string }) {
+  const order = sort === name ? 'ascending' : sort === `-${name}` ? 'descending' : undefined
+  // The largest numbers are the interesting ones.
+  const isDescending = order === undefined ? style?.includes('number') : order === 'ascending'
+  return (
+    <th scope="col" class={style} aria-sort={sortBy && order}>
+      {sortBy ? (
+        <button type="button" onClick={() => change({ sort: isDescending ? `-${name}` : name })}>
+          {name}
+        </button>
+      ) : (
+        (head ?? <span>{name}</span>)
+      )}
+    </th>
+  )
+}

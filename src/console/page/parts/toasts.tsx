@@ -1,0 +1,28 @@
+import { useEffect, useState } from 'preact/hooks'
+
+const SHOWN_MS = 6000
+
+interface Toast {
+  readonly text: string
+  readonly isError: boolean
+}
+
+let show: (toast: Toast) => void = () => {}
+
+/** Says for a few seconds what an action has done. */
+export const toast = (text: string): void => show({ text, isError: false })
+export const toastError = (error: unknown): void => show({ text: (error as Error).message, isError: true })
+
+export function Toasts() {
+  const [current, setCurrent] = useState<Toast | undefined>(undefined)
+  show = setCurrent
+  useEffect(() => {
+    const timer = current && setTimeout(() => setCurrent(undefined), SHOWN_MS)
+    return () => clearTimeout(timer)
+  }, [current])
+  return (
+    <div class="toasts" role="status">
+      {current && <p class={current.isError ? 'bad' : ''}>{current.text}</p>}
+    </div>
+  )
+}

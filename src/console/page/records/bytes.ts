@@ -1,0 +1,41 @@
+import type { Data } from '../../answers.ts'
+
+const BYTES_PER_LINE = 16
+// biome-ignore lint/suspicious/noControlCharactersInRegex: text has none but tab, line ends and escape
+const CONTROL = /[\x00-\x08\x0e-\x1a\x1c-\x1f]/
+
+export interface Content {
+  readonly bytes: Uint8Array
+  readonly isCut: boolean
+  /** With U+FFFD for what is not UTF-8. */
+  readonly text: string
+  readonly isBinary: boolean
+}
+
+export function contentOf(data: Data): Content {
+  const bytes = Uint8Array.from(atob(data.base64), (sign) => sign.charCodeAt(0))
+  const isCut = bytes.length < data.bytes
+  // A stream keeps back a character that was cut in half.
+  const decode = (fatal: boolean) =>
+    new TextDecoder('utf-8', { fatal, ignoreBOM: true }).decode(bytes, { stream: isCut })
+  try {
+    const text = decode(true)
+    return { bytes, isCut, text, isBinary: CONTROL.test(text) }
+  } catch {
+    return { bytes, isCut, text: decode(false), isBinary: true }
+  }
+}
+
+export const hex = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
+
+/** Returns lines of position, bytes, and the characters of ASCII. */
+export function hexDump(bytes: Uint8Array): string {
+  const lines: string[] = []
+  for (let at = 0; at < bytes.length; at += BYTES_PER_LINE) {
+    const line = bytes.subarray(at, at + BYTES_PER_LINE)
+    const signs = String.fromCharCode(...line).replace(/[^ -~]/g, '.')
+    lines.push(`${at.toString(16).padStart(6, '0')}  ${hex(line).padEnd(3 * BYTES_PER_LINE)} ${signs}`)
+  }
+  return lines.join('\n')
+}

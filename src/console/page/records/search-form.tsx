@@ -1,0 +1,55 @@
+import { useState } from 'preact/hooks'
+import { change, changedLink, go } from '../address.ts'
+import { dateTime } from '../format.ts'
+import { Input, Select, valuesOf } from '../parts/fields.tsx'
+import type { Criteria } from './search.ts'
+
+const STARTS = { newest: 'Newest', oldest: 'Oldest', offset: 'From offset', time: 'From time' }
+
+interface SearchFormProps {
+  readonly criteria: Criteria
+  readonly isLive: boolean
+  onSearch(): void
+}
+
+/** Puts the criteria into the address, from where the search takes them. */
+export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
+  const [from, setFrom] = useState(criteria.from)
+  const at = from === criteria.from ? criteria.at : undefined
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault()
+    const { offset, time, partition, key, text } = valuesOf(event.currentTarget as HTMLFormElement)
+    const start = from === 'newest' ? { from: undefined } : { from, live: undefined }
+    go(changedLink({ ...start, at: time === undefined ? offset : new Date(time).getTime(), partition, key, text }))
+    onSearch()
+  }
+  const localTime = dateTime(at ?? Date.now() - 3_600_000).replace(' ', 'T')
+  return (
+    <form class="toolbar search" aria-label="Search records" onSubmit={submit}>
+      <Select label="Start" name="from" options={STARTS} initial={from} onChange={setFrom} />
+      {from === 'offset' && <Input label="Offset" name="offset" type="number" min={0} initial={at} required />}
+      {from === 'time' && (
+        <Input
+          label="Local time"
+          name="time"
+          type="datetime-local"
+          step="1"
+          initial={localTime.slice(0, 19)}
+          required
+        />
+      )}
+      <Input label="Partition" name="partition" type="number" min={0} hint="all" initial={criteria.partition} />
+      <Input label="Key is" name="key" initial={criteria.key} />
+      <Input label="Contains" name="text" type="search" hint="in key, value or headers" initial={criteria.text} />
+      <button type="submit">Search</button>
+      <button
+        type="button"
+        role="switch"
+        aria-checked={isLive}
+        onClick={() => change({ live: isLive ? undefined : 1, from: undefined, at: undefined })}
+      >
+        Live
+      </button>
+    </form>
+  )
+}

@@ -1,0 +1,159 @@
+// A search is a series of short requests, each with the cursor of the one before. So it has progress, and can stop.
+import { useEffect, useState } from 'preact/hooks'
+import type { Found, ShownRecord } from '../../answers.ts'
+import { type ApiError, call, topicPath } from '../api.ts'
+
+const PAGE_RECORDS = 50
+/** The live tail keeps the newest so many records. */
+const LIVE_RECORDS = 200
+const LIVE_POLL_MS = 500
+const RETRY_MS = 1500
+
+export interface Criteria {
+  readonly from: string
+  readonly at: number | undefined
+  readonly partition: number | undefined
+  readonly key: string | undefined
+  readonly text: string | undefined
+}
+
+export interface Progress {
+  readonly records: readonly ShownRecord[]
+  /** `paused`: there are more offsets to search, after a full page or a stop. */
+  readonly state: 'searching' | 'paused' | 'stopped' | 'done' | 'live' | 'failed'
+  readonly searched: number
+  readonly remaining: number
+  /** Offsets that the live tail left out, since they came faster than it shows them. */
+  readonly skipped: number
+  readonly problems: readonly string[]
+  readonly error: ApiError | undefined
+}
+
+const START: Progress = {
+  records: [],
+  state: 'searching',
+  searched: 0,
+  remaining: 0,
+  skipped: 0,
+  problems: [],
+  error: undefined,
+}
+
+export const placeOf = ({ partition, offset }: ShownRecord): string => `${partition}:${offset}`
+
+const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
+
+class Search {
+  progress = START
+  readonly #path: string
+  readonly #criteria: Criteria
+  readonly #onChange: () => void
+  #running = new AbortController()
+  #cursor: string | undefined
+  #ends: string | undefined
+
+  constructor(topic: string, criteria: Criteria, onChange: () => void) {
+    this.#path = topicPath(topic, '/search')
+    this.#criteria = criteria
+    this.#onChange = onChange
+  }
+
+  /** Searches until there is a further page of records. */
+  more(): void {
+    void this.#run('searching', async (signal) => {
+      const [before, matches] = [this.progress.records, [] as ShownRecord[]]
+      for (let requests = 1; ; requests++) {
+        const found = await this.#ask({ cursor: this.#cursor, limit: PAGE_RECORDS - matches.length }, signal)
+        this.#cursor = found.cursor ?? undefined
+        this.#ends ??= found.ends ?? undefined
+        matches.push(...found.records)
+        const { searched, problems } = this.progress
+        this.#set({
+          records: [...before, ...(requests > 1 ? this.#inOrder(matches) : matches)],
+          searched: searched + found.searched,
+          remaining: found.remaining,
+          problems: [...new Set([...problems, ...found.problems])],
+        })
+        if (found.cursor === null) return this.#set({ state: 'done' })
+        if (matches.length >= PAGE_RECORDS) return this.#set({ state: 'paused' })
+      }
+    })
+  }
+
+  /** Adds the records that arrive after the start of this search, until `stop`. */
+  follow(): void {
+    void this.#run('live', async (signal) => {
+      for (;;) {
+        let found = await this.#ask({ after: this.#ends, limit: PAGE_RECORDS }, signal)
+        const { ends } = found
+        const arrived = [...found.records]
+        while (this.#ends !== undefined && found.cursor !== null && arrived.length < LIVE_RECORDS) {
+          found = await this.#ask({ cursor: found.cursor, limit: LIVE_RECORDS - arrived.length }, signal)
+          arrived.push(...found.records)
+        }
+        const { records, skipped } = this.progress
+        const places = new Set(arrived.map(placeOf))
+        this.#set({
+          records: [...arrived, ...records.filter((record) => !places.has(placeOf(record)))].slice(0, LIVE_RECORDS),
+          skipped: skipped + (this.#ends === undefined ? 0 : found.remaining),
+          problems: found.problems,
+        })
+        this.#ends = ends!
+        do await pause(LIVE_POLL_MS)
+        while (document.hidden && !signal.aborted)
+      }
+    })
+  }
+
+  stop(): void {
+    this.#running.abort()
+    this.#set({ state: 'stopped', error: undefined })
+  }
+
+  async #run(state: Progress['state'], work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    this.#running.abort()
+    this.#running = new AbortController()
+    const { signal } = this.#running
+    this.#set({ state })
+    await work(signal).catch((error) => signal.aborted || this.#set({ state: 'failed', error }))
+  }
+
+  /** Asks again during an outage. */
+  async #ask(step: object, signal: AbortSignal): Promise<Found> {
+    for (;;) {
+      try {
+        const found = await call<Found>('POST', this.#path, { ...this.#criteria, ...step }, signal)
+        this.#set({ error: undefined })
+        return found
+      } catch (error) {
+        if (signal.aborted || !(error as ApiError).isOutage) throw error
+        this.#set({ error: error as ApiError })
+        await pause(RETRY_MS)
+      }
+    }
+  }
+
+  #inOrder(records: readonly ShownRecord[]): ShownRecord[] {
+    const sign = this.#criteria.from === 'newest' ? -1 : 1
+    return records.toSorted((one, other) => sign * (one.timestamp - other.timestamp))
+  }
+
+  #set(changes: Partial<Progress>): void {
+    this.progress = { ...this.progress, ...changes }
+    this.#onChange()
+  }
+}
+
+/** @param round another number begins the same search anew */
+export function useSearch(topic: string, criteria: Criteria, isLive: boolean, round: number) {
+  const [search, setSearch] = useState<Search | undefined>(undefined)
+  const [, setChanges] = useState(0)
+  useEffect(() => {
+    const begun = new Search(topic, criteria, () => setChanges((changes) => changes + 1))
+    setSearch(begun)
+    if (isLive) begun.follow()
+    else begun.more()
+    return () => begun.stop()
+  }, [topic, JSON.stringify(criteria), isLive, round])
+  return { progress: search?.progress ?? START, more: () => search?.more(), stop: () => search?.stop() }
+}

@@ -1,0 +1,14 @@
+// What a search has left to do travels with its client, so that the console keeps nothing between requests.
+import { HttpError } from '../../http/routes.ts'
+
+/** Writes rows of whole numbers, such as `0:5:9,1:0:4`. */
+export const packed = (rows: readonly (readonly number[])[]): string => rows.map((row) => row.join(':')).join()
+
+/** Reads what `packed` has written. @throws HttpError */
+export function unpacked(field: string, text: string, columns: number): number[][] {
+  const rows = text === '' ? [] : text.split(',')
+  const row = new RegExp(`^\\d{1,16}(?::\\d{1,16}){${columns - 1}}$`)
+  const numbers = rows.map((each) => (row.test(each) ? each.split(':').map(Number) : [Number.NaN]))
+  if (numbers.every((each) => each.every(Number.isSafeInteger))) return numbers
+  throw new HttpError(400, `${field} must be like ${packed([[0, 42, 50].slice(0, columns)])}.`)
+}

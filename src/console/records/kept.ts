@@ -1,0 +1,83 @@
+import type { DecodedRecord, RecordHeader } from '../../../protocol/records/record.ts'
+import type { Data, ShownRecord } from '../answers.ts'
+import type { Registry } from '../registry.ts'
+
+/** Of a larger key or value only the beginning is kept, and it is not decoded. */
+const MAX_WHOLE_BYTES = 512 * 1024
+const MAX_HEADERS = 100
+const MAX_HEADER_BYTES = 1024
+
+/** Bytes that are shown of a key or a value: in a list, and for one record. */
+export const SHOWN_BYTES = { LINE: 300, RECORD: 64 * 1024 } as const
+
+interface Part {
+  readonly bytes: number
+  readonly head: Buffer
+}
+
+/** A copy of a record of limited size, which does not keep its Fetch response in memory. */
+export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers'> {
+  readonly key: Part | null
+  readonly value: Part | null
+  readonly headers: readonly { readonly key: string; readonly value: Part | null }[]
+}
+
+const partOf = (whole: Buffer | null, maxBytes: number): Part | null =>
+  whole && { bytes: whole.length, head: Buffer.from(whole.subarray(0, maxBytes)) }
+
+const wholeOrHead = (whole: Buffer | null) =>
+  partOf(whole, (whole?.length ?? 0) > MAX_WHOLE_BYTES ? SHOWN_BYTES.RECORD : MAX_WHOLE_BYTES)
+
+export function kept(partition: number, record: DecodedRecord, transaction: ShownRecord['transaction']): KeptRecord {
+  const { offset, timestamp, key, value, headers } = record
+  return {
+    partition,
+    offset,
+    timestamp,
+    transaction,
+    key: wholeOrHead(key),
+    value: wholeOrHead(value),
+    headerCount: headers.length,
+    headers: headers.slice(0, MAX_HEADERS).map((header) => ({
+      key: header.key.slice(0, MAX_HEADER_BYTES),
+      value: partOf(header.value, MAX_HEADER_BYTES),
+    })),
+  }
+}
+
+const undecoded = ({ bytes, head }: Part, maxBytes: number): Data => ({
+  bytes,
+  base64: head.toString('base64', 0, maxBytes),
+  decoded: null,
+  problem: null,
+})
+
+export async function shown(
+  record: KeptRecord,
+  registry: Registry | undefined,
+  maxBytes: number,
+): Promise<ShownRecord> {
+  const headers = record.headers.map(({ key, value }): RecordHeader => ({ key, value: value?.head ?? null }))
+  const dataOf = async (which: 'key' | 'value'): Promise<Data | null> => {
+    const part = record[which]
+    if (part === null) return null
+    const data = undecoded(part, maxBytes)
+    if (registry === undefined || part.head.length < part.bytes) return data
+    try {
+      const decoded = await registry.codec.decode(part.head, headers, which)
+      if (decoded === undefined) return data
+      const { id: schemaId = null, type, text } = decoded
+      return { ...data, decoded: { schemaId, type, json: text.slice(0, maxBytes), isCut: text.length > maxBytes } }
+    } catch (error) {
+      // A small number in binary begins with a zero byte, like a framed key.
+      return which === 'key' ? data : { ...data, problem: (error as Error).message }
+    }
+  }
+  const shownHeaders = maxBytes === SHOWN_BYTES.LINE ? [] : record.headers
+  return {
+    ...record,
+    key: await dataOf('key'),
+    value: await dataOf('value'),
+    headers: shownHeaders.map(({ key, value }) => ({ key, value: value && undecoded(value, maxBytes) })),
+  }
+}

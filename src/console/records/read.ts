@@ -1,0 +1,50 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { AbortedTransactions } from '../../../protocol/records/aborted-transactions.ts'
+import { type BatchView, batches } from '../../../protocol/records/batch.ts'
+import { type Client, check } from '../../client/client.ts'
+import { ISOLATION, type IsolationLevel } from '../../client/offsets.ts'
+import { type LedPartition, NO_LEADER, partitionText } from '../../client/topic-partitions.ts'
+import type { ShownRecord } from '../answers.ts'
+
+/** Fetch version that names topics instead of topic ids. */
+const FETCH_VERSION = 11
+
+export interface ReadBatch {
+  readonly batch: BatchView
+  readonly transaction: ShownRecord['transaction']
+}
+
+/**
+ * Returns the batches from an offset on, at least one unless the log ends there, and does not wait for more. Only
+ * read_committed tells which transactions were aborted, and only read_uncommitted reads past an open transaction.
+ * @throws ClientError or PeerError
+ */
+export async function readBatches(client: Client, from: LedPartition, offset: number, maxBytes: number) {
+  if (from.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(from))
+  const leader = await client.broker(from.leaderId)
+  const fetch = async (isolationLevel: IsolationLevel) => {
+    const partitions = [{ partition: from.partition, fetchOffset: offset, partitionMaxBytes: maxBytes }]
+    const request = { maxWaitMs: 0, minBytes: 0, maxBytes, isolationLevel, forgottenTopicsData: [] }
+    const topics = [{ topic: from.topic, partitions }]
+    const { errorCode, responses } = await leader.send(
+      API_KEY.FETCH,
+      { ...request, topics },
+      { version: FETCH_VERSION },
+    )
+    const answer = responses[0]?.partitions[0]
+    // A consumer above its quota gets an empty response, which is not the end of the log.
+    check(answer?.errorCode ?? (errorCode || ErrorCode.THROTTLING_QUOTA_EXCEEDED), partitionText(from))
+    return { ...answer!, all: [...batches(answer!.records ?? Buffer.alloc(0))] }
+  }
+  const stable = await fetch(ISOLATION.READ_COMMITTED)
+  if (stable.all.length === 0 && offset < stable.highWatermark) {
+    const { all } = await fetch(ISOLATION.READ_UNCOMMITTED)
+    return all.map((batch): ReadBatch => ({ batch, transaction: 'unstable' }))
+  }
+  const aborted = new AbortedTransactions(stable.abortedTransactions ?? [])
+  return stable.all.map((batch): ReadBatch => {
+    const isAborted = aborted.has(batch)
+    return { batch, transaction: isAborted ? 'aborted' : batch.isTransactional ? 'committed' : null }
+  })
+}

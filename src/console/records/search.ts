@@ -1,0 +1,120 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import { Slices } from '../../base/slices.ts'
+import { ClientError } from '../../client/client-error.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { type LedPartition, partitionKey, partitionText } from '../../client/topic-partitions.ts'
+import { HttpError } from '../../http/routes.ts'
+import type { Found } from '../answers.ts'
+import type { Call } from '../endpoint.ts'
+import { knownOffsets } from '../partitions.ts'
+import { packed, unpacked } from './cursor.ts'
+import type { Filter } from './filter.ts'
+import { SHOWN_BYTES, shown } from './kept.ts'
+import { Page } from './page.ts'
+import { PartitionScan } from './partition-scan.ts'
+
+/** A search returns after this time with what it has, so that its client can show progress or stop. */
+const FILTERED_MS = 250
+/** Without a filter it takes longer, since the order of a page is right only if all partitions were read. */
+const UNFILTERED_MS = 3000
+const MAX_PROBLEMS = 10
+
+/** Beside a broker, small steps keep its clients from waiting. Elsewhere, requests side by side hide the network. */
+const BESIDE_BROKER = { fetchBytes: 128 * 1024, readers: 1, sliceMs: 0.3 }
+const ELSEWHERE = { fetchBytes: 1024 * 1024, readers: 8, sliceMs: 10 }
+
+export interface Search {
+  readonly from: 'newest' | 'oldest' | 'offset' | 'time'
+  /** The offset or the time. */
+  readonly at: number
+  readonly filter: Filter | undefined
+  readonly limit: number
+  readonly cursor: string | undefined
+  readonly after: string | undefined
+}
+
+interface Start {
+  /** Partition, first offset, end. */
+  readonly ranges: readonly (readonly number[])[]
+  readonly ends: string | null
+  readonly problems: string[]
+}
+
+/** Returns the next matches of all partitions, merged by time; each partition keeps its order. */
+export async function search(call: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Found> {
+  const { client, registry } = call
+  const { from, filter, limit, cursor } = wanted
+  const { ranges, ends, problems } = cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor)
+  const { fetchBytes, readers, sliceMs } = call.isBesideBroker ? BESIDE_BROKER : ELSEWHERE
+  const slices = new Slices(client.system, sliceMs)
+  const options = { client, filter, limit, isBackward: from === 'newest', fetchBytes, slices }
+  const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
+  const scans = ranges.map(([partition, low, high]) => {
+    const led = byIndex.get(partition!)
+    if (led === undefined || !byIndex.delete(partition!)) throw new HttpError(400, 'The cursor is of another search.')
+    return new PartitionScan(led, low!, high!, options)
+  })
+  const { clock } = client.system
+  const deadlineMs = clock.monotonicMs() + (filter ? FILTERED_MS : UNFILTERED_MS)
+  const page = new Page(limit, options.isBackward)
+  const waiting = scans.filter(({ remaining }) => remaining > 0)
+  const unread = new Map(scans.map((scan) => [scan, scan.remaining]))
+  const read = async () => {
+    while (waiting.length > 0 && clock.monotonicMs() < deadlineMs) {
+      const scan = waiting.shift()!
+      if (page.isClosedTo(scan)) continue
+      try {
+        page.add(scan, await scan.step())
+        if (scan.remaining > 0) waiting.push(scan)
+      } catch (error) {
+        problems.push(problemOf(scan.from, error))
+        unread.delete(scan)
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: readers }, read))
+  const records = page.finish()
+  // Partitions that are still waiting for their turn are the first of the next request.
+  const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
+  return {
+    records: await Promise.all(records.map((record) => shown(record, registry, SHOWN_BYTES.LINE))),
+    cursor: packed(unfinished.map(({ from, low, high }) => [from.partition, low, high])) || null,
+    ends,
+    searched: [...unread].reduce((total, [scan, before]) => total + before - scan.remaining, 0),
+    remaining: unfinished.reduce((total, { remaining }) => total + remaining, 0),
+    problems: shortened(problems),
+  }
+}
+
+/** Returns why a partition is left out. A lost connection or a quota fails the request instead, which can be repeated. */
+function problemOf(partition: LedPartition, error: unknown): string {
+  if (error instanceof ClientError && error.errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    throw new HttpError(503, error.message)
+  if (error instanceof ClientError && error.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return error.message
+  if (error instanceof ProtocolError) return `${partitionText(partition)}: ${error.message}.`
+  throw error
+}
+
+const shortened = (problems: readonly string[]): readonly string[] =>
+  problems.length > MAX_PROBLEMS
+    ? [...problems.slice(0, MAX_PROBLEMS), `And ${problems.length - MAX_PROBLEMS} more partitions.`]
+    : problems
+
+const resumed = (cursor: string): Start => ({ ranges: unpacked('cursor', cursor, 3), ends: null, problems: [] })
+
+async function startOf({ client }: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Start> {
+  const { from, at, after = '' } = wanted
+  const ends = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
+  const starts = await knownOffsets(client, partitions, from === 'time' ? at : OFFSET_OF.EARLIEST)
+  const seen = new Map(unpacked('after', after, 2).map(([partition, offset]) => [partition!, offset!]))
+  const ranges = partitions.flatMap((partition) => {
+    const [start, end] = [starts, ends].map(({ offsets }) => offsets.get(partitionKey(partition)))
+    if (start === undefined || end === undefined) return []
+    const last = seen.get(partition.partition) ?? 0
+    seen.set(partition.partition, end)
+    // An end before the last one belongs to a topic that was created again. A start of -1 is a time after all records.
+    const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
+    return [[partition.partition, Math.min(low, end), end]]
+  })
+  return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])] }
+}

@@ -1,0 +1,130 @@
+import type { Client, TopicMetadata } from '../../client/client.ts'
+import { clusterInfo, type Reassignment, reassignmentKey } from '../../client/cluster-info.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import type { QuorumInfo, QuorumReplica } from '../../client/quorum-info.ts'
+import { groupBy, ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
+import { formatHostPort } from '../../net/listener.ts'
+import { Cluster } from '../answers.ts'
+import { byName, type Call, endpoint } from '../endpoint.ts'
+import { HEALTH_ORDER, judgeHealth, knownOffsets, type OfReplicas, replicaSizes } from '../partitions.ts'
+import { sum } from '../sum.ts'
+
+/** A controller that has not fetched from the leader of the quorum for so long is down. */
+const SILENT_MS = 5000
+
+export const CLUSTER = [
+  endpoint({
+    method: 'GET',
+    path: '/api/cluster',
+    doc: 'Returns the nodes, the quorum, the partitions that lack replicas, and the reassignments.',
+    returns: Cluster,
+    run: async (call) => {
+      const { client } = call
+      const { quorum, moves } = await call.controller()
+      const topics = await client.topics(null)
+      const ownTopics = topics.filter(({ isInternal }) => !isInternal)
+      const partitions = ledPartitions(ownTopics)
+      const sizes = await replicaSizes(client, null)
+      const { offsets } = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
+      const { clusterId, brokers } = await brokersOf(client, topics, sizes)
+      const controllers = quorum === undefined ? [] : controllersOf(quorum)
+      const nodes = new Map([...controllers, ...brokers].map((node) => [node.id, node]))
+      return {
+        clusterId,
+        nodes: [...nodes.values()].sort((one, other) => one.id - other.id),
+        quorum: quorum === undefined ? null : shownQuorum(quorum),
+        topics: ownTopics.length,
+        partitions: partitions.length,
+        written: sum(partitions.map((partition) => offsets.get(partitionKey(partition)))),
+        unhealthy: await unhealthy(call, topics),
+        reassignments: progressOf(moves, topics, sizes),
+      }
+    },
+  }),
+]
+
+type Node = Cluster['nodes'][number]
+
+async function brokersOf(client: Client, topics: readonly TopicMetadata[], sizes: OfReplicas) {
+  const { clusterId, brokers } = await clusterInfo(client)
+  const partitions = topics.flatMap((topic) => topic.partitions)
+  const led = groupBy(partitions, ({ leaderId }) => leaderId)
+  const hosted = groupBy(
+    partitions.flatMap(({ replicaNodes }) => replicaNodes),
+    (id) => id,
+  )
+  const nodes = brokers.map(
+    async ({ id, rack, isFenced, ...address }): Promise<Node> => ({
+      id,
+      address: formatHostPort(address),
+      rack,
+      isBroker: true,
+      // Without a controller no broker is fenced.
+      isLive: !isFenced && (await client.broker(id).then(Boolean, () => false)),
+      leaders: led.get(id)?.length ?? 0,
+      replicas: hosted.get(id)?.length ?? 0,
+      bytes: sizes.has(id) ? sum([...sizes.get(id)!.values()]) : null,
+    }),
+  )
+  return { clusterId, brokers: await Promise.all(nodes) }
+}
+
+function controllersOf({ currentVoters, nodes }: QuorumInfo): Node[] {
+  const nowMs = Math.max(...currentVoters.map(({ lastFetchTimestamp }) => lastFetchTimestamp))
+  return currentVoters.map(({ replicaId: id, lastFetchTimestamp }) => {
+    const listener = nodes.find(({ nodeId }) => nodeId === id)?.listeners[0]
+    const [address, isLive] = [listener ? formatHostPort(listener) : null, nowMs - lastFetchTimestamp < SILENT_MS]
+    return { id, address, rack: null, isBroker: false, isLive, leaders: 0, replicas: 0, bytes: null }
+  })
+}
+
+function shownQuorum({
+  leaderId,
+  leaderEpoch,
+  highWatermark,
+  currentVoters,
+  observers,
+}: QuorumInfo): Cluster['quorum'] {
+  const member = ({ replicaId, logEndOffset, lastFetchTimestamp }: QuorumReplica, isVoter: boolean) => ({
+    id: replicaId,
+    isVoter,
+    logEnd: logEndOffset < 0 ? null : logEndOffset,
+    lastFetchMs: lastFetchTimestamp < 0 ? null : lastFetchTimestamp,
+  })
+  const members = [...currentVoters.map((one) => member(one, true)), ...observers.map((one) => member(one, false))]
+  return { leaderId, epoch: leaderEpoch, highWatermark, members: members.sort((one, other) => one.id - other.id) }
+}
+
+async function unhealthy(call: Call, topics: readonly TopicMetadata[]): Promise<Cluster['unhealthy']> {
+  const { healthOf } = await judgeHealth(call, topics)
+  const found = topics.flatMap(({ name: topic, isInternal, partitions }) =>
+    partitions.flatMap((each) => {
+      const health = healthOf(topic, each)
+      if (health === 'healthy') return []
+      const { partitionIndex: partition, leaderId, replicaNodes: replicas, isrNodes: isr } = each
+      const shown = { topic, partition, health, leader: leaderId === NO_LEADER ? null : leaderId, replicas, isr }
+      return { shown, rank: 2 * HEALTH_ORDER.indexOf(health) + Number(isInternal) }
+    }),
+  )
+  return found
+    .sort(
+      (one, other) =>
+        one.rank - other.rank ||
+        byName(one.shown.topic, other.shown.topic) ||
+        one.shown.partition - other.shown.partition,
+    )
+    .map(({ shown }) => shown)
+}
+
+function progressOf(moves: readonly Reassignment[], topics: readonly TopicMetadata[], sizes: OfReplicas) {
+  const leaders = new Map(
+    moves.length === 0 ? [] : ledPartitions(topics).map((one) => [partitionKey(one), one.leaderId]),
+  )
+  return moves.map((move) => {
+    const { topic, partitionIndex: partition, addingReplicas: adding, removingReplicas: removing } = move
+    const key = reassignmentKey(move)
+    const leaderBytes = sizes.get(leaders.get(key) ?? NO_LEADER)?.get(key)
+    const copiedBytes = sum(adding.map((id) => sizes.get(id)?.get(key) ?? 0))
+    return { topic, partition, adding, removing, copiedBytes, totalBytes: sum(adding.map(() => leaderBytes)) }
+  })
+}

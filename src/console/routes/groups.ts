@@ -1,0 +1,195 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { type Client, check, type TopicMetadata } from '../../client/client.ts'
+import type { CommittedOffset } from '../../client/group-info.ts'
+import { newOffsets, type ResetTarget } from '../../client/offset-reset.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { byTopicAndPartition, groupBy, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { HttpError } from '../../http/routes.ts'
+import { Done, Group, Groups, Reset } from '../answers.ts'
+import { byName, endpoint, oneOfTexts, optional, required } from '../endpoint.ts'
+import { type Described, GROUP_KINDS, type Position } from '../group-kinds.ts'
+import { inParts, knownOffsets } from '../partitions.ts'
+import { sum } from '../sum.ts'
+
+const ID = required('string', 'Id of the group.')
+const NOT_OF_THIS_KIND: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION]
+
+interface Found extends Described {
+  readonly type: string
+  readonly positions: readonly Position[]
+}
+
+async function groupsAt(client: Client, nodeId: number): Promise<Found[]> {
+  const broker = await client.broker(nodeId)
+  const { errorCode, groups } = await broker.send(API_KEY.LIST_GROUPS, { statesFilter: [], typesFilter: [] })
+  check(errorCode, `Groups of broker ${nodeId}`)
+  const found: Found[] = []
+  for (const [type, listed] of groupBy(groups, ({ groupType }) => groupType.toLowerCase() || 'classic')) {
+    const kind = GROUP_KINDS.get(type)
+    for (const part of inParts(listed)) {
+      const ids = part.map(({ groupId }) => groupId)
+      const described = new Map((await kind?.describe(broker, ids))?.map((group) => [group.id, group]))
+      const positions = await kind?.positions(broker, ids)
+      for (const { groupId: id, groupState } of part) {
+        const group = described.get(id) ?? { id, errorCode: ErrorCode.UNSUPPORTED_VERSION, assignor: '', members: [] }
+        found.push({ ...group, state: groupState, type, positions: positions?.get(id) ?? [] })
+      }
+    }
+  }
+  return found
+}
+
+/** Asks for each kind in turn, which is cheaper than listing all groups to learn the kind of one. */
+async function oneGroup(client: Client, id: string): Promise<Found> {
+  const coordinator = await client.coordinator(id)
+  for (const [type, kind] of GROUP_KINDS) {
+    if (!coordinator.versions.has(kind.describeKey)) continue
+    const group = (await kind.describe(coordinator, [id]))[0]!
+    if (NOT_OF_THIS_KIND.includes(group.errorCode)) continue
+    check(group.errorCode, `Group ${id}`)
+    if (group.state !== 'Dead')
+      return { ...group, type, positions: (await kind.positions(coordinator, [id])).get(id) ?? [] }
+  }
+  throw new HttpError(404, `There is no group ${id}.`)
+}
+
+/** Returns the partitions that a group has an offset or a member for. */
+function partitionsOf({ members, positions }: Found): Position[] {
+  const assigned = members.flatMap(({ partitions }) => partitions.map((partition) => ({ ...partition, offset: -1 })))
+  return [...new Map([...assigned, ...positions].map((one) => [partitionKey(one), one])).values()]
+}
+
+/** Returns those of the partitions that exist, with their leaders. */
+async function withLeaders(client: Client, partitions: readonly CommittedOffset[]) {
+  const wanted = new Set(partitions.map(partitionKey))
+  const topics = [...new Set(partitions.map(({ topic }) => topic))]
+  // One topic that was deleted fails the request for some, but not that for all.
+  const found: TopicMetadata[] = await client.topics(topics).catch(() => client.topics(null))
+  return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
+}
+
+async function withLag(client: Client, groups: readonly Found[]): Promise<Group[]> {
+  const ofGroups = groups.map(partitionsOf)
+  const { offsets: ends } = await knownOffsets(client, await withLeaders(client, ofGroups.flat()), OFFSET_OF.LATEST)
+  return groups.map(({ id, type, state, assignor, members }, at) => {
+    const partitions = ofGroups[at]!.sort(byTopicAndPartition).map(({ topic, partition, offset, lag }) => {
+      const [committed, end] = [offset < 0 ? null : offset, ends.get(partitionKey({ topic, partition })) ?? null]
+      const behind = committed === null || end === null ? null : Math.max(0, end - committed)
+      return { topic, partition, committed, end, lag: lag ?? behind }
+    })
+    const lags = partitions.flatMap(({ lag }) => lag ?? [])
+    return { id, type, state, assignor, members, partitions, lag: lags.length === 0 ? null : sum(lags) }
+  })
+}
+
+function targetOf(to: string, text: string | undefined): ResetTarget {
+  const kind = oneOfTexts('to', to, ['earliest', 'latest', 'offset', 'shift', 'time'])
+  if (kind === 'earliest' || kind === 'latest') return { kind }
+  const value = Number(text || Number.NaN)
+  if (!Number.isSafeInteger(value) || (value < 0 && kind !== 'shift'))
+    throw new HttpError(400, `The ${kind} must be a whole number${kind === 'shift' ? '' : ', 0 or more'}.`)
+  return kind === 'offset'
+    ? { kind, offset: value }
+    : kind === 'shift'
+      ? { kind, by: value }
+      : { kind, timestamp: value }
+}
+
+function offsetOf(given: unknown): CommittedOffset {
+  const { topic, partition, offset } = Object(given)
+  const areWhole = [partition, offset].every((value) => Number.isSafeInteger(value) && value >= 0)
+  if (typeof topic === 'string' && areWhole && partition < 2 ** 31) return { topic, partition, offset }
+  throw new HttpError(400, 'Each of the offsets must be like {"topic":"orders","partition":0,"offset":42}.')
+}
+
+export const GROUPS = [
+  endpoint({
+    method: 'GET',
+    path: '/api/groups',
+    doc: 'Lists the groups of all kinds with their lag.',
+    returns: Groups,
+    run: async ({ client }) => {
+      await client.topics([])
+      const problems: string[] = []
+      const without = (nodeId: number) => (error: Error) => {
+        problems.push(`The groups of broker ${nodeId} are missing: ${error.message}.`)
+        return []
+      }
+      const answers = await Promise.all([...client.brokers.keys()].map((id) => groupsAt(client, id).catch(without(id))))
+      // While a coordinator moves, two brokers may list a group.
+      const found = [...new Map(answers.flat().map((group) => [group.id, group])).values()]
+      const groups = (await withLag(client, found)).map(({ id, type, state, lag, members, partitions }, at) => {
+        const topics = [...new Set(partitions.map(({ topic }) => topic))]
+        return {
+          id,
+          type,
+          state,
+          lag,
+          topics,
+          members: found[at]!.errorCode === ErrorCode.NONE ? members.length : null,
+        }
+      })
+      return { groups: groups.sort((one, other) => byName(one.id, other.id)), problems }
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/group',
+    doc: 'Returns the members of a group, their assignment, and the lag in each partition.',
+    fields: { id: ID },
+    returns: Group,
+    run: async ({ client }, { id }) => (await withLag(client, [await oneGroup(client, id)]))[0]!,
+  }),
+  endpoint({
+    method: 'DELETE',
+    path: '/api/group',
+    doc: 'Deletes a group without members.',
+    fields: { id: ID },
+    returns: Done,
+    run: async ({ client }, { id }) => {
+      const { results } = await (await client.coordinator(id)).send(API_KEY.DELETE_GROUPS, { groupsNames: [id] })
+      for (const { errorCode } of results) check(errorCode, `Group ${id}`)
+      return {}
+    },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/group/reset-preview',
+    doc: 'Returns the offsets that a reset would give a group, and changes nothing.',
+    fields: {
+      id: ID,
+      topic: optional('string', 'Default: all topics of the group.'),
+      to: required('string', 'earliest, latest, offset, shift or time.'),
+      value: optional('string', 'The offset, the number of offsets to shift by, or milliseconds since 1970.'),
+    },
+    returns: Reset,
+    run: async ({ client }, { id, topic, to, value }) => {
+      const target = targetOf(to, value)
+      const own = partitionsOf(await oneGroup(client, id))
+      const committed = own.filter(({ offset }) => offset >= 0)
+      const topics = new Set(topic === undefined ? own.map((one) => one.topic) : [topic])
+      const all = ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
+      // A partition without an offset gets one too: otherwise auto.offset.reset would decide there.
+      const hasOffset = new Set(committed.map(partitionKey))
+      const partitions = all.filter((partition) => target.kind !== 'shift' || hasOffset.has(partitionKey(partition)))
+      const { changes, notes } = await newOffsets(client, partitions, { target, committed, rows: [] })
+      return { changes: changes.map((change) => ({ ...change, current: change.current ?? null })), notes }
+    },
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/group/offsets',
+    doc: 'Commits offsets for a group without members.',
+    fields: { id: ID, offsets: required('array', 'Objects with topic, partition and offset, as in the preview.') },
+    returns: Done,
+    run: async ({ client }, { id, offsets }) => {
+      const checked = offsets.map(offsetOf)
+      const { type, members } = await oneGroup(client, id)
+      if (members.length > 0)
+        throw new HttpError(400, `Group ${id} has members: stop its consumers, then reset its offsets.`)
+      await GROUP_KINDS.get(type)!.commit(client, id, checked)
+      return {}
+    },
+  }),
+]

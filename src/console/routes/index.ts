@@ -1,0 +1,48 @@
+import { ROUTES } from '../../instruments/http-routes.ts'
+import { describeRoutes } from '../../instruments/openapi.ts'
+import { About } from '../answers.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { ACCESS } from './access.ts'
+import { CLUSTER } from './cluster.ts'
+import { GROUPS } from './groups.ts'
+import { OBSERVATIONS } from './observations.ts'
+import { RECORDS } from './records.ts'
+import { SCHEMAS } from './schemas.ts'
+import { TOPICS } from './topics.ts'
+import { TRANSACTIONS } from './transactions.ts'
+
+export const ENDPOINTS: readonly Endpoint[] = [
+  CLUSTER,
+  TOPICS,
+  RECORDS,
+  GROUPS,
+  TRANSACTIONS,
+  SCHEMAS,
+  ACCESS,
+  OBSERVATIONS,
+].flat()
+
+/** The test controls that the page has switches for. */
+export const CONTROLS = ROUTES.filter(({ path }) => /^\/(faults|clock|reset|nodes)\b/.test(path)).map((route) => ({
+  ...route,
+  path: `/api/controls${route.path}`,
+}))
+
+const ABOUT = { method: 'GET', path: '/api/about', doc: 'Returns what this console offers.', returns: About } as const
+
+const FAILURES = {
+  400: 'The request is wrong, or a broker has refused it.',
+  401: 'The console has a login, and the request lacks it.',
+  403: 'The request comes from another site, the console is read-only, or the ACLs of the login forbid it.',
+  404: 'There is no such topic, record, group or subject.',
+  501: 'The cluster cannot tell this.',
+  503: 'No broker answers.',
+}
+
+export function consoleOpenApi(version: string): object {
+  const own = ENDPOINTS.map(({ fields, ...endpoint }) => ({
+    ...endpoint,
+    ...(fields && { [endpoint.method === 'POST' ? 'body' : 'query']: fields }),
+  }))
+  return describeRoutes({ title: 'Odradek console', version }, [ABOUT, ...own, ...CONTROLS], FAILURES)
+}

@@ -1,0 +1,82 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { type Client, check } from '../../client/client.ts'
+import { OFFSET_OF } from '../../client/offsets.ts'
+import { openTransactions } from '../../client/open-transactions.ts'
+import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
+import { transactionInfo } from '../../client/transaction-info.ts'
+import { HttpError } from '../../http/routes.ts'
+import { Done, Transaction } from '../answers.ts'
+import { type Call, endpoint, required } from '../endpoint.ts'
+import { knownOffsets } from '../partitions.ts'
+import { list } from '../shape.ts'
+
+const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
+
+async function openAtCoordinators(client: Client) {
+  const responses = await client.everyBroker(async (broker) => {
+    const listed = await broker.send(API_KEY.LIST_TRANSACTIONS, { stateFilters: OPEN_STATES, producerIdFilters: [] })
+    const transactionalIds = listed.transactionStates.map(({ transactionalId }) => transactionalId)
+    const described =
+      transactionalIds.length > 0 && (await broker.send(API_KEY.DESCRIBE_TRANSACTIONS, { transactionalIds }))
+    return { errorCode: listed.errorCode, states: described ? described.transactionStates : [] }
+  })
+  return [...responses].flatMap(([nodeId, { errorCode, states }]) => {
+    check(errorCode, `Transactions of broker ${nodeId}`)
+    return states.filter(({ transactionState }) => OPEN_STATES.includes(transactionState))
+  })
+}
+
+async function open({ client, clock }: Call): Promise<Transaction[]> {
+  const states = await openAtCoordinators(client)
+  if (states.length === 0) return []
+  const partitionsOf = ({ topics }: (typeof states)[number]) =>
+    topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
+  const wanted = new Set(states.flatMap(partitionsOf).map(partitionKey))
+  const led = ledPartitions(await client.topics(null)).filter(
+    (partition) => wanted.has(partitionKey(partition)) && partition.leaderId !== NO_LEADER,
+  )
+  const inLogs = await openTransactions(client, led).catch(() => [])
+  const starts = new Map(inLogs.map((one) => [`${one.producerId} ${partitionKey(one)}`, one.startOffset]))
+  const { offsets: ends } = await knownOffsets(client, led, OFFSET_OF.LATEST)
+  const transactions = states.map((state) => ({
+    id: state.transactionalId,
+    state: state.transactionState,
+    producerId: String(state.producerId),
+    ageMs: Math.max(0, Math.round(clock.wallMs() - state.transactionStartTimeMs)),
+    timeoutMs: state.transactionTimeoutMs,
+    partitions: partitionsOf(state).map((partition) => {
+      const firstOffset = starts.get(`${state.producerId} ${partitionKey(partition)}`) ?? null
+      const end = ends.get(partitionKey(partition))
+      const heldUp = firstOffset === null || end === undefined ? null : Math.max(0, end - firstOffset)
+      return { ...partition, firstOffset, heldUp }
+    }),
+  }))
+  return transactions.sort((one, other) => other.ageMs - one.ageMs)
+}
+
+export const TRANSACTIONS = [
+  endpoint({
+    method: 'GET',
+    path: '/api/transactions',
+    doc: 'Lists the open transactions, the oldest first.',
+    returns: list(Transaction),
+    run: open,
+  }),
+  endpoint({
+    method: 'POST',
+    path: '/api/transactions/abort',
+    doc: 'Aborts an open transaction in all its partitions, by fencing its producer.',
+    fields: { id: required('string', 'The transactional id.') },
+    returns: Done,
+    run: async ({ client }, { id }) => {
+      const state = await transactionInfo(client, id)
+      if (state?.transactionState !== 'Ongoing') throw new HttpError(404, `${id} has no open transaction any more.`)
+      const request = { transactionalId: id, transactionTimeoutMs: state.transactionTimeoutMs }
+      const { errorCode } = await (await client.broker(state.coordinatorId)).send(API_KEY.INIT_PRODUCER_ID, request)
+      // This error says that the abort is under way.
+      if (errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS) check(errorCode, `Transactional id ${id}`)
+      return {}
+    },
+  }),
+]

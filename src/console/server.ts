@@ -1,0 +1,131 @@
+// Loaded only for a console.
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import { ClientError } from '../client/client-error.ts'
+import { type HttpAddress, httpUrl } from '../http/address.ts'
+import { jsonBody } from '../http/body.ts'
+import { checkedBody, checkedQuery } from '../http/fields.ts'
+import { allOf } from '../http/guards.ts'
+import { HttpError, type HttpRequest, jsonReply, type Reply, type Route, type RouteTable } from '../http/routes.ts'
+import { type HttpServerOptions, openHttpServer } from '../http/server.ts'
+import { type Controlled, controlRoute } from '../instruments/http-controls.ts'
+import { formatHostPort } from '../net/listener.ts'
+import { PeerError } from '../net/peer.ts'
+import { VERSION } from '../node/version.ts'
+import { Access } from './access.ts'
+import type { About } from './answers.ts'
+import { controllerView } from './controller-view.ts'
+import type { Endpoint } from './endpoint.ts'
+import { fileRoutes } from './files.ts'
+import type { OpenConsole } from './open.ts'
+import type { Registry } from './registry.ts'
+import { CONTROLS, consoleOpenApi, ENDPOINTS } from './routes/index.ts'
+import type { Target } from './sessions.ts'
+
+const MAX_BODY_BYTES = 16 * 1024 * 1024
+
+export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
+  readonly at: HttpAddress
+  readonly target: Target
+  /** For a cluster without SASL logins; null for none. */
+  readonly password: string | null
+  readonly isReadOnly: boolean
+  readonly isBesideBroker: boolean
+  /** Returns the registry for one request: its ids may mean other schemas after a reset. */
+  readonly registry: (() => Registry) | undefined
+  readonly controlled: Controlled | undefined
+}
+
+/** @throws NetworkError if it cannot listen at the address, or ConfigError */
+export async function openConsole(options: ConsoleOptions): Promise<OpenConsole> {
+  const { at, key, tls, target, password, isReadOnly, controlled } = options
+  const access = new Access(target, password)
+  const unlessReadOnly = (route: Route, onlyReads = false): Route =>
+    isReadOnly && route.method !== 'GET' && !onlyReads ? { ...route, run: refuseChange } : route
+  const controls: RouteTable = {
+    routes: controlled ? CONTROLS.map((control) => unlessReadOnly(controlRoute(control, controlled))) : [],
+    guard: allOf(access.guard, access.controlsGuard),
+    failure: (error) => failure(error, 400),
+  }
+  const pages: RouteTable = {
+    routes: [
+      ...fileRoutes(),
+      { method: 'GET', path: '/openapi.json', run: () => jsonReply(consoleOpenApi(VERSION)) },
+      { method: 'GET', path: '/api/about', run: async (request) => answer(await about(options, access, request)) },
+      ...ENDPOINTS.map((each) => unlessReadOnly(routeOf(each, options, access), each.onlyReads)),
+    ],
+    guard: access.guard,
+    hasAllPaths: true,
+    failure: (error) => failure(error, 500),
+  }
+  const server = await openHttpServer({ at, key, tls, tables: [controls, pages] })
+  return { url: httpUrl(server.address), close: () => server.close().then(() => access.sessions.close()) }
+}
+
+function refuseChange(): never {
+  throw new HttpError(403, 'This console is read-only.')
+}
+
+async function about(options: ConsoleOptions, access: Access, request: HttpRequest): Promise<About> {
+  const { target, isReadOnly, registry, controlled } = options
+  const hasControls = controlled !== undefined && (await access.mayControl(request))
+  return {
+    version: VERSION,
+    bootstrapServers: target.servers.map(formatHostPort).join(),
+    user: access.loginOf(request)?.user ?? null,
+    isReadOnly,
+    hasControls,
+    hasNodeControls: hasControls && controlled.members !== undefined,
+    hasRegistry: registry !== undefined,
+  }
+}
+
+function routeOf(endpoint: Endpoint, options: ConsoleOptions, access: Access): Route {
+  const { registry, isBesideBroker, controlled, target } = options
+  const clock = controlled ? { wallMs: () => controlled.controls.clock.now.getTime() } : target.system.clock
+  return {
+    method: endpoint.method,
+    path: endpoint.path,
+    run: async (request, { topic = '' }) => {
+      const input = await inputOf(endpoint, request)
+      const login = access.loginOf(request)
+      const client = await access.sessions.clientOf(login)
+      const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
+      return answer(
+        await endpoint.run(
+          { client, topic, registry: registry?.(), isBesideBroker, clock, controller },
+          input as never,
+        ),
+      )
+    },
+  }
+}
+
+async function inputOf({ method, fields = {} }: Endpoint, request: HttpRequest): Promise<Record<string, unknown>> {
+  if (method === 'POST') return checkedBody(fields, await jsonBody(request, MAX_BODY_BYTES))
+  const texts = Object.entries(checkedQuery(fields, request.query))
+  const typed = texts.map(([name, text]) => [name, fields[name]!.type === 'string' ? text : Number(text)])
+  return checkedBody(fields, Object.fromEntries(typed))
+}
+
+/** Records may be confidential: a browser must not keep them on its disk. */
+const answer = (json: unknown): Reply => ({ ...jsonReply(json), headers: { 'cache-control': 'no-store' } })
+
+const NOT_FOUND: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.GROUP_ID_NOT_FOUND]
+const UNAVAILABLE: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS]
+
+function statusOf(error: Error, otherwise: number): number {
+  if (error instanceof HttpError) return error.status
+  if (error instanceof PeerError) return error.code === 'EVERSION' ? 501 : 503
+  if (error instanceof ClientError && error.errorCode !== undefined) {
+    if (NOT_FOUND.includes(error.errorCode)) return 404
+    if (UNAVAILABLE.includes(error.errorCode)) return 503
+    if (errorName(error.errorCode).endsWith('_AUTHORIZATION_FAILED')) return 403
+  }
+  return error instanceof ExpectedError ? 400 : otherwise
+}
+
+function failure(error: Error, otherwise: number): Reply {
+  const sentence = error.message.replace(/[^.?]$/, '$&.')
+  return jsonReply({ error: sentence }, statusOf(error, otherwise))
+}

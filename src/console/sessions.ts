@@ -1,0 +1,120 @@
+import { createHash } from 'node:crypto'
+import type { HostPort } from '../base/network.ts'
+import type { System } from '../base/ports.ts'
+import { CONSOLE_CLIENT_ID } from '../base/request.ts'
+import type { Timer } from '../base/time.ts'
+import { Client } from '../client/client.ts'
+import type { Login } from '../http/guards.ts'
+import { HttpError } from '../http/routes.ts'
+import { isScram } from '../metadata/scram.ts'
+import type { ClientSecurity } from '../net/connector.ts'
+import { formatHostPort } from '../net/listener.ts'
+import { VERSION } from '../node/version.ts'
+import { saslClient } from '../security/sasl-client.ts'
+
+const MAX_SESSIONS = 200
+/** A session ends after this time, so that a changed password takes effect and an unused console has no connections. */
+const SESSION_MS = 60_000
+const TIMEOUT_MS = 10_000
+
+/** How the console reaches its cluster. */
+export interface Target {
+  readonly system: System
+  readonly servers: readonly HostPort[]
+  /** With `mechanisms`, the login of each user replaces the login in here. */
+  readonly security: ClientSecurity
+  /** The SASL mechanisms with which users log in, in the order to try. Empty if all users share one connection. */
+  readonly mechanisms: readonly string[]
+  readonly timeoutMs?: number | undefined
+}
+
+export const isPasswordMechanism = (mechanism: string): boolean => mechanism === 'PLAIN' || isScram(mechanism)
+
+export const isWrongLogin = (error: unknown): boolean => error instanceof HttpError && error.status === 401
+
+/** Identifies a login without keeping its password. */
+export const keyOf = (login: Login | undefined): string =>
+  login === undefined ? '' : createHash('sha256').update(`${login.user}:${login.password}`).digest('hex')
+
+/** A Kafka client for each login and purpose, which is replaced when its connection ends. */
+export class Sessions {
+  readonly #target: Target
+  readonly #current = new Map<string, Promise<Client>>()
+  /** Also the clients that were replaced, and may still have requests under way. */
+  readonly #open = new Map<Client, Timer>()
+  /** The brokers that the last client knew, in case the bootstrap servers are gone. */
+  #brokers: readonly HostPort[] = []
+  #isClosed = false
+
+  constructor(target: Target) {
+    this.#target = target
+  }
+
+  /** @throws HttpError for a wrong login, or if no broker answers */
+  async clientOf(login: Login | undefined, purpose: 'brokers' | 'controller' = 'brokers'): Promise<Client> {
+    const key = purpose + keyOf(login)
+    const known = this.#current.get(key)
+    if (known !== undefined) return known
+    if (this.#current.size >= MAX_SESSIONS) throw new HttpError(503, 'The console has too many logins at a time.')
+    const session = this.#connect(login)
+    this.#current.set(key, session)
+    const forget = () => this.#current.get(key) === session && this.#current.delete(key)
+    try {
+      const client = await session
+      this.#keep(client, forget)
+      return client
+    } catch (error) {
+      forget()
+      throw error
+    }
+  }
+
+  #keep(client: Client, forget: () => void): void {
+    const { timers } = this.#target.system
+    if (this.#isClosed) return void client.close()
+    const retire = () => {
+      if (!this.#open.has(client)) return
+      forget()
+      if (client.brokers.size > 0) this.#brokers = [...client.brokers.values()]
+      this.#open.get(client)!.cancel()
+      this.#open.set(
+        client,
+        timers.after(client.timeoutMs, () => this.#end(client)),
+      )
+    }
+    this.#open.set(client, timers.after(SESSION_MS, retire))
+    client.onClose(retire)
+  }
+
+  #end(client: Client): Promise<void> {
+    this.#open.get(client)?.cancel()
+    this.#open.delete(client)
+    return client.close()
+  }
+
+  async #connect(login: Login | undefined): Promise<Client> {
+    const { system, security, mechanisms, timeoutMs = TIMEOUT_MS } = this.#target
+    const all = [...this.#target.servers, ...this.#brokers]
+    const servers = [...new Map(all.map((server) => [formatHostPort(server), server])).values()]
+    const logins = login ? mechanisms.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
+    const options = { clientId: CONSOLE_CLIENT_ID, software: { name: 'odradek', version: VERSION }, timeoutMs }
+    for (const each of login ? logins : [security.login]) {
+      let isRefused = false
+      // A failed TLS handshake is reported here too.
+      const onRefused = (reason: string) => {
+        isRefused ||= reason.startsWith('cannot authenticate')
+      }
+      try {
+        return await Client.connect(system, servers, { ...options, security: { ...security, login: each, onRefused } })
+      } catch (error) {
+        if (!login || !isRefused) throw new HttpError(503, (error as Error).message)
+      }
+    }
+    throw new HttpError(401, 'The user or the password is wrong.')
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all([...this.#open.keys()].map((client) => this.#end(client)))
+  }
+}

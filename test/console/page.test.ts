@@ -1,0 +1,37 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { dateTime, duration, ranges, size } from '../../src/console/page/format.ts'
+import { indentedText } from '../../src/console/page/parts/json.ts'
+import { sideBySide } from '../../src/console/page/parts/side-by-side.ts'
+
+t.test('JSON is indented as JSON.stringify does it, and keeps what parsing would lose', async (t) => {
+  const property = fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(0, 1), (value, space) => {
+    return indentedText(JSON.stringify(value, null, space)) === JSON.stringify(value, null, 2)
+  })
+  t.doesNotThrow(() => fc.assert(property))
+  t.equal(indentedText('{"a" :12345678901234567890,"a":1.50}'), '{\n  "a": 12345678901234567890,\n  "a": 1.50\n}')
+  t.ok(indentedText('['.repeat(10_000) + ']'.repeat(10_000)).length < 1_100_000, 'deep nesting stays linear')
+})
+
+t.test('two texts side by side keep all their lines, and only differences are marked', async (t) => {
+  const lines = fc.array(fc.constantFrom('a', 'b', 'c'))
+  const property = fc.property(lines, lines, (left, right) => {
+    const pairs = sideBySide(left, right)
+    const side = (which: 'left' | 'right') => pairs.flatMap((pair) => pair[which] ?? []).join()
+    const areAligned = pairs.every((pair) => pair.isChanged || pair.left === pair.right)
+    return areAligned && side('left') === left.join() && side('right') === right.join()
+  })
+  t.doesNotThrow(() => fc.assert(property))
+  const changed = sideBySide(['[', 'a', ']'], ['[', 'x,', 'a,', 'b', ']']).filter(({ isChanged }) => isChanged)
+  t.same(
+    changed.map(({ right }) => right),
+    ['x,', 'b'],
+  )
+})
+
+t.test('figures are short, also at the edges of their units', async (t) => {
+  t.same([0, 999, 1000, 999_999, 10_000_000, null].map(size), ['0 B', '999 B', '1.0 kB', '1.0 MB', '10.0 MB', '–'])
+  t.same([0.25, 1500, 7_200_000, 604_800_000].map(duration), ['0.3 ms', '1.5 s', '2 h', '7 d'])
+  t.same([-1, 9e15].map(dateTime), ['–', '9000000000000000'])
+  t.equal(ranges([10, 0, 2, 1, 5]), '0–2, 5, 10')
+})
