@@ -3,6 +3,9 @@ import { ErrorCode, errorMessage } from '../errors.ts'
 /** States of a record in a share group (KIP-932). ACQUIRED is never stored. ARCHIVING: see KIP-1191. */
 export const DELIVERY_STATE = { AVAILABLE: 0, ACQUIRED: 1, ACKNOWLEDGED: 2, ARCHIVING: 3, ARCHIVED: 4 } as const
 
+export const isDone = (state: number): boolean =>
+  state === DELIVERY_STATE.ACKNOWLEDGED || state === DELIVERY_STATE.ARCHIVED
+
 /** What a member says about an offset. GAP: the offset has no record. RENEW: see KIP-1222. */
 export const ACKNOWLEDGE_TYPE = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
 

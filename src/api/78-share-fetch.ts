@@ -18,18 +18,10 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { idOf, type PartitionId, SESSION_EPOCH } from '../../protocol/share/state.ts'
 import { giveBack } from '../base/slabs.ts'
 import type { SharedRecords, ShareSession } from '../replica/share/share-partitions.ts'
-import { type Right, rightTo } from './authorize.ts'
 import { distinct } from './distinct.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
-import {
-  acknowledgeAll,
-  askedPartitions,
-  refusalOf,
-  senderOf,
-  sessionFailed,
-  withPartitions,
-} from './share-requests.ts'
+import { acknowledgeAll, askedPartitions, refusals, senderOf, sessionFailed, withPartitions } from './share-requests.ts'
 
 const ACQUIRE_MODE = { BATCH_OPTIMIZED: 0, RECORD_LIMIT: 1 } as const
 
@@ -43,14 +35,13 @@ export const shareFetch = (services: Services) =>
     async handle(request, context) {
       const { sharePartitions: partitions } = services
       const session = await sessionOf(services, request, context)
-      const mayRead = rightTo(services, context, 'READ', 'TOPIC')
       const asked = distinct(askedPartitions(request.topics), idOf)
       // Once a request acknowledges anything, each of its partitions gets a result.
       const toAcknowledge = asked.some(({ batches }) => batches.length > 0) ? asked : []
       const isLast = request.shareSessionEpoch === SESSION_EPOCH.CLOSE
       const [acknowledged, fetched] = await Promise.all([
-        acknowledgeAll(services, session, toAcknowledge, mayRead, request.isRenewAck),
-        isLast ? [] : fetchAll(services, context, request, session, asked, mayRead),
+        acknowledgeAll(services, context, session, toAcknowledge, request.isRenewAck),
+        isLast ? [] : fetchAll(services, context, request, session, asked),
       ])
       if (isLast) await partitions.sessions.close(session)
       const results = new Map(fetched.map(([id, shared]) => [idOf(id), resultOf(id, shared)]))
@@ -106,20 +97,21 @@ const MAX_PAUSE_MS = 5000
 /** Returns what the response must say about the partitions of the session. */
 async function fetchAll(
   services: Services,
-  { usage }: RequestContext,
+  context: RequestContext,
   request: ShareFetchRequest,
   session: ShareSession,
   asked: readonly PartitionId[],
-  mayRead: Right,
 ): Promise<(readonly [PartitionId, SharedRecords])[]> {
   const { sharePartitions: partitions } = services
+  const { usage } = context
+  const refusalOf = refusals(services, context)
   const forgotten = request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
     partitions.map((partition) => ({ topicId, partition })),
   )
-  const all = session.update(asked, forgotten, (id) => refusalOf(services, mayRead, id) === undefined)
+  const all = session.update(asked, forgotten, (id) => refusalOf(id) === undefined)
   if (request.isRenewAck) return []
-  const refusals = all.map((id) => refusalOf(services, mayRead, id))
-  const readable = request.maxRecords > 0 && request.maxBytes > 0 ? all.filter((_, place) => !refusals[place]) : []
+  const refused = all.map((id) => refusalOf(id))
+  const readable = request.maxRecords > 0 && request.maxBytes > 0 ? all.filter((_, place) => !refused[place]) : []
   const quotaBytes = usage?.maxFetchBytes ?? Number.POSITIVE_INFINITY
   const shared = await partitions.fetch(session, readable, {
     ...request,
@@ -134,7 +126,7 @@ async function fetchAll(
   }
   const results = [
     ...readable.map((id, place) => [id, shared[place]!] as const),
-    ...all.flatMap((id, place) => (refusals[place] ? [[id, { ...NOTHING, failure: refusals[place] }] as const] : [])),
+    ...all.flatMap((id, place) => (refused[place] ? [[id, { ...NOTHING, failure: refused[place] }] as const] : [])),
   ]
   return results.filter(([id, { failure, records }]) => {
     const isReported = id.isUnreported || failure !== undefined || records.length > 0

@@ -14,7 +14,6 @@
 import { ShareAcknowledgeRequest, ShareAcknowledgeResponse } from '../../protocol/api/79-share-acknowledge.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { idOf, SESSION_EPOCH } from '../../protocol/share/state.ts'
-import { rightTo } from './authorize.ts'
 import { distinct } from './distinct.ts'
 import { handlerFor } from './handler.ts'
 import type { Services } from './services.ts'
@@ -33,8 +32,7 @@ export const shareAcknowledge = (services: Services) =>
       const session = sessions.resume(groupId, memberId, epoch)
       if (typeof session === 'number') return sessionFailed(session)
       const asked = distinct(askedPartitions(request.topics), idOf)
-      const mayRead = rightTo(services, context, 'READ', 'TOPIC')
-      const results = await acknowledgeAll(services, session, asked, mayRead, request.isRenewAck)
+      const results = await acknowledgeAll(services, context, session, asked, request.isRenewAck)
       if (epoch === SESSION_EPOCH.CLOSE) await sessions.close(session)
       return withPartitions(services, context, groupId, results)
     },

@@ -14,6 +14,8 @@ export interface RequestContext {
   readonly connection: ClientConnection
   /** Charges the request to the quotas of its client; undefined if the client has none. */
   readonly usage?: RequestUsage | undefined
+  /** Returns the error that a test wants for a partition of a share session, if any. */
+  readonly faultOf?: (topic: string, partition: number, isAcknowledgement: boolean) => ErrorCode | undefined
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a message with any fields

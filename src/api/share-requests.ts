@@ -2,7 +2,7 @@ import { ErrorCode, errorMessage, ProtocolError } from '../../protocol/errors.ts
 import type { PartitionId } from '../../protocol/share/state.ts'
 import { FEATURE } from '../metadata/features.ts'
 import type { AcknowledgementBatch, Failure, ShareSession } from '../replica/share/share-partitions.ts'
-import { demand, type Right } from './authorize.ts'
+import { demand, rightTo } from './authorize.ts'
 import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { groupByTopic, nodeEndpoints } from './topics.ts'
@@ -42,7 +42,7 @@ export function senderOf(
   return { groupId, memberId }
 }
 
-export interface AskedPartition extends PartitionId {
+interface AskedPartition extends PartitionId {
   readonly batches: readonly AcknowledgementBatch[]
 }
 
@@ -58,25 +58,31 @@ export const askedPartitions = (topics: readonly AskedTopic[]): AskedPartition[]
 
 const failed = (errorCode: ErrorCode): Failure => ({ errorCode, errorMessage: null })
 
-/** Returns why a client cannot use a partition; undefined if it can. */
-export function refusalOf({ image }: Services, mayRead: Right, id: PartitionId): Failure | undefined {
-  const topic = image().topics.byId.get(id.topicId)
-  if (!topic) return failed(ErrorCode.UNKNOWN_TOPIC_ID)
-  if (!mayRead(topic.name)) return failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-  return topic.partitions.has(id.partition) ? undefined : failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+/** Returns a function that says why the client cannot use a partition; undefined if it can. */
+export function refusals(services: Services, context: RequestContext) {
+  const mayRead = rightTo(services, context, 'READ', 'TOPIC')
+  return ({ topicId, partition }: PartitionId, isAcknowledgement = false): Failure | undefined => {
+    const topic = services.image().topics.byId.get(topicId)
+    if (!topic) return failed(ErrorCode.UNKNOWN_TOPIC_ID)
+    if (!mayRead(topic.name)) return failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    if (!topic.partitions.has(partition)) return failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const injected = context.faultOf?.(topic.name, partition, isAcknowledgement)
+    return injected === undefined ? undefined : failed(injected)
+  }
 }
 
 /** Resolves when the acknowledgements are stored, with the error fields of each partition. */
 export function acknowledgeAll(
   services: Services,
+  context: RequestContext,
   session: ShareSession,
   asked: readonly AskedPartition[],
-  mayRead: Right,
   isRenewal: boolean,
 ): Promise<(PartitionId & Failure)[]> {
+  const refusalOf = refusals(services, context)
   const results = asked.map(async ({ batches, ...id }) => {
     const failure =
-      refusalOf(services, mayRead, id) ??
+      refusalOf(id, batches.length > 0) ??
       (batches.length > 0 ? await services.sharePartitions.acknowledge(session, id, batches, isRenewal) : undefined)
     return { ...id, ...(failure ?? failed(ErrorCode.NONE)) }
   })

@@ -1,6 +1,7 @@
 import type { CommandModule } from 'yargs'
 import type { DecodedRecord } from '../../protocol/records/record.ts'
 import type { Client } from '../client/client.ts'
+import { describeGroup } from '../client/group-info.ts'
 import { namedPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
 import { CommandError } from './command-error.ts'
@@ -11,6 +12,7 @@ import { GroupMember } from './group-member.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { progress } from './progress.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
+import { ShareMember } from './share-member.ts'
 import { isOutputClosed, writeOut } from './standard-output.ts'
 import { stopSignal } from './stop-signal.ts'
 import { withClient } from './with-client.ts'
@@ -134,6 +136,8 @@ async function consumeInGroup(
   if (partition !== undefined || topics.some((topic) => topic.includes(':')))
     throw new CommandError('--group cannot be combined with partitions, which the group assigns: name only topics.')
   const all = await namedPartitions(client, topics)
+  const { isShareGroup } = await describeGroup(await client.coordinator(group!), group!)
+  if (isShareGroup) return consumeInShareGroup(client, printer, options)
   const member = new GroupMember(client, group!, [...new Set(topics)])
   const stop = stopSignal()
   let isWarned = false
@@ -157,6 +161,27 @@ async function consumeInGroup(
         else await printer.print(reader)
         await member.commit(positions.filter(({ offset }, index) => offset !== before[index]))
       }
+    }
+  } finally {
+    await member.leave()
+    printer.summarize()
+    stop.resend()
+  }
+}
+
+/** Accepts records only after they have been written to standard output. --exit ends when a fetch has no records. */
+async function consumeInShareGroup(client: Client, printer: Printer, options: ConsumeArguments): Promise<void> {
+  const { topics, group, exit } = options
+  if (isStartNamed(options)) process.stderr.write(`${startIgnored(group!, topics[0]!)}\n`)
+  const member = new ShareMember(client, group!, [...new Set(topics)])
+  const stop = stopSignal()
+  try {
+    while (stop.signal === undefined && printer.left > 0) {
+      const isDrained = await member.poll(
+        () => printer.left,
+        (records, source) => printer.write(records, source),
+      )
+      if (isDrained && exit) break
     }
   } finally {
     await member.leave()
@@ -193,19 +218,31 @@ class Printer {
     this.#left = options.maxMessages
   }
 
+  /** Number of records that may still be printed. */
+  get left(): number {
+    return isOutputClosed() ? 0 : this.#left
+  }
+
+  /** Prints as many of the records as are left, and returns their number. */
+  async write(records: readonly DecodedRecord[], source: Parameters<RecordFormat>[1]): Promise<number> {
+    const chosen = records.slice(0, this.#left)
+    if (chosen.length > 0) await this.#write(chosen, source)
+    if (isOutputClosed()) return 0
+    this.#left -= chosen.length
+    this.#printed += chosen.length
+    return chosen.length
+  }
+
   isDone(reader: TopicReader): boolean {
-    return this.#left <= 0 || isOutputClosed() || (this.#exit && reader.isAtEnd)
+    return this.left <= 0 || (this.#exit && reader.isAtEnd)
   }
 
   /** Reads once, prints the records, and advances the positions past them. */
   async print(reader: TopicReader): Promise<void> {
     for (const { position, records, next } of await reader.read(this.#exit)) {
       const wanted = records.filter(({ offset }) => !this.#exit || offset < position.end)
-      const chosen = wanted.slice(0, this.#left)
-      if (chosen.length > 0) await this.#write(chosen, position)
+      const chosen = wanted.slice(0, await this.write(wanted, position))
       if (isOutputClosed()) return
-      this.#left -= chosen.length
-      this.#printed += chosen.length
       const last = chosen.at(-1)
       if (chosen.length === wanted.length) position.offset = this.#exit ? Math.min(next, position.end) : next
       else if (last !== undefined) position.offset = last.offset + 1

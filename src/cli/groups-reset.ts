@@ -2,6 +2,7 @@ import type { Argv } from 'yargs'
 import type { Client } from '../client/client.ts'
 import { committedOffsets, describeGroup } from '../client/group-info.ts'
 import { commitOffsets, newOffsets, type OffsetChange, type ResetTarget } from '../client/offset-reset.ts'
+import { shareOffsets } from '../client/share-group.ts'
 import { ledPartitions, namedPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { CommandError } from './command-error.ts'
 import { type FileOffset, offsetsCsv, readOffsetsCsv } from './offsets-csv.ts'
@@ -104,10 +105,10 @@ interface Scope {
 
 async function planGroup(client: Client, group: string, { target, topic, allTopics, rows }: Scope) {
   const coordinator = await client.coordinator(group)
-  const { state } = await describeGroup(coordinator, group)
+  const { state, isShareGroup } = await describeGroup(coordinator, group)
   if (!INACTIVE.includes(state))
     throw new CommandError(`Group ${group} has members (${state}): stop its consumers, then reset its offsets.`)
-  const committed = await committedOffsets(coordinator, group)
+  const committed = await (isShareGroup ? shareOffsets : committedOffsets)(coordinator, group)
   const ownRows = rows?.filter((row) => row.group === undefined || row.group === group)
   const names = ownRows?.map(({ topic, partition }) => `${topic}:${partition}`) ?? topic
   const partitions = allTopics

@@ -14,6 +14,8 @@ interface Member {
 export interface GroupInfo {
   readonly state: string
   readonly members: readonly Member[]
+  /** A share group has start offsets (see share-group.ts) in place of committed offsets. */
+  readonly isShareGroup?: boolean
 }
 
 export interface CommittedOffset {
@@ -27,7 +29,11 @@ export async function describeGroup(coordinator: Connection, groupId: string): P
   const { groups } = await coordinator.send(API_KEY.DESCRIBE_GROUPS, { groups: [groupId] })
   const { errorCode, errorMessage, groupState: state, members } = groups[0]!
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) {
-    for (const describe of [describeConsumerGroup, describeStreamsGroup]) {
+    for (const describe of [
+      describer(API_KEY.CONSUMER_GROUP_DESCRIBE),
+      describer(API_KEY.SHARE_GROUP_DESCRIBE),
+      describeStreamsGroup,
+    ]) {
       const group = await describe(coordinator, groupId)
       if (group) return group
     }
@@ -37,16 +43,26 @@ export async function describeGroup(coordinator: Connection, groupId: string): P
   return { state, members: members.map((member) => ({ ...member, partitions: partitionsOf(member) })) }
 }
 
-/** Describes a group of KIP-848, which DescribeGroups does not know. */
-async function describeConsumerGroup(coordinator: Connection, groupId: string): Promise<GroupInfo | undefined> {
-  if (!coordinator.versions.has(API_KEY.CONSUMER_GROUP_DESCRIBE)) return undefined
+type DescribeKey = typeof API_KEY.CONSUMER_GROUP_DESCRIBE | typeof API_KEY.SHARE_GROUP_DESCRIBE
+
+const describer = (key: DescribeKey) => (coordinator: Connection, groupId: string) =>
+  describeWith(key, coordinator, groupId)
+
+/** Describes a group of KIP-848 or a share group, which DescribeGroups does not know. */
+async function describeWith(
+  key: DescribeKey,
+  coordinator: Connection,
+  groupId: string,
+): Promise<GroupInfo | undefined> {
+  if (!coordinator.versions.has(key)) return undefined
   const request = { groupIds: [groupId], includeAuthorizedOperations: false }
-  const { groups } = await coordinator.send(API_KEY.CONSUMER_GROUP_DESCRIBE, request)
+  const { groups } = await coordinator.send(key, request)
   const { errorCode, errorMessage, groupState: state, members } = groups[0]!
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION) return undefined
   check(errorCode, `Group ${groupId}`, errorMessage)
   return {
     state,
+    isShareGroup: key === API_KEY.SHARE_GROUP_DESCRIBE,
     members: members.map((member) => ({
       ...member,
       partitions: member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>

@@ -2,6 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { type Client, check } from './client.ts'
 import { committedOffsets, describeGroup } from './group-info.ts'
 import { OFFSET_OF, tryOffsetsAt } from './offsets.ts'
+import { shareOffsets } from './share-group.ts'
 import { byTopicAndPartition, ledPartitions, partitionKey } from './topic-partitions.ts'
 
 interface GroupRow {
@@ -24,11 +25,16 @@ export interface DescribedGroup {
   readonly partitions: readonly GroupRow[]
 }
 
-/** Returns a row for each partition with an offset or a member, and one for each member without partitions. */
+/**
+ * Returns a row for each partition with an offset or a member. Further members of a partition, which share groups have,
+ * and members without partitions have rows without offsets.
+ */
 export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
   const coordinator = await client.coordinator(group)
-  const { state, members } = await describeGroup(coordinator, group)
-  const committed = await committedOffsets(coordinator, group)
+  const { state, members, isShareGroup } = await describeGroup(coordinator, group)
+  const starts = isShareGroup ? await shareOffsets(coordinator, group) : undefined
+  const committed = starts ?? (await committedOffsets(coordinator, group))
+  const shareLags = starts && new Map(starts.map((one) => [partitionKey(one), one.lag]))
   if (state === 'Dead' && committed.length === 0) check(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${group}`)
   const assigned = members.flatMap((member) => member.partitions.map((partition) => ({ ...partition, member })))
   const owners = new Map(assigned.map((one) => [partitionKey(one), one.member]))
@@ -40,13 +46,17 @@ export async function describedGroup(client: Client, group: string): Promise<Des
     const key = partitionKey(one)
     const currentOffset = offsets.get(key) ?? null
     const logEndOffset = ends.get(key)?.offset ?? null
-    const lag = currentOffset === null || logEndOffset === null ? null : Math.max(0, logEndOffset - currentOffset)
+    const behind = currentOffset === null || logEndOffset === null ? null : Math.max(0, logEndOffset - currentOffset)
+    const lag = shareLags ? (shareLags.get(key) ?? null) : behind
     const { topic, partition } = one
     return { topic, partition, currentOffset, logEndOffset, lag, ...ownerOf(owners.get(key)) }
   })
   const idle = members.filter((member) => member.partitions.length === 0)
   const nothing = { topic: null, partition: null, currentOffset: null, logEndOffset: null, lag: null }
-  const partitions = [...rows, ...idle.map((member) => ({ ...nothing, ...ownerOf(member) }))]
+  const sharing = assigned
+    .filter((one) => owners.get(partitionKey(one)) !== one.member)
+    .map(({ topic, partition, member }) => ({ ...nothing, topic, partition, ...ownerOf(member) }))
+  const partitions = [...rows, ...sharing, ...idle.map((member) => ({ ...nothing, ...ownerOf(member) }))]
   return { group, state, members: members.length, partitions }
 }
 

@@ -2,8 +2,9 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Client, check } from './client.ts'
 import { ClientError } from './client-error.ts'
-import type { CommittedOffset } from './group-info.ts'
+import { type CommittedOffset, describeGroup } from './group-info.ts'
 import { OFFSET_OF, offsetsAt } from './offsets.ts'
+import { alterShareOffsets } from './share-group.ts'
 import { type LedPartition, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
 
 /** OffsetCommit version that names topics instead of topic ids. */
@@ -86,13 +87,14 @@ export async function newOffsets(
   return { changes, notes }
 }
 
-/** Commits offsets for a group without members. Throws ClientError. */
+/** Commits offsets for a group without members, or sets the start offsets of a share group. Throws ClientError. */
 export async function commitOffsets(
   client: Client,
   groupId: string,
   changes: readonly CommittedOffset[],
 ): Promise<void> {
   const coordinator = await client.coordinator(groupId)
+  if ((await describeGroup(coordinator, groupId)).isShareGroup) return alterShareOffsets(coordinator, groupId, changes)
   const request = {
     groupId,
     generationIdOrMemberEpoch: NO_GENERATION,

@@ -3,6 +3,7 @@ import type { ClusterView } from './cluster-view.ts'
 import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
 import { committedOffsets, findGroup, groupIdsOf } from './groups.ts'
 import { committedBatches } from './messages.ts'
+import { isShareGroup, shareGroupDelay, shareOffsets } from './share-groups.ts'
 import { checkOptionNames } from './waits.ts'
 
 /** Enough to find the first batch after an offset. */
@@ -17,8 +18,8 @@ export async function waitForGroup(view: ClusterView, groupId: string, options: 
   const look = async () => {
     const { state, members: joined } = (await findGroup(view, groupId)) ?? last
     last = { groupId, state, members: joined }
-    cause = state === 'Dead' ? await describeMissing(view, groupId) : undefined
-    return state === 'Stable' && joined.length >= members ? last : undefined
+    cause = state === 'Dead' ? await describeMissing(view, groupId) : await shareGroupDelay(view, groupId)
+    return state === 'Stable' && joined.length >= members && cause === undefined ? last : undefined
   }
   const state = () => `group ${groupId} is ${last.state} with ${last.members.length} of ${members} members`
   return view.waits.until(look, () => [state(), cause], options)
@@ -52,27 +53,30 @@ async function offsetsOrLag(
   wanted: readonly string[] | undefined,
 ): Promise<CommittedOffset[] | string> {
   if (view.hasEndingTransaction) return 'a transaction has not ended'
-  const [group, committed] = await Promise.all([findGroup(view, groupId), committedOffsets(view, groupId)])
+  const [group, committed] = await Promise.all([findGroup(view, groupId), offsetsOf(view, groupId)])
   // Members name their topics only after the rebalance.
   if (wanted === undefined && group?.members.length && group.state !== 'Stable') return `it is ${group.state}`
   const subscribed = (group?.topics ?? []).filter((name) => view.findTopic(name) !== undefined)
   const topics = new Set(wanted ?? (subscribed.length > 0 ? subscribed : committed.map(({ topic }) => topic)))
   if (topics.size === 0)
     return group?.members.length ? 'it subscribes to no existing topic' : describeMissing(view, groupId)
-  const offsets = committed
-    .filter(({ topic }) => topics.has(topic))
-    .flatMap(({ topic, partitions }) =>
-      partitions.map(({ partitionIndex: partition, committedOffset }) => ({
-        topic,
-        partition,
-        offset: Number(committedOffset),
-      })),
-    )
+  const offsets = committed.filter(({ topic }) => topics.has(topic))
   for (const topic of topics) {
     const lag = await lagIn(view, topic, offsets)
     if (lag !== undefined) return lag
   }
   return offsets.sort((one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition)
+}
+
+async function offsetsOf(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
+  if (isShareGroup(view, groupId)) return shareOffsets(view, groupId)
+  return (await committedOffsets(view, groupId)).flatMap(({ topic, partitions }) =>
+    partitions.map(({ partitionIndex: partition, committedOffset }) => ({
+      topic,
+      partition,
+      offset: Number(committedOffset),
+    })),
+  )
 }
 
 async function lagIn(view: ClusterView, topic: string, offsets: readonly CommittedOffset[]) {

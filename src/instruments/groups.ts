@@ -6,8 +6,10 @@ import { Reader } from '../../protocol/wire/reader.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import type { GroupState } from './controls.ts'
+import { removeShareMembers } from './share-groups.ts'
 
-// The requests with which the controls read and delete groups. Only this file knows the types of groups.
+// The requests with which the controls read and delete groups. Only this file and share-groups.ts know the types
+// of groups.
 
 const RESET = 'the broker was reset'
 
@@ -28,8 +30,8 @@ export interface TopicOffsets {
 
 /** Returns what the coordinator says about a group; undefined while the group has no coordinator. */
 export async function findGroup(view: ClusterView, groupId: string): Promise<DescribedGroup | undefined> {
-  const described = await Promise.all(view.brokers.map((broker) => describeGroup(broker, groupId)))
-  return described.find((group) => group !== undefined)
+  const answers = await Promise.all(view.brokers.map((broker) => describeGroup(broker, groupId)))
+  return answers.find((group) => group !== undefined)
 }
 
 async function describeGroup(broker: BrokerPart, groupId: string): Promise<DescribedGroup | undefined> {
@@ -40,7 +42,13 @@ async function describeGroup(broker: BrokerPart, groupId: string): Promise<Descr
       ...subscribedTopicNames,
       ...targetAssignment.topicPartitions.map(({ topicName }) => topicName),
     ])
-    return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
+    return described(groupId, state, members, topics)
+  }
+  const shares = broker.groups.shares.describe(groupId)
+  if (shares.errorCode === ErrorCode.NONE) {
+    const { groupState: state, members } = shares
+    const topics = members.flatMap(({ subscribedTopicNames }) => subscribedTopicNames)
+    return described(groupId, state, members, topics)
   }
   const streams = broker.groups.streams.describe(groupId)
   if (streams.errorCode === ErrorCode.NONE) {
@@ -49,17 +57,21 @@ async function describeGroup(broker: BrokerPart, groupId: string): Promise<Descr
       ...sourceTopics,
       ...repartitionSourceTopics.map(({ name }) => name),
     ])
-    return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
+    return described(groupId, state, members, topics)
   }
   const request = { groups: [groupId], includeAuthorizedOperations: false }
   const { errorCode, groupState, members } = (await broker.call(API_KEY.DESCRIBE_GROUPS, request)).groups[0]!
   if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return undefined
-  return {
+  return described(
     groupId,
-    state: groupState,
-    members: members.map(({ memberId, clientId }) => ({ memberId, clientId })),
-    topics: members.flatMap(({ memberMetadata }) => subscriptionOf(memberMetadata)),
-  }
+    groupState,
+    members,
+    members.flatMap(({ memberMetadata }) => subscriptionOf(memberMetadata)),
+  )
+}
+
+function described(groupId: string, state: string, members: GroupState['members'], topics: string[]): DescribedGroup {
+  return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
 }
 
 /** Returns no topics during a rebalance, and for members that are no consumers. */
@@ -106,8 +118,8 @@ export async function deleteGroups(broker: BrokerPart): Promise<void> {
 async function removeMembers(broker: BrokerPart, groupId: string): Promise<void> {
   const { members = [] } = (await describeGroup(broker, groupId)) ?? {}
   if (members.length === 0) return
-  // LeaveGroup does not apply to a streams group.
-  if (await broker.groups.streams.removeAll(groupId, RESET)) return
+  // LeaveGroup does not apply to streams groups and share groups.
+  if ((await broker.groups.streams.removeAll(groupId, RESET)) || (await removeShareMembers(broker, groupId))) return
   const leaving = members.map(({ memberId }) => ({ memberId, groupInstanceId: null, reason: RESET }))
   await broker.call(API_KEY.LEAVE_GROUP, { groupId, members: leaving })
 }

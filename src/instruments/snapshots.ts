@@ -10,6 +10,7 @@ import { replaceTopics } from './cluster-admin.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { committedOffsets, groupIdsOf, type TopicOffsets } from './groups.ts'
 import { committedBatches } from './messages.ts'
+import { restoreShareProgress, type ShareProgress, shareProgress } from './share-groups.ts'
 
 /** Records of a partition as they are stored. */
 interface StoredPartition {
@@ -26,6 +27,7 @@ interface StoredTopic {
 interface Snapshot {
   readonly topics: readonly StoredTopic[]
   readonly groups: ReadonlyMap<string, readonly TopicOffsets[]>
+  readonly shareGroups: ReadonlyMap<string, readonly ShareProgress[]>
   /** Clock steps at the snapshot; restored so that records keep their age. */
   readonly steps: ClockShift['steps']
 }
@@ -61,9 +63,12 @@ export class Snapshots {
       topics.push({ topic: creationOf(topic, image), partitions })
     }
     const groups = new Map<string, readonly TopicOffsets[]>()
-    for (const groupId of (await Promise.all(view.brokers.map(groupIdsOf))).flat())
+    const shareGroups = new Map<string, readonly ShareProgress[]>()
+    for (const groupId of (await Promise.all(view.brokers.map(groupIdsOf))).flat()) {
       groups.set(groupId, await committedOffsets(view, groupId))
-    this.#known.set(name, { topics, groups, steps })
+      shareGroups.set(groupId, await shareProgress(view, groupId))
+    }
+    this.#known.set(name, { topics, groups, shareGroups, steps })
   }
 
   /** @param taken the size of the snapshot so far, to which this adds */
@@ -99,6 +104,7 @@ export class Snapshots {
       ),
     )
     for (const [groupId, offsets] of snapshot.groups) await this.#commit(groupId, offsets)
+    for (const [groupId, progress] of snapshot.shareGroups) await restoreShareProgress(this.#view, groupId, progress)
   }
 
   async #fill(topic: string, { index, logStartOffset, batches: stored }: StoredPartition): Promise<void> {

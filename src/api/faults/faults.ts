@@ -9,6 +9,7 @@ import type { Fault, FaultOptions, Faults } from './fault.ts'
 import { checkFaultOptions } from './fault-options.ts'
 import { isMarked } from './marked-responses.ts'
 import { isAllOrNothing, refuseAsKafka } from './partial-errors.ts'
+import { isSharePartitionError, withShareError } from './share-errors.ts'
 import { atOnce, FETCH_SESSION_ENDED, mergeResponses, type NameOf, withoutFetchSession } from './split-request.ts'
 
 export type Effect =
@@ -117,6 +118,8 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   const { effect } = fault
   if (effect.kind === 'error' && isMarked(handler, effect.code, fault.isForTopic))
     return pass(others, fault.marking(run, effect.code, ports.nameOf), request, at)
+  if (effect.kind === 'error' && isSharePartitionError(handler, effect.code, fault.isForTopic))
+    return pass(others, run, request, { ...at, context: withShareError(fault, handler, context, effect.code) })
   const complete = fault.isForPartitions(handler) ? withoutFetchSession(handler, request) : request
   if (complete === undefined) return FETCH_SESSION_ENDED
   const parts = fault.partsOf(handler, complete, ports.nameOf)

@@ -14,13 +14,13 @@ export function withFaults(respond: Respond, faults: InjectedFaults, services: S
   }
   return (decoded) => {
     if (faults.isEmpty) return respond(decoded)
-    const { incoming, context } = decoded
-    const run: Run = (handler, request) => {
+    const { incoming } = decoded
+    const run: Run = (handler, request, context) => {
       // A fault may have left a part of the request, and the controller must get only that part.
       const isIntact = request === decoded.request || !handler.forwarded
       const frame = isIntact ? incoming.frame : encodeRequest(handler, incoming.header, request)
       return respond({ handler, request, incoming: { ...incoming, frame }, context })
     }
-    return faults.apply(run, decoded.handler, decoded.request, context, ports)
+    return faults.apply(run, decoded.handler, decoded.request, decoded.context, ports)
   }
 }

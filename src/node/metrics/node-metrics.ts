@@ -7,6 +7,7 @@ import { quorumMetrics } from './quorum.ts'
 import { clientQuotaMetrics, connectionRateMetrics } from './quotas.ts'
 import { replicationMetrics } from './replication.ts'
 import { connectionMetrics, diskMetrics } from './saturation.ts'
+import { shareMetrics } from './shares.ts'
 import { trafficMetrics } from './traffic.ts'
 
 export interface NodeMetricsOptions {
@@ -46,6 +47,7 @@ export function nodeMetrics(components: NodeComponents, options: NodeMetricsOpti
     ...replicationMetrics(replicas),
     ...trafficMetrics(replicas.clientTraffic),
     ...groupMetrics(groups),
+    ...shareMetrics(broker.shares.partitions),
     ...measurements.requests.metrics(),
     ...measurements.loop.metrics(),
     ...connectionMetrics(server),

@@ -1,6 +1,12 @@
-import { DELIVERY_STATE, type OffsetRange, type Progress, type StateBatch } from '../../../protocol/share/state.ts'
+import {
+  DELIVERY_STATE,
+  isDone,
+  type OffsetRange,
+  type Progress,
+  type StateBatch,
+} from '../../../protocol/share/state.ts'
 
-const { AVAILABLE, ACKNOWLEDGED, ARCHIVED } = DELIVERY_STATE
+const { AVAILABLE } = DELIVERY_STATE
 
 /** Consecutive offsets that are in the same state. */
 export interface Run {
@@ -18,8 +24,6 @@ export interface Run {
 }
 
 export const sizeOf = ({ firstOffset, lastOffset }: OffsetRange): number => lastOffset - firstOffset + 1
-
-const isDone = (state: number): boolean => state === ACKNOWLEDGED || state === ARCHIVED
 
 export const isAvailable = (run: Run): boolean => run.deliveryState === AVAILABLE
 

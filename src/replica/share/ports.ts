@@ -38,7 +38,7 @@ export interface ShareCounters {
 /** Dependencies of the share partitions of a broker. */
 export interface ShareContext {
   readonly replicas: ReplicaManager
-  readonly states: Pick<ShareStates, 'read' | 'write'>
+  readonly states: Pick<ShareStates, 'read' | 'write' | 'summarize'>
   readonly deadLetters: DeadLetterTopics
   /** Time of locks, which a test may set forward. */
   readonly clock: Clock

@@ -44,6 +44,7 @@ export class SharePartition {
   #ended: Failure | undefined
   #lockTimer: { readonly dueMs: number; readonly timer: Timer } | undefined
   #isArchiving = false
+  #isVerifying = false
   /** Number of requests to the share coordinator that have no response yet. */
   #writes = 0
   readonly #onIdle: () => void
@@ -102,6 +103,19 @@ export class SharePartition {
     if (problem) return this.end(problem)
     this.#records = records
     this.#changed(records)
+  }
+
+  /**
+   * Ends this object if an admin has reset the state. That needs a group without members, but a member that hangs keeps
+   * its session, and with it this object.
+   */
+  async verify(): Promise<void> {
+    if (!this.#records || this.#isVerifying) return
+    this.#isVerifying = true
+    const { errorCode, stateEpoch } = await this.#context.states.summarize(this.key, { leaderEpoch: this.#leaderEpoch })
+    this.#isVerifying = false
+    if (errorCode === ErrorCode.NONE && stateEpoch !== this.#stateEpoch)
+      this.end(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER))
   }
 
   get #settings(): ShareSettings {

@@ -4,7 +4,7 @@ import { type AcknowledgementBatch, type Failure, failure, isWellFormed } from '
 import type { ShareContext } from './ports.ts'
 import { type SharedRecords, ShareFetch, type ShareFetchOptions } from './share-fetch.ts'
 import { SharePartition } from './share-partition.ts'
-import { type ShareSession, ShareSessions } from './share-sessions.ts'
+import { type SessionPartition, type ShareSession, ShareSessions } from './share-sessions.ts'
 
 export type { AcknowledgementBatch, Failure, SharedRecords, ShareSession }
 
@@ -27,7 +27,7 @@ export class SharePartitions {
   /** Acquires records for a member, waiting for them if necessary. Has a result for each partition, in their order. */
   fetch(
     session: ShareSession,
-    partitions: readonly PartitionId[],
+    partitions: readonly SessionPartition[],
     options: ShareFetchOptions,
   ): Promise<SharedRecords[]> {
     const shares = partitions.map((id) => this.#loaded(session.groupId, id))
@@ -70,9 +70,12 @@ export class SharePartitions {
   }
 
   /** Returns the share partition, which begins to load its state if it is new. */
-  #loaded(groupId: string, id: PartitionId): SharePartition | Failure {
+  #loaded(groupId: string, id: SessionPartition): SharePartition | Failure {
     const known = this.#groups.get(groupId)?.get(idOf(id))
-    if (known && !known.ended) return known
+    if (known && !known.ended) {
+      if (id.isUnreported) void known.verify()
+      return known
+    }
     if (known) this.#drop(known)
     const partition = this.#led(id)
     if (typeof partition === 'number') return failure(partition)

@@ -6,7 +6,7 @@ const MAX_EPOCH = 2 ** 31 - 1
 /** A session keeps this many partitions that do not exist. The client may know of them before this broker does. */
 const MAX_UNKNOWN_PARTITIONS = 1000
 
-interface SessionPartition extends PartitionId {
+export interface SessionPartition extends PartitionId {
   /** Whether the next response must name it even without records: it is new, or has had an error. */
   isUnreported: boolean
 }

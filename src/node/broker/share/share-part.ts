@@ -1,3 +1,4 @@
+import type { ShareStates } from '../../../../protocol/share/state.ts'
 import { createMissingTopic } from '../../../api/auto-create.ts'
 import { SHARE_STATE_TOPIC } from '../../../api/internal-topics.ts'
 import type { Services } from '../../../api/services.ts'
@@ -31,6 +32,8 @@ export interface SharePartOptions {
 export class SharePart {
   readonly coordinator: ShareCoordinator
   readonly partitions: SharePartitions
+  /** The share coordinators of all brokers. */
+  readonly states: ShareStates
   /** For the group coordinator. */
   readonly ports: SharePorts
   readonly #client: BrokerClient
@@ -56,6 +59,7 @@ export class SharePart {
     })
     const createTopic = () => createMissingTopic(services, SHARE_STATE_TOPIC)
     const states = new ShareStateClient({ nodeId, client, local: this.coordinator, retries, image, createTopic })
+    this.states = states
     this.ports = { states, endOffsets: (partitions) => endOffsets(client, image(), partitions) }
     const context = {
       replicas,

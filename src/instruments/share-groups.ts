@@ -1,0 +1,109 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { isDone, NO_START_OFFSET, type Progress } from '../../protocol/share/state.ts'
+import type { BrokerPart } from '../node/broker/broker-part.ts'
+import { type ClusterView, expectNone } from './cluster-view.ts'
+import type { CommittedOffset } from './controls.ts'
+
+// What the controls do differently for share groups (KIP-932), which have state in place of committed offsets.
+
+/** The stored state of a share group in one partition. */
+export interface ShareProgress extends Progress {
+  readonly topic: string
+  readonly partition: number
+}
+
+/** Returns the broker that coordinates the group if it is a share group. */
+const coordinatorOf = (view: ClusterView, groupId: string): BrokerPart | undefined =>
+  view.brokers.find((broker) => broker.groups.shares.describe(groupId).errorCode === ErrorCode.NONE)
+
+export const isShareGroup = (view: ClusterView, groupId: string): boolean => coordinatorOf(view, groupId) !== undefined
+
+/** Returns the state of a share group in the partitions that have one; nothing for a group of another type. */
+export async function shareProgress(view: ClusterView, groupId: string): Promise<ShareProgress[]> {
+  const broker = coordinatorOf(view, groupId)
+  const topics = broker?.groups.shares.offsets.partitionsOf(groupId)
+  if (!broker || !Array.isArray(topics)) return []
+  const reads = topics.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map(async (partition) => {
+      const image = view.findTopic(topic)
+      const leaderEpoch = image?.partitions.get(partition)?.leaderEpoch
+      if (!image || leaderEpoch === undefined) return []
+      const key = { groupId, topicId: image.id, partition }
+      const { errorCode, startOffset, stateBatches } = await broker.shares.states.read(key, { leaderEpoch })
+      const { deliveryCompleteCount } = await broker.shares.states.summarize(key, { leaderEpoch })
+      return errorCode === ErrorCode.NONE
+        ? [{ topic, partition, startOffset, deliveryCompleteCount, stateBatches }]
+        : []
+    }),
+  )
+  return (await Promise.all(reads)).flat()
+}
+
+/** Creates a share group with this state in the topics that have these names now. */
+export async function restoreShareProgress(view: ClusterView, groupId: string, stored: readonly ShareProgress[]) {
+  const states = stored.flatMap((state) => {
+    const topic = view.findTopic(state.topic)
+    const leaderEpoch = topic?.partitions.get(state.partition)?.leaderEpoch
+    return topic && leaderEpoch !== undefined ? [{ ...state, groupId, topicId: topic.id, leaderEpoch }] : []
+  })
+  if (states.length === 0) return
+  const alter = async () => {
+    const answers = await Promise.all(view.brokers.map((broker) => broker.groups.shares.offsets.alter(groupId, states)))
+    const place = answers.findIndex((answer) => Array.isArray(answer) && answer.every(({ errorCode }) => !errorCode))
+    return view.brokers[place]
+  }
+  const { shares } = await view.waits.until(alter, () => `the offsets of share group ${groupId} could not be set`)
+  for (const state of states.filter(({ stateBatches }) => stateBatches.length > 0)) {
+    const key = { groupId, topicId: state.topicId, partition: state.partition }
+    const { stateEpoch } = await shares.states.summarize(key, state)
+    const { errorCode } = await shares.states.write(key, { ...state, stateEpoch })
+    expectNone(errorCode, `the deliveries of share group ${groupId} could not be restored`)
+  }
+}
+
+/** Returns whether the group is a share group that had members. */
+export async function removeShareMembers(broker: BrokerPart, groupId: string): Promise<boolean> {
+  const leaving = { groupId, memberEpoch: -1, rackId: null, subscribedTopicNames: null }
+  const { members } = broker.groups.shares.describe(groupId)
+  await Promise.all(members.map(({ memberId }) => broker.call(API_KEY.SHARE_GROUP_HEARTBEAT, { ...leaving, memberId })))
+  return members.length > 0
+}
+
+/**
+ * Returns what a share group still waits for; undefined if it gets each record that is written from now on, and for a
+ * group of another type. Its coordinator calls the group Stable before that.
+ */
+export async function shareGroupDelay(view: ClusterView, groupId: string): Promise<string | undefined> {
+  const broker = coordinatorOf(view, groupId)
+  if (!broker) return undefined
+  const { groupEpoch, members } = broker.groups.shares.describe(groupId)
+  const late = members.find(({ memberEpoch }) => memberEpoch !== groupEpoch)
+  if (late) return `member ${late.memberId} has not got its partitions yet`
+  const assigned = members.flatMap(({ assignment }) => assignment.topicPartitions)
+  const startsAnyway = broker.shares.partitions.context.settingsOf(groupId).start === 'earliest'
+  for (const name of new Set(members.flatMap(({ subscribedTopicNames }) => subscribedTopicNames))) {
+    const topic = view.findTopic(name)
+    for (const partition of topic?.partitions.keys() ?? []) {
+      const isAssigned = assigned.some((one) => one.topicName === name && one.partitions.includes(partition))
+      if (!isAssigned) return `${name}-${partition} is not assigned yet`
+      if (startsAnyway) continue
+      const key = { groupId, topicId: topic!.id, partition }
+      const { errorCode, startOffset } = await broker.shares.states.summarize(key, { leaderEpoch: 0 })
+      if (errorCode !== ErrorCode.NONE || startOffset === NO_START_OFFSET)
+        return `no member has fetched from ${name}-${partition} yet, and the group starts there with the first fetch`
+    }
+  }
+  return undefined
+}
+
+/** Returns for each partition in which a share group has started its first offset that is not done. */
+export async function shareOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
+  return (await shareProgress(view, groupId)).flatMap(({ topic, partition, startOffset, stateBatches }) => {
+    let offset = startOffset
+    for (const { firstOffset, lastOffset, deliveryState } of stateBatches) {
+      if (firstOffset === offset && isDone(deliveryState)) offset = lastOffset + 1
+    }
+    return offset === NO_START_OFFSET ? [] : [{ topic, partition, offset }]
+  })
+}

@@ -1,0 +1,231 @@
+import t, { type Test } from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { batches } from '../../protocol/records/batch.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
+import { GuardedNode, onGroup, onTopic } from './authorization.ts'
+import { batchOf, TestBroker, Wire } from './harness.ts'
+import { GROUP, ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from './share-harness.ts'
+import { TestProducer } from './test-producer.ts'
+
+// What the transcripts of 76-share-group-heartbeat.test.ts do not show: time, connections, limits and failures.
+
+const AT_ONCE = { maxWaitMs: 0 }
+const EARLIEST = { 'share.auto.offset.reset': 'earliest' }
+
+async function setUp(t: Test, groupConfigs: Record<string, string> = EARLIEST, config = {}) {
+  const test = await TestBroker.start(t, { topics: [TOPIC], config: { ...SMALL_STATE, ...config }, logLevel: 'error' })
+  await setGroupConfigs(test.wire, groupConfigs)
+  return {
+    test,
+    broker: test.broker,
+    consumer: async (memberId: string) => new ShareConsumer(await test.connect(), memberId).join(),
+    write: (count: number, options = {}) => test.produce(TOPIC, 0, batchOf(new Array(count).fill('job'), options)),
+  }
+}
+
+t.test('records go to waiting members in turn, and return when a connection or a lock ends', async (t) => {
+  const { broker, consumer, write } = await setUp(t)
+  const [a, b] = [await consumer('a'), await consumer('b')]
+  const waiting = [a.fetch(), b.fetch()]
+  await write(2)
+  await Promise.race(waiting)
+  await write(2)
+  const [ofA, ofB] = await Promise.all(waiting)
+  t.same([ofA, ofB].sort(), ['0-1x1', '2-3x1'])
+
+  const next = b.fetch()
+  a.wire.close()
+  t.equal(await next, ofA!.replace('x1', 'x2'), 'the records of a lost connection')
+
+  await broker.clock.advance('20s', { keepSessions: true })
+  t.equal(await b.acknowledge('0-0:4'), 'NONE')
+  await broker.clock.advance('20s', { keepSessions: true })
+  t.equal(await b.acknowledge('1-1:1'), 'INVALID_RECORD_STATE', 'a lock that has ended')
+  t.match(await b.fetch(), /^1-1x\d 2-3x\d$/, 'the renewed record stays locked')
+  t.equal(await b.acknowledge('0-3:1'), 'NONE')
+})
+
+t.test('a record whose locks keep ending reaches a dead-letter topic that the broker creates', async (t) => {
+  const dlq = { 'errors.deadletterqueue.topic.name': 'dlq.jobs', 'errors.deadletterqueue.copy.record.enable': 'true' }
+  const { broker, consumer, write } = await setUp(
+    t,
+    { ...EARLIEST, ...dlq, 'share.delivery.count.limit': '2' },
+    { 'errors.deadletterqueue.auto.create.topics.enable': true },
+  )
+  const a = await consumer('a')
+  await write(1)
+  for (const expected of ['0-0x1', '0-0x2']) {
+    t.equal(await a.fetch(), expected)
+    await broker.clock.advance('31s', { keepSessions: true })
+  }
+  await broker.waitForNoLag(GROUP)
+  t.match(await broker.messages('dlq.jobs'), [{ offset: 0, value: 'job' }])
+  t.equal(await a.fetch(AT_ONCE), '')
+})
+
+t.test('read_committed waits for open transactions and skips aborted ones', async (t) => {
+  const { test, consumer, write } = await setUp(t, { ...EARLIEST, 'share.isolation.level': 'read_committed' })
+  const a = await consumer('a')
+  const producer = await TestProducer.start(test, 'payments')
+  const writeInTransaction = async (count: number, baseSequence: number) => {
+    await producer.add(TOPIC)
+    const { producerId, producerEpoch } = producer
+    const options = { producerId: Number(producerId), producerEpoch, baseSequence, isTransactional: true }
+    await test.produce(TOPIC, 0, batchOf(new Array(count).fill('job'), options), { transactionalId: 'payments' })
+  }
+  await write(1)
+  await writeInTransaction(3000, 0)
+  await write(1)
+  t.equal(await a.fetch(), '0-0x1')
+  t.equal(await a.acknowledge('0-0:1'), 'NONE')
+  t.equal(await a.fetch(AT_ONCE), '')
+  await producer.end(false)
+  t.equal(await a.fetch(), '3001-3002x1', 'more aborted records than may be in flight')
+  await writeInTransaction(2, 3000)
+  await producer.end(true)
+  t.equal(await a.fetch(), '3003-3005x1')
+})
+
+t.test('a group starts at the end or at an age, and goes on at the start of the log', async (t) => {
+  const { test, consumer, write } = await setUp(t, { 'share.auto.offset.reset': 'by_duration:PT1H30M' })
+  await write(2, { timestamp: Date.now() - 2 * 3_600_000 })
+  await write(2, { timestamp: Date.now() - 3_600_000 })
+  const a = await consumer('a')
+  t.equal(await a.fetch(), '2-3x1')
+  await write(4)
+  await test.send(API_KEY.DELETE_RECORDS, 2, {
+    topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, offset: 6 }] }],
+    timeoutMs: 10_000,
+  })
+  t.equal(await a.fetch(), '6-7x1')
+  t.equal(await a.acknowledge('2-3:1'), 'NONE', 'deleted records may be acknowledged')
+  await a.leave()
+
+  await test.send(API_KEY.DELETE_SHARE_GROUP_OFFSETS, 0, { groupId: GROUP, topics: [{ topicName: TOPIC }] })
+  await setGroupConfigs(test.wire, {})
+  const b = await consumer('b')
+  const waiting = b.fetch()
+  await test.broker.waitForGroup(GROUP)
+  await write(1)
+  t.equal(await waiting, '8-8x1')
+})
+
+t.test('a fetch waits for min_bytes, and has only the batches of its records', async (t) => {
+  const { consumer, write } = await setUp(t)
+  const a = await consumer('a')
+  await write(1)
+  const waiting = a.fetch({ minBytes: 2 * batchOf(['job']).length })
+  await write(1)
+  t.equal(await waiting, '0-1x1')
+  for (let i = 0; i < 3; i++) await write(2)
+  const { responses } = await a.send({ maxRecords: 3 })
+  t.same(
+    Array.from(batches(responses[0]!.partitions[0]!.records), ({ baseOffset }) => baseOffset),
+    [2, 4],
+  )
+})
+
+t.test('sessions are limited, and a member above its quota locks nothing', async (t) => {
+  const { test, consumer, write } = await setUp(t, EARLIEST, { 'group.share.max.share.sessions': 2 })
+  const [a, b, c] = [await consumer('a'), await consumer('b'), await consumer('c')]
+  await a.fetch(AT_ONCE)
+  await b.fetch(AT_ONCE)
+  t.equal(await c.fetch(AT_ONCE), 'SHARE_SESSION_LIMIT_REACHED')
+
+  const setQuota = (remove: boolean) =>
+    test.send(API_KEY.ALTER_CLIENT_QUOTAS, 1, {
+      entries: [
+        {
+          entity: [{ entityType: 'client-id', entityName: null }],
+          ops: [{ key: 'consumer_byte_rate', value: 700, remove }],
+        },
+      ],
+      validateOnly: false,
+    })
+  await setQuota(false)
+  await write(400)
+  await write(400)
+  t.equal(await a.fetch({ maxRecords: 1 }), '0-399x1')
+  const throttled = await a.send()
+  t.ok(throttled.throttleTimeMs > 0)
+  t.same(throttled.responses, [])
+  await setQuota(true)
+  t.equal(await b.fetch(), '400-799x1')
+})
+
+t.test('a member needs READ on the topic to fetch and to acknowledge', async (t) => {
+  const node = await GuardedNode.start(t)
+  const topics = [
+    {
+      topicId: await node.createTopic(TOPIC),
+      partitions: [
+        { partitionIndex: 0, acknowledgementBatches: [{ firstOffset: 0, lastOffset: 0, acknowledgeTypes: [1] }] },
+      ],
+    },
+  ]
+  await node.allow(onGroup('READ', GROUP), onTopic('DESCRIBE', TOPIC))
+  const limits = { maxWaitMs: 0, minBytes: 0, maxRecords: 1, batchSize: 1, forgottenTopicsData: [] }
+  const request = { groupId: GROUP, memberId: 'a', ...limits }
+  const wire = await Wire.open(node.broker.listeners[0]!.advertised.port)
+  await wire.send(API_KEY.SHARE_FETCH, 2, { ...request, shareSessionEpoch: 0, topics: [] })
+  const { responses } = await wire.send(API_KEY.SHARE_FETCH, 2, { ...request, shareSessionEpoch: 1, topics })
+  wire.close()
+  const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+  t.match(responses, [{ partitions: [{ errorCode, acknowledgeErrorCode: errorCode }] }])
+})
+
+t.test('share groups are refused while share.version is 0, and by a broker that poses as 4.0', async (t) => {
+  const { test } = await setUp(t)
+  const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }]
+  await test.send(API_KEY.UPDATE_FEATURES, 2, { featureUpdates })
+  t.match(await new ShareConsumer(test.wire, 'a').heartbeat(), {
+    errorCode: ErrorCode.UNSUPPORTED_VERSION,
+    errorMessage: /features set share.version=2/,
+  })
+  const answers = { '4.0': /closed/, '4.1': ErrorCode.UNSUPPORTED_VERSION, '4.2': ErrorCode.NOT_COORDINATOR } as const
+  for (const [asVersion, expected] of Object.entries(answers)) {
+    const old = await TestBroker.start(t, { asVersion: asVersion as '4.0', logLevel: 'error' })
+    const answer = await new ShareConsumer(old.wire, 'a').heartbeat().then(({ errorCode }) => errorCode, String)
+    t.match(answer, expected, asVersion)
+  }
+})
+
+t.test('state outlasts pruning, and moves of the leader and of both coordinators', async (t) => {
+  const config = { ...SMALL_STATE, 'share.coordinator.state.topic.prune.interval.ms': 1 }
+  const cluster = await startCluster({
+    brokers: 2,
+    topics: { [TOPIC]: { replicationFactor: 2 } },
+    config,
+    logLevel: 'error',
+  })
+  const wires = await Promise.all([1, 2].map((id) => Wire.open(cluster.node(id).port)))
+  t.teardown(async () => {
+    for (const wire of wires) wire.close()
+    await cluster.stop()
+  })
+  const [first, second] = wires as [Wire, Wire]
+  await setGroupConfigs(first, EARLIEST)
+  await first.send(API_KEY.FIND_COORDINATOR, 3, { key: GROUP })
+  await cluster.moveLeader('__consumer_offsets', 0, 1)
+  await cluster.moveLeader(TOPIC, 0, 1)
+  const a = await new ShareConsumer(first, 'a').join()
+  await cluster.moveLeader('__share_group_state', 0, 2)
+  await cluster.produce(TOPIC, [{ value: '0' }, { value: '1' }, { value: '2' }])
+  t.equal(await a.fetch(), '0-2x1')
+  t.equal(await a.acknowledge('0-1:2,1'), 'NONE')
+  const topics = [{ name: '__share_group_state', partitions: [{ partitionIndex: 0, timestamp: -2n }] }]
+  const logStart = async () =>
+    (await second.send(API_KEY.LIST_OFFSETS, 7, { replicaId: -1, isolationLevel: 0, topics })).topics[0]!.partitions[0]!
+      .offset
+  while ((await logStart()) < 2);
+
+  await cluster.moveLeader('__share_group_state', 0, 1)
+  for (const topic of [TOPIC, '__consumer_offsets']) await cluster.moveLeader(topic, 0, 2)
+  t.match(await a.send(), {
+    responses: [{ partitions: [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, currentLeader: { leaderId: 2 } }] }],
+    nodeEndpoints: [{ nodeId: 2 }],
+  })
+  t.equal(await a.at(second).fetch(), '0-0x2 2-2x1')
+  t.match(await cluster.waitForGroup(GROUP), { members: [{ memberId: 'a' }] })
+})

@@ -1,0 +1,78 @@
+import t from 'tap'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import { TestBroker } from '../api/harness.ts'
+import { GROUP, ShareConsumer, SMALL_STATE, setGroupConfigs, TOPIC } from '../api/share-harness.ts'
+import { runCommand } from '../cli/command.ts'
+
+t.test('a share group', async (t) => {
+  const topics = { [TOPIC]: { partitions: 1, seed: ['a', 'b', 'c', 'd'] } }
+  const test = await TestBroker.start(t, { topics, controls: 0, config: SMALL_STATE })
+  const { broker } = test
+  const odradek = async (...args: string[]) => {
+    const { stdout, stderr } = await runCommand([...args, '-b', broker.bootstrapServers])
+    return stdout + stderr
+  }
+  const consumer = async (memberId: string) => new ShareConsumer(await test.connect(), memberId).join()
+  const [one, two] = [await consumer('one'), await consumer('two')]
+
+  await t.test('is waited for until it would get the next record', async (t) => {
+    const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
+    await t.rejects(wait(), /member one has not got its partitions yet/)
+    t.equal((await one.heartbeat()).heartbeatIntervalMs, 200)
+    await t.rejects(wait(), /no member has fetched from jobs-0 yet/)
+    await setGroupConfigs(test.wire, { 'share.auto.offset.reset': 'earliest' })
+    t.match(await wait(), { state: 'Stable', members: [{ memberId: 'one' }, { memberId: 'two' }] })
+  })
+
+  await t.test('is described and counted', async (t) => {
+    t.equal(await one.fetch(), '0-3x1')
+    await one.acknowledge('0-2:1,2,3')
+    await t.rejects(broker.waitForNoLag(GROUP, { timeoutMs: 1 }), /offset 1 in jobs-0, which ends at 4/)
+    t.match(await odradek('groups', 'list'), /workers +Stable +share/)
+    t.match(await odradek('groups', 'describe', GROUP), /jobs +0 +0 +4 +2 +two .*\n.*jobs +0 +- +- +- +one /)
+    const metrics = await (await fetch(`${broker.controlsUrl}/metrics`)).text()
+    const lines = ['_group_count{protocol="share"} 1', '_share_group_count{state="Stable"} 1', 'sharesessionscount 1']
+    for (const line of [...lines, '_total{acktype="Reject"} 1', 'inflightmessagecount 3']) t.match(metrics, `${line}\n`)
+  })
+
+  await t.test('meets faults in its session', async (t) => {
+    broker.faults.error('ShareAcknowledge', 'INVALID_RECORD_STATE', { times: 1 })
+    t.equal(await one.acknowledge('3-3:1'), 'INVALID_RECORD_STATE')
+    broker.faults.error('ShareFetch', 'NOT_LEADER_OR_FOLLOWER', { topic: TOPIC, times: 1 })
+    t.equal(await one.fetch({ topics: [] }), 'NOT_LEADER_OR_FOLLOWER', 'in a partition that the request does not name')
+    t.equal(await one.acknowledge('3-3:2'), 'NONE')
+    broker.faults.error('ShareFetch', 'SHARE_SESSION_NOT_FOUND', { times: 1 })
+    t.match(await one.send(), { errorCode: ErrorCode.SHARE_SESSION_NOT_FOUND })
+  })
+
+  await t.test('loses a silent member when the clock advances, and says why', async (t) => {
+    await broker.clock.advance('30s')
+    await one.heartbeat()
+    await broker.clock.advance('16s')
+    t.match(broker.activity.groupEvents(GROUP).at(-1), { reason: 'member two sent no heartbeat for 45000 ms' })
+    t.equal((await two.heartbeat()).errorCode, ErrorCode.UNKNOWN_MEMBER_ID)
+  })
+
+  await t.test('is removed by a reset, and has its deliveries in a snapshot', async (t) => {
+    await broker.snapshot()
+    await broker.reset()
+    t.same((await test.send(API_KEY.LIST_GROUPS, 5, {})).groups, [])
+    await broker.restore()
+    const three = await consumer('three')
+    t.equal(await three.fetch(), '1-1x2 3-3x2')
+    t.match(await odradek('groups', 'reset-offsets', GROUP, '--all-topics', '--to-earliest'), /has members \(Stable\)/)
+    await three.leave()
+  })
+
+  await t.test('takes odradek consume as a member, and has its offsets reset', async (t) => {
+    const consume = (...args: string[]) => odradek('consume', TOPIC, '--group', GROUP, ...args)
+    t.equal(await consume('--max-messages', '1'), 'b\n')
+    t.equal(await consume('-e'), 'd\n')
+    t.same(await broker.waitForNoLag(GROUP), [{ topic: TOPIC, partition: 0, offset: 4 }])
+    await odradek('groups', 'reset-offsets', GROUP, '--topic', TOPIC, '--to-offset', '2', '--execute')
+    t.equal(await consume('--max-messages', '2'), 'c\nd\n')
+    await odradek('groups', 'delete', GROUP)
+    t.notMatch(await odradek('groups', 'list'), /workers/)
+  })
+})

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import t from 'tap'
+import { DELIVERY_STATE } from '../../../protocol/share/state.ts'
+import { acquire, type LogBatch } from '../../../src/replica/share/acquire.ts'
+import { InFlightRecords, sizeOf } from '../../../src/replica/share/in-flight.ts'
+
+const { AVAILABLE, ACQUIRED, ACKNOWLEDGED } = DELIVERY_STATE
+const SETTINGS = { maxLocks: 12, deliveryLimit: 5 }
+
+const offsetsOf = ({ firstOffset, lastOffset }: { firstOffset: number; lastOffset: number }) =>
+  Array.from({ length: sizeOf({ firstOffset, lastOffset }) }, (_, place) => firstOffset + place)
+
+/** Batches, some of them aborted, with gaps as compaction leaves them. */
+const log = fc
+  .array(fc.tuple(fc.constantFrom(0, 0, 0, 3, 20), fc.integer({ min: 1, max: 8 }), fc.boolean()), {
+    minLength: 1,
+    maxLength: 8,
+  })
+  .map((parts) => {
+    let end = 0
+    return parts.map(([gap, size, isAborted]): LogBatch => {
+      end += gap + size
+      return { firstOffset: end - size, lastOffset: end - 1, isAborted }
+    })
+  })
+
+const step = fc.record({
+  maxRecords: fc.integer({ min: 1, max: 10 }),
+  batchSize: fc.nat(6),
+  isStrict: fc.boolean(),
+  batchesRead: fc.integer({ min: 1, max: 4 }),
+  /** For each locked offset in turn: accept it, release it, or keep it. */
+  outcomes: fc.array(fc.constantFrom(ACKNOWLEDGED, AVAILABLE, ACQUIRED), { maxLength: 8 }),
+})
+
+t.test('each record is locked once at a time with its next count, until all are accepted', async (t) => {
+  const property = fc.property(log, fc.array(step, { maxLength: 30 }), (batches, steps) => {
+    const records = new InFlightRecords(0)
+    const [counts, locked, accepted] = [new Map<number, number>(), new Set<number>(), new Set<number>()]
+    const aborted = new Set(batches.filter(({ isAborted }) => isAborted).flatMap(offsetsOf))
+    const finish = {
+      maxRecords: 5,
+      batchSize: 5,
+      isStrict: false,
+      batchesRead: 2,
+      outcomes: new Array(999).fill(ACKNOWLEDGED),
+    }
+    for (const { batchesRead, outcomes, ...demand } of [...steps, ...new Array<typeof finish>(120).fill(finish)]) {
+      const offset = records.nextOffset(SETTINGS.maxLocks) ?? Number.POSITIVE_INFINITY
+      const read = batches.filter(({ lastOffset }) => lastOffset >= offset).slice(0, batchesRead)
+      const ranges = read.length > 0 ? acquire(records, offset, read, { memberId: 'a', ...demand }, SETTINGS, 0) : []
+      assert(!demand.isStrict || ranges.flatMap(offsetsOf).length <= demand.maxRecords)
+      for (const range of ranges) {
+        for (const one of offsetsOf(range)) {
+          assert(!locked.has(one) && !accepted.has(one) && !aborted.has(one), `offset ${one}`)
+          assert(one >= read[0]!.firstOffset && one <= read.at(-1)!.lastOffset)
+          assert.equal(range.deliveryCount, (counts.get(one) ?? 0) + 1)
+          counts.set(one, range.deliveryCount)
+          locked.add(one)
+        }
+      }
+      for (const [place, one] of [...locked].slice(0, outcomes.length).entries()) {
+        records.isolate({ firstOffset: one, lastOffset: one })[0]!.deliveryState = outcomes[place]!
+        if (outcomes[place] !== ACQUIRED) locked.delete(one)
+        if (outcomes[place] === ACKNOWLEDGED) accepted.add(one)
+      }
+      records.advance()
+    }
+    assert(batches.flatMap(offsetsOf).every((one) => accepted.has(one) || aborted.has(one)))
+    assert.equal(records.startOffset, batches.at(-1)!.lastOffset + 1)
+  })
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 60 }))
+})
