@@ -9,7 +9,8 @@ import { Program } from '../../dist/test/node/broker-process.js'
 const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [`${process.env.APACHE_KAFKA_JARS}/*`, path('target/classes')].join(delimiter)
 const JAVA_OPTIONS = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn']
-const java = (protocol) => (servers) => ['java', ...JAVA_OPTIONS, '-cp', CLASSES, 'Member', servers, protocol]
+export const JAVA = ['java', ...JAVA_OPTIONS, '-cp', CLASSES]
+const java = (protocol) => (servers) => [...JAVA, 'Member', servers, protocol]
 const COMMANDS = {
   'classic java': java('classic'),
   java: java('consumer'),

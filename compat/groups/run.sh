@@ -1,6 +1,7 @@
 #!/bin/bash
 # Consumer groups of KIP-848 with the Java client, librdkafka, franz-go and @platformatic/kafka, while their coordinator
-# is killed, or moves to Apache Kafka and back. Arguments choose the scenarios whose name contains one of them.
+# is killed, or moves to Apache Kafka and back; the same for share groups with the Java client and franz-go.
+# Arguments choose the scenarios whose name contains one of them.
 # Needs a JDK of 17 or newer, Maven, Go and Python, which download the clients at the first run.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -8,8 +9,9 @@ command -v go >/dev/null || { echo 'go is not installed (Debian: apt-get install
 (cd ../apache && source ../lib/jars.sh && download_jars target/jars)
 (cd ../platformatic && source ../lib/install.sh)
 export APACHE_KAFKA_JARS=$PWD/../apache/target/jars
-javac -cp "$APACHE_KAFKA_JARS/*" -d target/classes Member.java
+javac -cp "$APACHE_KAFKA_JARS/*" -d target/classes Member.java Worker.java
 go build -o target/member .
+go build -o target/worker ./worker
 if [ ! -e target/python/.complete ] || [ ../python/requirements.txt -nt target/python/.complete ]; then
   python3 -m venv --clear target/python
   target/python/bin/pip install --quiet --disable-pip-version-check --only-binary :all: \

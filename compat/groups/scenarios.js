@@ -10,6 +10,8 @@ import { ClusterClient } from '../../dist/test/soak/cluster-client.js'
 import { COMBINED, Nodes, SOAK_TIMES } from '../../dist/test/soak/nodes.js'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { Members } from './members.js'
+import { moveLeader } from './move-leader.js'
+import './share-scenarios.js'
 
 const PARTITIONS = 6
 const OFFSETS = '__consumer_offsets'
@@ -76,16 +78,8 @@ class Group {
     await this.cluster.waitForIsr(null)
   }
 
-  async moveCoordinator(nodeId) {
-    await this.cluster.waitForIsr(null)
-    const replicas = [nodeId, ...this.nodes.all.map(({ id }) => id).filter((id) => id !== nodeId)]
-    const topics = [{ name: OFFSETS, partitions: [{ partitionIndex: 0, replicas }] }]
-    await this.cluster.any((peer) => peer.send(API_KEY.ALTER_PARTITION_REASSIGNMENTS, { topics }))
-    await eventually(`node ${nodeId} coordinates`, async () => {
-      const topicPartitions = [{ topic: OFFSETS, partitions: [0] }]
-      await this.cluster.any((peer) => peer.send(API_KEY.ELECT_LEADERS, { electionType: 0, topicPartitions }))
-      return (await this.cluster.partition(OFFSETS)).leader === nodeId
-    })
+  moveCoordinator(nodeId) {
+    return moveLeader(this.cluster, this.nodes, OFFSETS, nodeId)
   }
 }
 

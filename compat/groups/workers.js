@@ -1,0 +1,60 @@
+// Runs share consumers of the topic `jobs`. A value is an id and what to do at each delivery, such as `7,release,accept`;
+// the last action also holds for later deliveries. `hold` accepts after a line of input. For each delivery a worker
+// prints the value, the delivery count and the offset.
+import { fileURLToPath } from 'node:url'
+import { Program } from '../../dist/test/node/broker-process.js'
+import { JAVA } from './members.js'
+
+const COMMANDS = { java: [...JAVA, 'Worker'], 'franz-go': [fileURLToPath(new URL('target/worker', import.meta.url))] }
+
+const actionOf = ({ value, count }) =>
+  value
+    .split(',')
+    .slice(0, count + 1)
+    .at(-1)
+
+/** The workers of one share group, which has the name of their client. */
+export class Workers {
+  all = []
+  #resumed = new Map()
+
+  constructor(bootstrap, client) {
+    this.groupId = client
+    this.command = [...COMMANDS[client], bootstrap.join(), client]
+  }
+
+  start() {
+    this.all.push(new Program({ command: this.command }))
+  }
+
+  /** Returns the deliveries of a value, or of all values, as `{ worker, value, count, offset }` by ascending count. */
+  deliveries(wanted) {
+    const all = this.all.flatMap((worker) =>
+      worker.stdout
+        .split('\n')
+        .slice(0, -1)
+        .map((line) => line.split(' '))
+        .map(([value, count, offset]) => ({ worker, value, count: Number(count), offset })),
+    )
+    return all.filter(({ value }) => value === (wanted ?? value)).sort((one, other) => one.count - other.count)
+  }
+
+  /** Lets the workers go on that hold a record. */
+  resume() {
+    for (const worker of this.all.filter(({ child }) => !child.killed)) {
+      const holds = this.deliveries().filter((one) => one.worker === worker && actionOf(one) === 'hold').length
+      worker.child.stdin.write('\n'.repeat(holds - (this.#resumed.get(worker) ?? 0)))
+      this.#resumed.set(worker, holds)
+    }
+  }
+
+  describe() {
+    return this.all
+      .map(({ stdout, stderr }) => `${this.groupId}: ${stdout.slice(-300)}${stderr.slice(-1000)}`)
+      .join('\n')
+  }
+
+  kill() {
+    return Promise.all(this.all.map((worker) => worker.kill()))
+  }
+}
