@@ -63,7 +63,7 @@ class Generator {
       named('patternProperties', () => this.#byName(['^a', 'b$'], inner)),
       named('additionalProperties items unevaluatedProperties unevaluatedItems', inner),
       named('prefixItems', () => this.#list(inner)),
-      () => ({ contains: inner(), ...this.#byName(['minContains', 'maxContains'], () => 1 + this.#below(2)) }),
+      () => ({ contains: inner(), ...named('minContains maxContains', () => 1 + this.#below(2))() }),
       named('allOf anyOf oneOf oneOf', () => this.#list(inPlace)),
       named('not propertyNames', inPlace),
       named('dependentSchemas', () => this.#byName(NAMES, inPlace)),
@@ -129,12 +129,17 @@ export function checkChanges(seed: number, pairs: number): { compatible: number;
   return result
 }
 
-/** Returns the schemas and values about which the validator and Ajv disagree. */
+/**
+ * Returns the schemas and values about which the validator and Ajv disagree. It leaves out the keywords "unevaluated",
+ * for which Ajv compiles code that sometimes throws.
+ */
 export function checkValidator(seed: number, schemas: number): string[] {
   const generate = new Generator(seed)
   const Ajv = createRequire(import.meta.url)('ajv/dist/2020') as typeof Ajv2020
   const ajv = new Ajv({ strict: false, validateSchema: false, meta: false, allErrors: true, code: { optimize: false } })
-  return Array.from({ length: schemas }, () => generate.schema()).flatMap((schema) => {
+  ajv.opts.unevaluated = false
+  return Array.from({ length: schemas }, () => generate.schema()).flatMap((generated) => {
+    const schema = JSON.parse(JSON.stringify(generated).replaceAll('"unevaluated', '"ignored'))
     const [ours, theirs] = [acceptor(schema), ajv.compile(schema)]
     const value = Array.from({ length: 40 }, () => generate.value()).find((each) => ours(each) !== theirs(each))
     return value === undefined ? [] : JSON.stringify({ schema, value, valid: ours(value) })

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { Json } from '../../../src/registry/formats/json.ts'
 import { jsonSchema, problems } from './helpers.ts'
+import { checkChanges } from './json-schema-pairs.ts'
 
 const $schema = 'https://json-schema.org/draft/2020-12/schema'
 const open = (properties: object, more = {}) => ({ type: 'object', properties, ...more })
@@ -108,4 +109,20 @@ t.test('a pattern runs in linear time, or not at all', async (t) => {
     () => jsonSchema({ pattern: '(.?){1000}(b?){1000}' }).encode(text),
     /cannot be checked|more than 1000000 steps/,
   )
+})
+
+t.test('unevaluatedProperties and unevaluatedItems know what the branches that fit have judged', async (t) => {
+  const branches = [{ properties: { a: string } }, { properties: { b: string } }]
+  const object = jsonSchema({ $schema, anyOf: branches, unevaluatedProperties: false })
+  t.ok(object.encode({ a: '', b: '' }))
+  t.throws(() => object.encode({ a: '', b: 1 }), /\$\.b: the schema allows nothing here/)
+  const list = jsonSchema({ $schema, allOf: [{ prefixItems: [true] }], contains: string, unevaluatedItems: false })
+  t.ok(list.encode([1, 'a']))
+  t.throws(() => list.encode([1, 'a', 2]), /\$\[2\]/)
+})
+
+t.test('after a random change that is called compatible, the values of the old schema are valid', async (t) => {
+  const { values, wrong } = checkChanges(Number(process.env.PROPERTY_SEED ?? 1), 100)
+  t.same(wrong, [])
+  t.ok(values > 100)
 })

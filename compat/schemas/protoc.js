@@ -1,0 +1,47 @@
+// Compares the descriptors and texts of the registry with what protoc makes of the same files.
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { createFileRegistry, fromBinary, toBinary, toJson } from '@bufbuild/protobuf'
+import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt'
+import { parseSchema } from '../../dist/src/registry/formats/parse.js'
+
+const WORK = 'target/protos'
+
+/** Returns protoc's descriptor of a text, and the registry that reads its options. */
+function compile(name, text, imports) {
+  rmSync(WORK, { recursive: true, force: true })
+  for (const [path, each] of Object.entries({ ...imports, [name]: text })) {
+    mkdirSync(dirname(join(WORK, path)), { recursive: true })
+    writeFileSync(join(WORK, path), each)
+  }
+  execFileSync('protoc', [`-I${WORK}`, '--include_imports', `-o${WORK}/set`, name], { stdio: 'pipe' })
+  const set = fromBinary(FileDescriptorSetSchema, readFileSync(`${WORK}/set`))
+  return { file: set.file.at(-1), registry: createFileRegistry(set) }
+}
+
+/** Checks one file in all directions. `imports` has the texts of the files that are not built in. */
+export function checkFile(name, text, imports = {}) {
+  const references = Object.keys(imports).map((path) => ({ name: path, subject: path, version: 1 }))
+  const parse = (schema) =>
+    parseSchema({ schemaType: 'PROTOBUF', schema, references }, ({ subject }) => ({
+      schemaType: 'PROTOBUF',
+      schema: imports[subject],
+    }))
+  const { file, registry } = compile(name, text, imports)
+  // protoc gives a method with empty braces empty options.
+  const jsonOf = (descriptor) =>
+    JSON.parse(
+      JSON.stringify({ ...toJson(FileDescriptorProtoSchema, descriptor, { registry }), name }).replaceAll(
+        ',"options":{}',
+        '',
+      ),
+    )
+  const expected = jsonOf(file)
+  const ours = parse(text)
+  assert.deepEqual(jsonOf(fromBinary(FileDescriptorProtoSchema, Buffer.from(ours.serialized(), 'base64'))), expected)
+  assert.deepEqual(jsonOf(compile(name, ours.text, imports).file), expected)
+  assert.equal(parse(Buffer.from(toBinary(FileDescriptorProtoSchema, file)).toString('base64')).text, ours.text)
+  assert.deepEqual(jsonOf(compile(name, ours.normalText(), imports).file).messageType, expected.messageType)
+}
