@@ -3,6 +3,7 @@ import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 
 const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string']
 const KINDS = ['primitive', 'primitive', 'known', 'enum', 'fixed', 'array', 'map', 'union', 'union', 'record', 'record']
+const KINDS_BY_DEPTH = [[...KINDS, ...Array(30).fill('record')], KINDS, KINDS]
 
 /** Each choice depends only on its place in the schema, so that one change leaves the rest as it was. */
 function schemaOf(seed, isChanged) {
@@ -50,12 +51,7 @@ function schemaOf(seed, isChanged) {
   }
 
   function type(place, depth, isBranch = false) {
-    const kind =
-      depth > 2
-        ? pick(place, KINDS.slice(0, 5))
-        : depth === 0
-          ? pick(place, [...KINDS, ...Array(30).fill('record')])
-          : pick(place, KINDS)
+    const kind = pick(place, KINDS_BY_DEPTH[depth] ?? KINDS.slice(0, 5))
     if (kind === 'known' && declared.size > 0) return pick(`${place}/known`, [...declared])
     if (kind === 'array') return { type: kind, items: type(`${place}[]`, depth + 1) }
     if (kind === 'map') return { type: kind, values: type(`${place}{}`, depth + 1) }

@@ -22,9 +22,11 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { AppendRequest, ProduceResult } from '../replica/types.ts'
 import { demand, type Right, rightTo } from './authorize.ts'
 import { CONDITIONAL_PRODUCER, withExpectedOffset } from './conditional-append.ts'
+import { failed } from './failed-produce.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { groupByTopic, isInternalTopic, nodeEndpoints } from './topics.ts'
+import { appendChecked } from './value-check.ts'
 
 type Response = typeof ProduceResponse.Input
 
@@ -47,7 +49,9 @@ export const produce = (services: Services) =>
       const { entries, refused } = checkTopics(services, topicData, context)
       const onLaterWork = context.usage?.worked
       const append = { acks, timeoutMs, origin: 'client', apiVersion, transactionalId, entries, onLaterWork } as const
-      const appended = await services.replicas.append(append)
+      const appended = await (services.valueCheck
+        ? appendChecked(services, context, append)
+        : services.replicas.append(append))
       const results = refused.length === 0 ? appended : [...refused, ...appended]
       if (acks !== 0) return response(services, results, context)
       if (results.some(({ errorCode }) => errorCode !== ErrorCode.NONE)) throw new CloseConnection(FAILED_WITHOUT_ACKS)
@@ -119,18 +123,6 @@ function authorizedId(services: Services, { transactionalId }: ProduceRequest, c
   demand(services, context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
   return transactionalId
 }
-
-const failed = (topic: string, topicId: string, partition: number, errorCode: ErrorCode): ProduceResult => ({
-  topic,
-  topicId,
-  partition,
-  errorCode,
-  baseOffset: -1,
-  logAppendTimeMs: -1,
-  logStartOffset: -1,
-  recordErrors: [],
-  errorMessage: null,
-})
 
 function response(services: Services, results: ProduceResult[], { apiVersion, connection }: RequestContext): Response {
   const namesLeaders = apiVersion >= CURRENT_LEADER_SINCE

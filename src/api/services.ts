@@ -19,6 +19,7 @@ import type { FetchSessionCache } from '../replica/fetch-session/fetch-session.t
 import type { ProducerIdManager } from '../replica/producer-id-manager.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { SharePartitions } from '../replica/share/share-partitions.ts'
+import type { ProduceEntry, ProduceResult } from '../replica/types.ts'
 import type { Authorizer } from '../security/authorizer.ts'
 import type { RequestLog } from './activity/request-log.ts'
 import type { apiConfig } from './config.ts'
@@ -47,6 +48,14 @@ export interface LogDirUsage {
 }
 
 /** Dependencies of the request handlers, created by `src/node`. */
+/** Judges the values of records before they are appended. */
+interface ValueCheck {
+  /** Returns a refusal or undefined for each entry. */
+  refusals(
+    entries: readonly ProduceEntry[],
+  ): Promise<(Pick<ProduceResult, 'errorCode' | 'errorMessage' | 'recordErrors'> | undefined)[]>
+}
+
 export interface Services {
   readonly nodeId: number
   readonly clusterId: string
@@ -72,6 +81,8 @@ export interface Services {
   /** Undefined if no client is throttled. */
   readonly quotas?: ClientQuotas | undefined
   readonly telemetry: ClientTelemetry
+  /** Set if some topics accept only values that fit a schema. */
+  readonly valueCheck?: ValueCheck | undefined
   /** Current metadata image of this node. Do not keep it across an await. */
   image(): MetadataImage
   readonly replicas: ReplicaManager

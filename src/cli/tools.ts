@@ -15,6 +15,7 @@ import { produceCommand } from './produce.ts'
 import { quorumCommand } from './quorum.ts'
 import { quotasCommand } from './quotas.ts'
 import { reassignCommand } from './reassign.ts'
+import { schemasCommand } from './schemas.ts'
 import { storageCommand } from './storage.ts'
 import { topicsCommand } from './topics.ts'
 import { transactionsCommand } from './transactions.ts'
@@ -32,6 +33,7 @@ export function addTools(program: Argv): void {
     .command(quotasCommand)
     .command(produceCommand)
     .command(consumeCommand)
+    .command(schemasCommand)
     .command(clusterCommand)
     .command(quorumCommand)
     .command(featuresCommand)

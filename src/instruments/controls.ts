@@ -109,6 +109,20 @@ export interface StoredMessage extends Message {
 
 export type MessageTest = (message: StoredMessage) => unknown
 
+/**
+ * A record whose key and value were decoded by their schemas. A whole number beyond 2^53 is a bigint. A key or value that
+ * names no schema is text.
+ */
+export interface DecodedMessage<Value = unknown> extends Omit<StoredMessage, 'key' | 'value'> {
+  readonly key: unknown
+  readonly value: Value
+}
+
+export interface DecodeOptions {
+  /** Decodes keys and values by the schema registry. */
+  readonly decode: true
+}
+
 /** Text is written as UTF-8, bytes as they are, and any other value as JSON. */
 export type RecordData = string | Uint8Array | number | boolean | object | null
 
@@ -125,6 +139,13 @@ export interface RecordFields {
   readonly timestamp?: Date | number | undefined
   /** Default: by the key, as Kafka's Java client chooses; 0 without a key. */
   readonly partition?: number | undefined
+  /** Encodes the key by the latest schema of this subject of the schema registry. */
+  readonly keySubject?: string | undefined
+  /** Encodes the value by the latest schema of this subject, such as `orders-value`. */
+  readonly valueSubject?: string | undefined
+  /** For Protobuf: the name of the key's message. Default: the first of the schema. */
+  readonly keyMessage?: string | undefined
+  readonly valueMessage?: string | undefined
 }
 
 /** A record to write. Text or bytes alone are the value of a record without a key. */
@@ -164,10 +185,16 @@ export interface TestControls {
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
   /** Returns all committed records of a topic. Partitions keep their order, and are merged by timestamp. */
   messages(topic: string): Promise<StoredMessage[]>
+  messages<Value = unknown>(topic: string, options: DecodeOptions): Promise<DecodedMessage<Value>[]>
   /**
    * With a number, resolves with all records of a topic when it has at least so many. With a function, resolves with
    * the records for which it returns true, when there are `count` of them. Rejects after 10 seconds.
    */
+  waitForMessages<Value = unknown>(
+    topic: string,
+    goal: number | ((message: DecodedMessage<Value>) => unknown),
+    options: MessageWaitOptions & DecodeOptions,
+  ): Promise<DecodedMessage<Value>[]>
   waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
   /** Resolves when all members of a group have their partitions; rejects after 10 seconds. */
   waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>

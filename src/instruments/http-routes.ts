@@ -71,7 +71,14 @@ function addFault({ faults }: TestControls, { body }: RouteRequest): unknown {
 
 async function readMessages(controls: TestControls, { path, query }: RouteRequest): Promise<unknown> {
   const { count, format = 'text' } = query
-  if (format !== 'text' && format !== 'records') throw new TypeError(`format must be text or records, got ${format}`)
+  if (!['text', 'records', 'decoded'].includes(format))
+    throw new TypeError(`format must be text, records or decoded, got ${format}`)
+  if (format === 'decoded') {
+    const decoded = await (count === undefined
+      ? controls.messages(path.topic!, { decode: true })
+      : controls.waitForMessages(path.topic!, Number(count), { ...timeout(query), decode: true }))
+    return JSON.parse(JSON.stringify(decoded, (_, value) => (typeof value === 'bigint' ? String(value) : value)))
+  }
   const messages = await (count === undefined
     ? controls.messages(path.topic!)
     : controls.waitForMessages(path.topic!, Number(count), timeout(query)))
@@ -213,9 +220,12 @@ export const ROUTES: readonly Route[] = [
     query: {
       count: { type: 'integer', doc: 'Number of records to wait for; default 0.' },
       timeoutMs: TIMEOUT,
-      format: { type: 'string', doc: 'Either text (the default), or records for all headers and bytes as base64.' },
+      format: {
+        type: 'string',
+        doc: 'text (the default); records for all headers, and bytes as base64; decoded for JSON by the schema registry.',
+      },
     },
-    returns: listOf({ oneOf: [ref('Message'), ref('Record')] }),
+    returns: listOf({ anyOf: [ref('Message'), ref('Record'), ref('DecodedMessage')] }),
     run: readMessages,
   },
   {

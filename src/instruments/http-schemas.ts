@@ -8,6 +8,8 @@ const INTEGER = { type: 'integer' }
 const TIME = { type: 'string', format: 'date-time' }
 const NULLABLE_TEXT = { type: ['string', 'null'] }
 const ENCODING = { const: 'base64', description: 'Marks a field that has base64 instead of text.' }
+const SUBJECT = { type: 'string', description: 'Encodes JSON by the latest schema of this subject.' }
+const MESSAGE = { type: 'string', description: 'The Protobuf message; by default the first of the schema.' }
 
 const object = (required: Record<string, Schema>, optional: Record<string, Schema> = {}): Schema => ({
   type: 'object',
@@ -34,6 +36,7 @@ export const SCHEMAS = {
     value: NULLABLE_TEXT,
     headers: { type: 'object', additionalProperties: NULLABLE_TEXT },
   }),
+  DecodedMessage: object({ ...PLACE, timestamp: TIME, key: {}, value: {}, headers: { type: 'object' } }),
   Record: object(
     { ...PLACE, timestamp: INTEGER, key: NULLABLE_TEXT, value: NULLABLE_TEXT, headers: HEADERS },
     ENCODINGS,
@@ -46,6 +49,10 @@ export const SCHEMAS = {
       timestamp: { oneOf: [INTEGER, TIME] },
       partition: INTEGER,
       ...ENCODINGS,
+      keySubject: SUBJECT,
+      valueSubject: SUBJECT,
+      keyMessage: MESSAGE,
+      valueMessage: MESSAGE,
     },
   ),
   ProducedRecord: object({ partition: INTEGER, offset: INTEGER }),

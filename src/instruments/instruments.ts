@@ -112,8 +112,9 @@ export class Instruments {
         const topic = await topicToWrite(view, name)
         return (await prepareWrite(view, topic, checked, clock.wallMs(), this.#wallMs))()
       },
-      messages: (topic) => messagesOf(view, topic),
-      waitForMessages: (...args) => waitForMessages(view, this.#activity.requestLog, ...args),
+      messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
+      waitForMessages: ((topic: string, goal: number, options?: object) =>
+        waitForMessages(view, this.#activity.requestLog, topic, goal, options)) as TestControls['waitForMessages'],
       waitForGroup: (...args) => waitForGroup(view, ...args),
       waitForNoLag: (...args) => waitForNoLag(view, ...args),
       moveLeader: (...args) => moveLeader(view, ...args),

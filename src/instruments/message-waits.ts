@@ -1,15 +1,33 @@
 import type { RequestLog } from '../api/activity/request-log.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
-import type { MessageTest, MessageWaitOptions, StoredMessage } from './controls.ts'
+import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage } from './controls.ts'
+import { decodedMessages } from './framed-records.ts'
 import { committedMessages } from './messages.ts'
 import { checkOptionNames } from './waits.ts'
 
 /** Returns all committed records of a topic. */
-export async function messagesOf(view: ClusterView, topic: string): Promise<StoredMessage[]> {
+export async function messagesOf(
+  view: ClusterView,
+  topic: string,
+  options: Partial<DecodeOptions> = {},
+): Promise<StoredMessage[]> {
+  // The index that `topics.map(broker.messages)` passes has no options.
+  if (typeof options !== 'number') checkOptionNames(options, ['decode'])
   const known = view.topic(topic)
   await view.transactionsEnded()
-  return committedMessages((await view.leadersOf(known)).map(({ partition }) => partition))
+  const leaders = await view.leadersOf(known)
+  return read(
+    view,
+    leaders.map(({ partition }) => partition),
+    options,
+  )
+}
+
+/** With `decode`, keys and values are those of a `DecodedMessage`, as the overloads of `TestControls` say. */
+async function read(view: ClusterView, partitions: readonly Partition[], { decode }: Partial<DecodeOptions>) {
+  const messages = await committedMessages(partitions)
+  return decode ? ((await decodedMessages(view, messages)) as StoredMessage[]) : messages
 }
 
 /** Resolves with all records of a topic when it has `goal` of them, or with those that pass the test `goal`. */
@@ -18,10 +36,10 @@ export async function waitForMessages(
   requests: RequestLog,
   topic: string,
   goal: number | MessageTest,
-  options: MessageWaitOptions = {},
+  options: MessageWaitOptions & Partial<DecodeOptions> = {},
 ): Promise<StoredMessage[]> {
   const isTest = typeof goal === 'function'
-  checkOptionNames(options, isTest ? ['timeoutMs', 'count'] : ['timeoutMs'])
+  checkOptionNames(options, isTest ? ['timeoutMs', 'count', 'decode'] : ['timeoutMs', 'decode'])
   const count = isTest ? (options.count ?? 1) : goal
   if (!Number.isInteger(count))
     throw new TypeError(`waitForMessages needs a number of records, or a function that tests a record; got ${count}`)
@@ -30,7 +48,7 @@ export async function waitForMessages(
   let found: StoredMessage[] = []
   const look = async () => {
     const isEnding = view.hasEndingTransaction
-    all = await reader.read()
+    all = await reader.read(options)
     found = isTest ? all.filter((message) => passes(goal, message)) : all
     return found.length >= count && !isEnding && reader.hasLeaders ? found : undefined
   }
@@ -72,7 +90,7 @@ class TopicReader {
     this.#topic = topic
   }
 
-  async read(): Promise<StoredMessage[]> {
+  async read(options: Partial<DecodeOptions>): Promise<StoredMessage[]> {
     const [view, topic] = [this.#view, this.#topic]
     const known = view.findTopic(topic)
     const leaders = Array.from({ length: known?.partitions.size ?? 0 }, (_, index) => view.findLeader(topic, index))
@@ -88,7 +106,7 @@ class TopicReader {
       log.sizeBytes,
     ])
     const version = `${known?.id} ${bounds}`
-    if (version !== this.#version) this.#messages = await committedMessages(partitions)
+    if (version !== this.#version) this.#messages = await read(view, partitions, options)
     this.#version = version
     return this.#messages
   }

@@ -12,6 +12,7 @@ import type { TopicImage } from '../metadata/image.ts'
 import { applied } from './cluster-admin.ts'
 import type { ClusterView, Leader } from './cluster-view.ts'
 import type { ProducedRecord, StoredMessage } from './controls.ts'
+import { encodedRecords } from './framed-records.ts'
 
 const ACKS_ALL = -1
 /** Limit for the replication of one batch. */
@@ -93,7 +94,7 @@ export async function prepareWrite(
 ): Promise<Write> {
   const count = topic.partitions.size
   const byPartition = new Map<number, Placed[]>()
-  for (const [position, { partition, place, ...record }] of records.entries()) {
+  for (const [position, { partition, place, ...record }] of (await encodedRecords(view, records)).entries()) {
     const index = partition ?? (record.key === null ? 0 : partitionOfKey(record.key, count))
     if (index >= count)
       throw new RangeError(`${place}: topic ${topic.name} has no partition ${index}, only 0 to ${count - 1}`)

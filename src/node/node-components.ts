@@ -126,7 +126,10 @@ interface Parts {
 }
 
 /** Returns the services for API handlers. Those of the broker role are not used on controller listeners. */
-function servicesOf({ system, setup, live, logger, logs, quorum, tls }: NodeResources, parts: Parts): Services {
+function servicesOf(
+  { system, setup, live, logger, logs, quorum, tls, registry }: NodeResources,
+  parts: Parts,
+): Services {
   const { values, effective } = live
   const { features = SUPPORTED_FEATURES } = setup
   const { client } = parts
@@ -153,6 +156,7 @@ function servicesOf({ system, setup, live, logger, logs, quorum, tls }: NodeReso
     authorizer: authorizerOf(values, () => (parts.isCaughtUp() ? image().security.acls : undefined)),
     quotas: parts.quotas,
     telemetry: parts.telemetry,
+    valueCheck: registry?.valueCheck,
     image,
     quorum,
     controllerId: () => nodeId,

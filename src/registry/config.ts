@@ -1,5 +1,5 @@
 // The only file of the registry that a node without a registry loads.
-import { boolean, type ConfigOf, configTable, enumeration, password, string } from '../base/config.ts'
+import { boolean, type ConfigOf, configTable, enumeration, list, password, string } from '../base/config.ts'
 import { isLoopback } from '../base/loopback.ts'
 import { parseHttpAddress } from '../http/address.ts'
 import type { Login } from '../http/guards.ts'
@@ -37,6 +37,10 @@ export const registryConfig = configTable({
     values: COMPATIBILITY_LEVELS,
     doc: 'Compatibility level of the schema registry until PUT /config sets another level.',
   }),
+  'odradek.schema.registry.validated.topics': list({
+    default: [],
+    doc: 'Topics that refuse a record whose value does not fit a schema of the subject TOPIC-value. A name may end with *.',
+  }),
 })
 export type RegistryConfig = ConfigOf<typeof registryConfig>
 
@@ -49,6 +53,8 @@ export function parseLogins(text: string): Login[] | undefined {
 /** Returns why the registry must not listen with these settings. */
 export function problemOfRegistry(config: RegistryConfig): string | undefined {
   const at = parseHttpAddress(config['odradek.schema.registry.listener'] ?? '')
+  if (at === undefined && config['odradek.schema.registry.validated.topics'].length > 0)
+    return 'odradek.schema.registry.validated.topics needs a schema registry: set odradek.schema.registry.listener'
   if (at === undefined || isLoopback(at.host) || config['odradek.schema.registry.unprotected']) return undefined
   const missing = [
     ...(config['odradek.schema.registry.users'] === null ? ['set odradek.schema.registry.users'] : []),

@@ -6,6 +6,7 @@ import { HttpError, type RouteTable } from '../../http/routes.ts'
 import { openHttpServer } from '../../http/server.ts'
 import { RegistryError } from '../../registry/errors.ts'
 import type { SchemaLookup } from '../../registry/records/lookup.ts'
+import { ValueCheck } from '../../registry/records/value-check.ts'
 import { Registry } from '../../registry/registry.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import { ConfigError } from '../config/config.ts'
@@ -25,6 +26,7 @@ export interface NodeRegistry {
   readonly lookup: SchemaLookup
   /** The REST API without its login, for the console in this process. */
   readonly table: RouteTable
+  readonly valueCheck: ValueCheck | undefined
   /**
    * Registers the schemas of the start.
    * @param isComplete whether all brokers are there, so that the topic can be created with its replicas. Otherwise the
@@ -45,6 +47,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
     if (!serves()) throw new HttpError(503, 'the node is starting or stopping')
   }
   const registry = new Registry({ system, config: live.values, logger, topic, guard })
+  const validated = live.values['odradek.schema.registry.validated.topics']
   const key = 'odradek.schema.registry.listener'
   const at = parseHttpAddress(live.values[key]!)!
   const server = await openHttpServer({ at, key, tls, tables: [registry.table] })
@@ -52,6 +55,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
     url: httpUrl(server.address),
     lookup: registry.lookup,
     table: { ...registry.table, guard },
+    valueCheck: validated.length > 0 ? new ValueCheck(system, registry.lookup, validated) : undefined,
     async prepare(schemas, isComplete) {
       try {
         if (isComplete) await topic.prepare()

@@ -1,0 +1,27 @@
+import type { AppendRequest, ProduceResult } from '../replica/types.ts'
+import { failed } from './failed-produce.ts'
+import type { RequestContext } from './handler.ts'
+import type { Services } from './services.ts'
+
+const lastChecks = new WeakMap<object, Promise<unknown>>()
+
+/**
+ * Appends the entries that `services.valueCheck` accepts. The requests of a connection are checked one after the other,
+ * so that pipelined requests are appended in their order.
+ */
+export async function appendChecked(
+  services: Services,
+  { connection }: RequestContext,
+  request: AppendRequest,
+): Promise<ProduceResult[]> {
+  const check = () => services.valueCheck!.refusals(request.entries)
+  const checking = lastChecks.get(connection)?.then(check, check) ?? check()
+  lastChecks.set(connection, checking)
+  const refusals = await checking
+  const refused = request.entries.flatMap(({ topic, topicId, partition }, at) => {
+    const refusal = refusals[at]
+    return refusal === undefined ? [] : { ...failed(topic, topicId, partition, refusal.errorCode), ...refusal }
+  })
+  const entries = request.entries.filter((_, at) => refusals[at] === undefined)
+  return [...refused, ...(await services.replicas.append({ ...request, entries }))]
+}
