@@ -46,7 +46,8 @@ export function parseJson(text: string, fail: Failure): Json {
 /** Checks the depth, and returns start and end of each large whole number. */
 function scan(text: string, fail: Failure): [number, number][] {
   const large: [number, number][] = []
-  const token = /["[\]{}]|-?\d[\d.eE+-]*/g
+  // Short numbers without an exponent need no look.
+  const token = /["[\]{}]|-?\d(?:[\d.]{15}|[\d.]{0,14}[eE])[\d.eE+-]*/g
   let depth = 0
   for (let match = token.exec(text); match !== null; match = token.exec(text)) {
     const [found] = match
@@ -76,8 +77,18 @@ function withDigits(json: Json, quoted: Json): Json {
   )
 }
 
-/** Prints JSON without white space. */
-export function printJson(json: Json, fail: Failure = (problem) => new RangeError(`the text ${problem}`)): string {
+/** Prints JSON without white space. It must have been parsed from text, which bounds its length. */
+export function printJson(json: Json): string {
+  try {
+    return JSON.stringify(json)
+  } catch {
+    // It has a bigint.
+    return printBounded(json, (problem) => new RangeError(`the text ${problem}`))
+  }
+}
+
+/** Like `printJson`, for a value that may repeat long names of its schema. */
+export function printBounded(json: Json, fail: Failure): string {
   let length = 0
   const counted = (text: string) => {
     length += text.length + 1

@@ -1,6 +1,6 @@
 import type { RecordHeader } from '../../../protocol/records/record.ts'
 import type { PlacedRecord } from '../../base/record-file.ts'
-import { type Json, parseJson, printJson } from '../formats/json.ts'
+import { type Json, parseJson, printBounded } from '../formats/json.ts'
 import { MAX_REFERENCES } from '../formats/limits.ts'
 import { parseSchema } from '../formats/parse.ts'
 import { type Schema, SchemaError, type SchemaSource, type SchemaType, ValueError } from '../formats/schema.ts'
@@ -42,7 +42,7 @@ export class RecordCodec {
     return {
       ...name,
       value,
-      text: printJson(value, invalidValue),
+      text: printBounded(value, invalidValue),
       type: schema.type,
       message: schema.messageOf?.(payload),
     }

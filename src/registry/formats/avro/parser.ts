@@ -16,6 +16,7 @@ import {
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u
 const NAMED_ATTRIBUTES = ['type', 'name', 'namespace', 'doc', 'aliases']
 const FIELD_ATTRIBUTES = ['name', 'type', 'doc', 'default', 'order', 'aliases']
+const NO_PROPERTIES: Properties = {}
 const ORDERS = ['ascending', 'descending', 'ignore']
 /** A namespace is a part of each name in it, so its length multiplies. */
 const MAX_NAME_LENGTH = 1000
@@ -46,7 +47,7 @@ export class AvroParser {
   }
 
   #type(json: Json | undefined, place: Place): AvroType {
-    if (typeof json === 'string') return this.#byName(json, {}, place)
+    if (typeof json === 'string') return this.#byName(json, NO_PROPERTIES, place)
     if (isList(json)) return this.#union(json, place)
     if (!isObject(json)) throw invalid(place, `a type is a name, an object or an array, got ${shown(json)}`)
     const { type } = json
@@ -187,5 +188,7 @@ function repeated(names: readonly string[]): string | undefined {
   return names.find((name) => seen.size === seen.add(name).size)
 }
 
-const propertiesOf = (json: JsonObject, attributes: readonly string[]): Properties =>
-  Object.fromEntries(Object.entries(json).filter(([key]) => !attributes.includes(key)))
+function propertiesOf(json: JsonObject, attributes: readonly string[]): Properties {
+  const keys = Object.keys(json).filter((key) => !attributes.includes(key))
+  return keys.length === 0 ? NO_PROPERTIES : Object.fromEntries(keys.map((key) => [key, json[key]!]))
+}

@@ -69,5 +69,8 @@ function relative(name: string, namespace: string, noNamespace = ''): string {
   return name.includes('.') ? name : noNamespace + name
 }
 
-const present = (attributes: Record<string, Json | undefined>): JsonObject =>
-  Object.fromEntries(Object.entries(attributes).filter(([, value]) => value !== undefined)) as JsonObject
+function present(attributes: Record<string, Json | undefined>): JsonObject {
+  const kept: Record<string, Json> = Object.create(null)
+  for (const key in attributes) if (attributes[key] !== undefined) kept[key] = attributes[key]
+  return kept
+}

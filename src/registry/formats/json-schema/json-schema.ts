@@ -47,7 +47,7 @@ export class JsonSchema implements Schema {
 
   encode(value: Json): Buffer {
     this.#check(value)
-    return Buffer.from(printJson(value, invalidValue))
+    return Buffer.from(printJson(value))
   }
 
   #check(value: Json): void {

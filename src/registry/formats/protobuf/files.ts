@@ -17,7 +17,7 @@ import { checkWire } from './wire.ts'
 /** The name of the file is no part of a schema. Confluent's clients use this one. */
 const FILE_NAME = 'default'
 /** A declaration of a descriptor takes about so many steps of `checkWire`. */
-const STEPS_PER_DECLARATION = 25
+const STEPS_PER_DECLARATION = 40
 
 /** Text that declares anything has a character that Base64 does not have. */
 export const isSerialized = (text: string): boolean => /^[A-Za-z0-9+/]+={0,2}$/.test(text.trim())

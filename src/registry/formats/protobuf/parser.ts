@@ -260,7 +260,7 @@ class Parser {
     message.extensionRange.push(...ranges)
     this.#optionList(() => {
       const option = this.#option(ranges[0]!, pb().ExtensionRangeOptionsSchema, scope.name)
-      this.#budget.spend((ranges.length - 1) * (1 + (option.value.length >> 4)))
+      this.#budget.spend((ranges.length - 1) * weightOf(option))
       for (const owner of ranges.slice(1)) this.#options.push({ ...option, owner })
     })
     this.#tokens.expect(';')
@@ -335,10 +335,14 @@ class Parser {
     } while (tokens.accept('.'))
     tokens.expect('=')
     const option = { owner, schema, scope, name, value: readOptionValue(tokens, spend), line }
+    this.#budget.spend(weightOf(option))
     this.#options.push(option)
     return option
   }
 }
+
+/** An option takes as long to interpret and to print as several fields. */
+const weightOf = ({ value }: OptionStatement): number => 2 + value.length / 50
 
 /** In a descriptor, an `optional` field of proto3 is alone in a oneof, which follows those of the text. */
 function addOneofsOfOptionalFields(message: DescriptorProto): void {

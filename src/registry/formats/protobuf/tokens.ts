@@ -5,7 +5,7 @@ const BLANKS = /\s+|\/\/[^\n]*/y
 const TOKEN = /[A-Za-z_]\w*|0[xX]\w*|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?\w*|./sy
 const INTEGER = /^(?:0[xX][\da-fA-F]{1,32}|0[0-7]{0,43}|[1-9]\d{0,39})$/
 const ESCAPE =
-  /\\([0-7]{1,3}|[xX][\da-fA-F]{1,2}|(?:u[\da-fA-F]{4}(?:\\u[\da-fA-F]{4})?)|U(?:000[\da-fA-F]|0010)[\da-fA-F]{4}|.)/s
+  /\\([0-7]{1,3}|[xX][\da-fA-F]{1,2}|(?:u[\da-fA-F]{4}(?:\\u[\da-fA-F]{4})?)|U(?:000[\da-fA-F]|0010)[\da-fA-F]{4}|.)/gs
 const ESCAPED = new Map(
   Object.entries({ a: 7, b: 8, f: 12, n: 10, r: 13, t: 9, v: 11, '\\': 92, "'": 39, '"': 34, '?': 63 }),
 )
@@ -126,22 +126,23 @@ export class Tokens {
   /** Reads strings that follow each other as one. */
   bytes(): Buffer {
     if (!this.isString) throw this.expected('a string')
-    const parts: Buffer[] = []
-    for (; this.isString; this.next()) {
-      for (const [index, part] of this.current.slice(1, -1).split(ESCAPE).entries())
-        if (part !== '') parts.push(index % 2 === 0 ? Buffer.from(part) : this.#unescaped(part))
-    }
-    return Buffer.concat(parts)
+    // Each character of `bytes` is one byte.
+    let bytes = ''
+    for (; this.isString; this.next())
+      bytes += asBytes(this.current.slice(1, -1)).replace(ESCAPE, (_, code: string) => this.#unescaped(code))
+    return Buffer.from(bytes, 'latin1')
   }
 
-  #unescaped(code: string): Buffer {
-    if (/^[0-7]/.test(code)) return Buffer.of(Number.parseInt(code, 8))
-    if (ESCAPED.has(code)) return Buffer.of(ESCAPED.get(code)!)
+  #unescaped(code: string): string {
+    if (ESCAPED.has(code)) return String.fromCharCode(ESCAPED.get(code)!)
+    if (/^[0-7]/.test(code)) return String.fromCharCode(Number.parseInt(code, 8))
     if (code.length === 1) throw this.error(`\\${code} is not an escape`)
-    const numbers = code.split('\\').map((each) => Number.parseInt(each.slice(1), 16))
-    return /^x/i.test(code) ? Buffer.from(numbers) : Buffer.from(String.fromCodePoint(...numbers))
+    const text = String.fromCodePoint(...code.split('\\').map((each) => Number.parseInt(each.slice(1), 16)))
+    return /^x/i.test(code) ? text : asBytes(text)
   }
 }
+
+const asBytes = (text: string): string => Buffer.from(text).toString('latin1')
 
 const SHORT_ESCAPES: Record<string, string> = { '\n': 'n', '\r': 'r', '\t': 't', '"': '"', "'": "'", '\\': '\\' }
 
