@@ -157,7 +157,7 @@ t.test(
     const send = (topic: string, ...all: (Buffer | null)[]) =>
       producer.send({ topic, compression: 1, messages: all.map((value) => ({ value })) })
     const good = hex('00 00000001 02 61 00')
-    await t.rejects(send('orders', good, hex('00 00000001 02')), { type: 'INVALID_RECORD' })
+    t.equal(await send('orders', good, hex('00 00000001 02')).catch((error) => error.type), 'INVALID_RECORD')
     await send('orders', good, null)
     await send('free', hex('00'))
     t.equal((await broker.messages('orders')).length, 2)
