@@ -35,7 +35,7 @@ export interface Position {
   readonly end: number
 }
 
-export type FetchedRecord = DecodedRecord & { readonly isAborted?: true }
+type FetchedRecord = DecodedRecord & { readonly isAborted?: true }
 
 export interface Fetched {
   readonly position: Position

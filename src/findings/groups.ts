@@ -7,7 +7,7 @@ import { partitionsOf, subscriptionOf } from '../client/group-members.ts'
 /** OffsetFetch version for several groups that names topics. */
 const OFFSET_FETCH_VERSION = 8
 
-export interface Member {
+interface Member {
   readonly clientId: string
   /** Empty while a classic group rebalances. */
   readonly topics: readonly string[]

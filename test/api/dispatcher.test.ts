@@ -24,6 +24,7 @@ function broken(failure: Error) {
     requests: undefined,
     faults: undefined,
     quotas: undefined,
+    observer: undefined,
   }
   const services = new Proxy(known, { get: (_, name: string) => (name in known ? known[name] : room) })
   const api = new Dispatcher(services as unknown as Services, 'broker')
