@@ -13,6 +13,8 @@ const JVM_FLAGS = [
 ]
 const CONFIG = {
   'offsets.topic.replication.factor': '1',
+  'share.coordinator.state.topic.replication.factor': '1',
+  'share.coordinator.state.topic.min.isr': '1',
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
 }

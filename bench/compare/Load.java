@@ -4,6 +4,7 @@
 // the 50th and 99th percentile of the time from a send to its answer in ms.
 //   produce  BOOTSTRAP TOPIC PARTITIONS PRODUCERS RECORDS BYTES PER_SECOND [KEY=VALUE ...]   PER_SECOND 0: no limit
 //   consume  BOOTSTRAP TOPIC PARTITIONS CONSUMERS RECORDS [KEY=VALUE ...]                    RECORDS: of each consumer
+//   share    BOOTSTRAP TOPIC CONSUMERS RECORDS                                               RECORDS: of all together
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,11 +14,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Scanner;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -26,6 +31,10 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 public class Load {
     static final int VALUES = 1000;
+    static final int NEAR_END = 10_000;
+
+    /** When a share consumer got the first record. The time before, in which the group forms, does not count. */
+    static final AtomicLong firstRecord = new AtomicLong(Long.MIN_VALUE);
 
     /** The end is a time of System.nanoTime. */
     record Result(long end, double[] latencies) {}
@@ -41,9 +50,10 @@ public class Load {
             var result = switch (words.get(0)) {
                 case "produce" -> produce(words.get(1), words.get(2), numbers, pairs);
                 case "consume" -> consume(words.get(1), words.get(2), numbers, pairs);
+                case "share" -> share(words.get(1), words.get(2), numbers);
                 default -> throw new IllegalArgumentException(words.get(0));
             };
-            double seconds = (result.end() - start) / 1e9;
+            double seconds = (result.end() - Math.max(start, firstRecord.get())) / 1e9;
             double[] latencies = result.latencies();
             Arrays.sort(latencies);
             System.out.println(seconds + "\t" + at(latencies, 0.5) + "\t" + at(latencies, 0.99));
@@ -112,6 +122,32 @@ public class Load {
             }
         });
         return new Result(Collections.max(ends), new double[0]);
+    }
+
+    // The group has the name of the topic. Ends when the broker has confirmed the last acknowledgement.
+    static Result share(String bootstrap, String topic, int[] numbers) throws Exception {
+        var config = configOf(bootstrap, List.of("group.id=" + topic));
+        var read = new AtomicInteger();
+        var accepted = new AtomicInteger();
+        var end = new AtomicLong();
+        inParallel(numbers[0], () -> {
+            try (var consumer = new KafkaShareConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+                consumer.setAcknowledgementCommitCallback((offsets, error) -> {
+                    if (error != null) fail(error);
+                    int count = offsets.values().stream().mapToInt(Set::size).sum();
+                    if (accepted.addAndGet(count) >= numbers[1]) end.compareAndSet(0, System.nanoTime());
+                });
+                consumer.subscribe(List.of(topic));
+                while (end.get() == 0) {
+                    int count = consumer.poll(Duration.ofMillis(100)).count();
+                    if (count > 0 && read.getAndAdd(count) == 0) firstRecord.set(System.nanoTime());
+                    // An acknowledgement in a ShareFetch is confirmed only when that has waited for more records.
+                    if (count > 0 && read.get() >= numbers[1] - NEAR_END) consumer.commitSync();
+                }
+            }
+            return null;
+        });
+        return new Result(end.get(), new double[0]);
     }
 
     static <T> List<T> inParallel(int count, Callable<T> work) throws Exception {

@@ -1,3 +1,5 @@
+import { API_KEY } from '../../protocol/api/index.ts'
+import { RESOURCE } from '../../src/metadata/image.ts'
 import { makeCertificate } from '../../src/security/tls/local-ca.ts'
 import { runLoad } from '../child.ts'
 import { Connection } from '../connection.ts'
@@ -18,6 +20,9 @@ const LATENCY_SECONDS = 10
 /** Of all brokers. The files of a deleted topic go at once, and not during a later measurement. */
 export const CONFIG = {
   'group.initial.rebalance.delay.ms': '0',
+  'group.share.heartbeat.interval.ms': '500',
+  'group.share.min.heartbeat.interval.ms': '500',
+  'group.share.assignment.interval.ms': '0',
   'log.segment.delete.delay.ms': '100',
   'log.initial.task.delay.ms': '0',
 }
@@ -94,26 +99,51 @@ function javaProduce(producer: JavaProducer = {}): Workload {
   }
 }
 
+/** Writes at least this many records to a topic with one partition, in batches as a Java producer makes them. */
+async function fill(contender: Contender, topic: string, records: number): Promise<void> {
+  await runLoad({
+    address: contender.bootstrap[0]!,
+    request: produceRequest(topic, 1, batchOf(JAVA_BATCH_BYTES, RECORD_BYTES)).toString('base64'),
+    requests: Math.ceil(records / Math.floor(JAVA_BATCH_BYTES / RECORD_BYTES)),
+    warmUpRequests: 1,
+    connections: 1,
+    inFlight: 32,
+    check: { apiKey: 0, version: PRODUCE_VERSION },
+  } satisfies LoadOptions)
+  await settle(contender)
+}
+
 /** Returns a workload of Java consumers that each read a topic from its beginning. */
 const javaConsume = (consumers: number, share: number): Workload => ({
   partitions: 1,
   async measure({ contender, java, settings, topic }) {
     const records = Math.ceil((settings.megabytes * 1e6 * share) / RECORD_BYTES)
-    await runLoad({
-      address: contender.bootstrap[0]!,
-      request: produceRequest(topic, 1, batchOf(JAVA_BATCH_BYTES, RECORD_BYTES)).toString('base64'),
-      requests: Math.ceil(records / Math.floor(JAVA_BATCH_BYTES / RECORD_BYTES)),
-      warmUpRequests: 1,
-      connections: 1,
-      inFlight: 32,
-      check: { apiKey: 0, version: PRODUCE_VERSION },
-    } satisfies LoadOptions)
-    await settle(contender)
+    await fill(contender, topic, records)
     return rated(contender, records * RECORD_BYTES * consumers, () =>
       java.run('consume', contender.bootstrap.join(), topic, 1, consumers, records, ...securityAt(contender)),
     )
   },
 })
+
+/** Returns a workload of Java share consumers that together read and accept all records of a topic. */
+const javaShare = (consumers: number, share: number): Workload => ({
+  partitions: 1,
+  async measure({ contender, java, settings, topic }) {
+    const records = Math.ceil((settings.megabytes * 1e6 * share) / RECORD_BYTES)
+    await startFromEarliest(contender.bootstrap[0]!, topic)
+    await fill(contender, topic, records)
+    const work = () => java.run('share', contender.bootstrap.join(), topic, consumers, records)
+    return rated(contender, records * RECORD_BYTES, work)
+  },
+})
+
+async function startFromEarliest(address: string, groupId: string): Promise<void> {
+  const connection = await Connection.open(address)
+  const configs = [{ name: 'share.auto.offset.reset', value: 'earliest' }]
+  const resources = [{ resourceType: RESOURCE.GROUP, resourceName: groupId, configs }]
+  await connection.call(API_KEY.ALTER_CONFIGS, 2, { resources, validateOnly: false })
+  connection.close()
+}
 
 /** Returns a workload of one Java producer at a steady rate. By default a record waits for up to 5 ms in the client. */
 const javaLatency = (...config: string[]): Workload => ({
@@ -193,6 +223,7 @@ export const ONE_NODE: Workloads = {
   }),
   'Java consumer, old records': javaConsume(1, 1),
   '10 Java consumers, old records': javaConsume(10, 0.2),
+  '10 Java share consumers, one partition': javaShare(10, 0.2),
   'Rebalance of 100 members': {
     partitions: 1,
     measure: async ({ contender, topic }) => ({ ms: await rebalanceMs(contender.bootstrap[0]!, topic, 100) }),
