@@ -1,6 +1,7 @@
 #!/bin/bash
 # Consumer groups of KIP-848 with the Java client, librdkafka, franz-go and @platformatic/kafka, while their coordinator
-# is killed, or moves to Apache Kafka and back; the same for share groups with the Java client and franz-go.
+# is killed, or moves to Apache Kafka and back; the same for share groups with the Java client and franz-go, and
+# for streams groups with Kafka Streams.
 # Arguments choose the scenarios whose name contains one of them.
 # Needs a JDK of 17 or newer, Maven, Go and Python, which download the clients at the first run.
 set -euo pipefail
@@ -10,6 +11,8 @@ command -v go >/dev/null || { echo 'go is not installed (Debian: apt-get install
 (cd ../platformatic && source ../lib/install.sh)
 export APACHE_KAFKA_JARS=$PWD/../apache/target/jars
 javac -cp "$APACHE_KAFKA_JARS/*" -d target/classes Member.java Worker.java
+(source ../lib/jars.sh && download_jars target/streams-jars)
+javac -cp 'target/streams-jars/*' -d target/classes Counter.java
 go build -o target/member .
 go build -o target/worker ./worker
 if [ ! -e target/python/.complete ] || [ ../python/requirements.txt -nt target/python/.complete ]; then

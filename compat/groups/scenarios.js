@@ -12,6 +12,7 @@ import { eventually, run, scenario } from '../lib/runner.js'
 import { Members } from './members.js'
 import { moveLeader } from './move-leader.js'
 import './share-scenarios.js'
+import './streams-scenarios.js'
 
 const PARTITIONS = 6
 const OFFSETS = '__consumer_offsets'
