@@ -20,7 +20,9 @@ export async function settling(contender: Contender, topic: string, count: numbe
   const [startedMs, cpuBefore] = [performance.now(), cpuSecondsOf(contender)]
   let settled = 0
   let figures: Figures | undefined
-  const run = async (member: Member) => {
+  const run = async (member: Member, index: number) => {
+    // The heartbeats of independent clients are spread over the interval.
+    const untilNextMs = () => HEARTBEAT_MS - ((performance.now() + (index * HEARTBEAT_MS) / count) % HEARTBEAT_MS)
     while (figures === undefined) {
       const before = member.partitions
       await member.heartbeat()
@@ -28,7 +30,7 @@ export async function settling(contender: Contender, topic: string, count: numbe
       if (settled === count)
         figures ??= { ms: performance.now() - startedMs, 'CPU s': cpuSecondsOf(contender) - cpuBefore }
       // Clients confirm a new assignment at once.
-      if (member.partitions === before) await sleep(HEARTBEAT_MS)
+      if (member.partitions === before) await sleep(untilNextMs() + 1)
     }
     await member.leave()
   }
