@@ -19,9 +19,12 @@ export async function compile(folders = FOLDERS) {
   }
 }
 
-async function compileFile(source) {
-  const output = outputOf(source)
-  const { code, map } = await transform(readFileSync(source, 'utf8'), {
+/**
+ * Compiles the text of a source file. The simulator calls this for the files in which it inserts a bug.
+ * @public
+ */
+export async function toJavaScript(text, source) {
+  const { code, map } = await transform(text, {
     loader: 'ts',
     target: 'node20',
     sourcefile: `${'../'.repeat(source.split('/').length)}${source}`,
@@ -29,8 +32,14 @@ async function compileFile(source) {
     sourcesContent: false,
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
   })
+  return { code: code.replace(RELATIVE_IMPORT, '$1.js"'), map }
+}
+
+async function compileFile(source) {
+  const output = outputOf(source)
+  const { code, map } = await toJavaScript(readFileSync(source, 'utf8'), source)
   mkdirSync(dirname(output), { recursive: true })
   writeFileSync(`${output}.map`, map)
   const mapName = `${output.slice(output.lastIndexOf('/') + 1)}.map`
-  writeFileSync(output, `${code.replace(RELATIVE_IMPORT, '$1.js"')}//# sourceMappingURL=${mapName}\n`)
+  writeFileSync(output, `${code}//# sourceMappingURL=${mapName}\n`)
 }

@@ -1,6 +1,7 @@
 import { REPLICA_SELECTOR } from '../../src/replica/serve/preferred-replica.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { CLEANUP_FLAGS } from './cleanup.ts'
+import { groupFlags } from './groups/plan.ts'
 import type { World } from './world.ts'
 
 const MAX_VOTERS = 3
@@ -17,6 +18,7 @@ export interface ClusterPlan {
   readonly hasTransactions: boolean
   /** Old records of some topics are removed during the run. */
   readonly hasCleanup: boolean
+  readonly hasGroups: boolean
   readonly flags: readonly Readonly<Record<string, string>>[]
 }
 
@@ -24,7 +26,7 @@ export interface ClusterPlan {
 export function planCluster(
   random: SeededRandom,
   brokers: number,
-  { hasTransactions = false, hasCleanup = false }: Partial<ClusterPlan> = {},
+  { hasTransactions = false, hasCleanup = false, hasGroups = false }: Partial<ClusterPlan> = {},
 ): ClusterPlan {
   const ids = Array.from({ length: brokers }, (_, i) => i + 1)
   const voters = ids.slice(0, brokers >= 5 && random.below(2) === 0 ? 5 : Math.min(MAX_VOTERS, brokers))
@@ -66,6 +68,7 @@ export function planCluster(
       'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
     }),
     ...(hasCleanup && CLEANUP_FLAGS),
+    ...(hasGroups && groupFlags(random, brokers)),
     ...(racks.length > 0 && { 'replica.selector.class': REPLICA_SELECTOR.RACK_AWARE }),
   }
   const flags = ids.map((id) => {
@@ -78,7 +81,7 @@ export function planCluster(
       listeners: `PLAINTEXT://n${id}:9092${isController ? `,CONTROLLER://n${id}:9093` : ''}`,
     }
   })
-  return { brokers, voters, isDynamic, losesDisk, racks, hasTransactions, hasCleanup, flags }
+  return { brokers, voters, isDynamic, losesDisk, racks, hasTransactions, hasCleanup, hasGroups, flags }
 }
 
 export function addNodes(world: World, { voters, isDynamic, flags }: ClusterPlan): void {

@@ -31,14 +31,15 @@ async function replayCrashPoints(seed: number): Promise<boolean> {
 
 /** Runs many seeds in several processes. */
 async function sweep(options: SimOptions): Promise<boolean> {
-  const { seed, seeds, minutes, brokers, transactions, cleanup, crashPoints, jobs } = options
+  const { seed, seeds, minutes, brokers, transactions, cleanup, groups, crashPoints, jobs } = options
   const startedMs = performance.now()
   const failures: SeedReport[] = []
   let done = 0
   let simulatedMs = 0
   let stopped = 0
   function* tasks(): Generator<SeedTask> {
-    for (let i = 0; i < seeds; i++) yield { seed: seed + i, minutes, brokers, transactions, cleanup, crashPoints }
+    for (let i = 0; i < seeds; i++)
+      yield { seed: seed + i, minutes, brokers, transactions, cleanup, groups, crashPoints }
   }
   const summary = () => {
     const seconds = (performance.now() - startedMs) / 1000
@@ -64,7 +65,8 @@ async function sweep(options: SimOptions): Promise<boolean> {
   })
   print(summary())
   if (failures.length > 0) {
-    const kind = `${transactions ? ' --transactions' : ''}${cleanup ? ' --cleanup' : ''}${crashPoints ? ' --crash-points' : ''}`
+    const switches = Object.entries({ transactions, cleanup, groups, 'crash-points': crashPoints })
+    const kind = switches.map(([name, isOn]) => (isOn ? ` --${name}` : '')).join('')
     const shown = `--minutes ${minutes}${brokers === undefined ? '' : ` --brokers ${brokers}`}${kind}`
     print(`step by step: npm run sim -- --seed ${failures[0]!.seed} ${shown} --trace`)
   }

@@ -1,8 +1,9 @@
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { transformSync } from 'esbuild'
+import { pathToFileURL } from 'node:url'
 import { MUTATIONS, type Mutation } from './mutations.ts'
+import { GROUP_MINUTES } from './options.ts'
 import { runPool, type SeedReport } from './pool.ts'
 
 export interface MutationOptions {
@@ -29,7 +30,7 @@ export async function runMutations(options: MutationOptions): Promise<boolean> {
   const chosen = MUTATIONS.filter(({ name }) => names.length === 0 || names.includes(name))
   let missed = 0
   for (const mutation of chosen) {
-    const folder = applyMutation(mutation)
+    const folder = await applyMutation(mutation)
     try {
       if (!(await findMutation(mutation, join(folder, 'dist/test/sim/worker.js'), options))) missed++
     } finally {
@@ -47,30 +48,38 @@ async function findMutation({ name, needs }: Mutation, worker: string, options: 
   const crashPoints = needs === 'crash points'
   const tasks = Array.from({ length: seeds }, (_, index) => ({
     seed: seed + index,
-    minutes,
+    minutes: needs === 'groups' ? GROUP_MINUTES : minutes,
     brokers,
     transactions,
     cleanup,
+    groups: needs === 'groups',
     crashPoints,
   }))
   let done = 0
-  const found: SeedReport[] = []
+  const failed: SeedReport[] = []
   const report = (result: SeedReport) => {
     done++
-    if (result.violation) found.push(result)
-    return found.length > 0
+    if (result.violation) failed.push(result)
+    return failed.length > 0
   }
   await runPool({ jobs, tasks, worker, report })
-  const [first] = found
-  if (first) print(`${name}: found after ${done} seeds, by seed ${first.seed}: ${firstLine(first.violation!.message)}`)
-  else print(`${name}: NOT found in ${done} seeds`)
-  return first !== undefined
+  const { isFound, text } = verdictOf(failed, done)
+  print(`${name}: ${text}`)
+  return isFound
 }
 
-const firstLine = (text: string): string => text.split('\n')[0]!.slice(0, 200)
+/** A worker that crashes or hangs shows nothing about the checkers: the copy may not even load. */
+export function verdictOf(failed: readonly Pick<SeedReport, 'seed' | 'violation'>[], seeds: number) {
+  const finding = failed.find(({ violation }) => violation?.kind !== 'crash')
+  const { seed, violation } = finding ?? failed[0] ?? {}
+  const why = violation && `seed ${seed}: ${violation.kind}: ${violation.message.split('\n')[0]!.slice(0, 200)}`
+  if (finding) return { isFound: true, text: `found after ${seeds} seeds, by ${why}` }
+  return { isFound: false, text: `NOT found in ${seeds} seeds${why ? `; stopped by ${why}` : ''}` }
+}
 
 /** Copies the compiled program to a temporary folder and inserts the bug. Returns the folder. */
-function applyMutation({ patches }: Mutation): string {
+async function applyMutation({ patches }: Mutation): Promise<string> {
+  const { toJavaScript } = await import(pathToFileURL(join(REPOSITORY, 'scripts/compile.js')).href)
   const folder = mkdtempSync(join(tmpdir(), 'odradek-mutation-'))
   for (const part of ['dist/src', 'dist/protocol', 'dist/test/sim', 'package.json']) {
     cpSync(join(REPOSITORY, part), join(folder, part), { recursive: true })
@@ -79,7 +88,7 @@ function applyMutation({ patches }: Mutation): string {
   for (const file of new Set(patches.map((patch) => patch.file))) {
     const target = join(folder, 'dist', file.replace(/\.ts$/, '.js'))
     if (!existsSync(target)) throw new Error(`${target} is missing: run npm run build`)
-    writeFileSync(target, compile(mutated(file, patches)))
+    writeFileSync(target, (await toJavaScript(mutated(file, patches), file)).code)
   }
   return folder
 }
@@ -94,9 +103,4 @@ export function mutated(file: string, patches: Mutation['patches']): string {
     source = parts.join(replace)
   }
   return source
-}
-
-function compile(source: string): string {
-  const { code } = transformSync(source, { loader: 'ts', format: 'esm', target: 'es2023' })
-  return code.replace(/((?:from|import)\s*"\.[^"]*)\.ts"/g, '$1.js"')
 }

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { mutated } from './mutation-run.ts'
+import { mutated, verdictOf } from './mutation-run.ts'
 import { MUTATIONS } from './mutations.ts'
 
 t.test('the text that each mutation replaces occurs exactly once in the source', async (t) => {
@@ -8,4 +8,11 @@ t.test('the text that each mutation replaces occurs exactly once in the source',
   for (const { name, patches } of MUTATIONS) {
     for (const { file, replace } of patches) t.ok(mutated(file, patches).includes(replace), name)
   }
+})
+
+t.test('a worker that crashes has not found the mutation', async (t) => {
+  const crash = { seed: 1, violation: { kind: 'crash', message: 'the worker exited with code 1' } }
+  const loss = { seed: 2, violation: { kind: 'a record changed', message: 'offset 7' } }
+  t.match(verdictOf([crash], 1), { isFound: false, text: /^NOT found .* exited with code 1$/ })
+  t.match(verdictOf([crash, loss], 2), { isFound: true, text: /by seed 2: a record changed/ })
 })

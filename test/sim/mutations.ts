@@ -4,7 +4,7 @@ export interface Mutation {
   /** The rule that the bug breaks. */
   readonly breaks: string
   /** The kind of run that can find it; default: any. */
-  readonly needs?: 'transactions' | 'cleanup' | 'crash points'
+  readonly needs?: 'transactions' | 'cleanup' | 'groups' | 'crash points'
   /** `find` must occur exactly once in the file. */
   readonly patches: readonly { readonly file: string; readonly find: string; readonly replace: string }[]
 }
@@ -366,6 +366,78 @@ export const MUTATIONS: readonly Mutation[] = [
         file: 'src/coordinator/group/offsets/offset-store.ts',
         find: 'if (committed && (',
         replace: 'if ((committed || true) && (',
+      },
+    ],
+  },
+  {
+    name: 'revoking-partition-free',
+    breaks: 'a member owns a partition until it confirms that it has given it up',
+    needs: 'groups',
+    patches: [
+      {
+        file: 'src/coordinator/group/consumer/member-index.ts',
+        find: 'this.#owned.count(revoking, change)',
+        replace: 'void revoking',
+      },
+    ],
+  },
+  {
+    name: 'loaded-members-never-expire',
+    breaks: 'a new coordinator starts the sessions of the members that it has loaded',
+    needs: 'groups',
+    patches: [
+      {
+        file: 'src/coordinator/group/group-shard.ts',
+        find: 'renewSession(this, groupId, member)',
+        replace: 'void member',
+      },
+    ],
+  },
+  {
+    name: 'share-snapshot-drops-states',
+    breaks: 'a snapshot of a share partition has the states of all earlier updates',
+    needs: 'groups',
+    patches: [
+      {
+        file: 'src/coordinator/share/operations.ts',
+        find: '[...value.stateBatches, ...change.stateBatches]',
+        replace: 'change.stateBatches',
+      },
+    ],
+  },
+  {
+    name: 'share-leader-ignores-states',
+    breaks: 'the next leader of a share partition does not deliver the records that were accepted',
+    needs: 'groups',
+    patches: [
+      {
+        file: 'src/replica/share/share-partition.ts',
+        find: '(startOffset, stored.stateBatches)',
+        replace: '(startOffset, [])',
+      },
+    ],
+  },
+  {
+    name: 'share-start-passes-locks',
+    breaks: 'the start offset of a share partition passes only records that are finished',
+    needs: 'groups',
+    patches: [
+      {
+        file: 'src/replica/share/in-flight.ts',
+        find: '=> !isDone(deliveryState))',
+        replace: '=> deliveryState === AVAILABLE)',
+      },
+    ],
+  },
+  {
+    name: 'active-task-assigned',
+    breaks: 'a member gets an active task only when no other member has it',
+    needs: 'groups',
+    patches: [
+      {
+        file: 'src/coordinator/group/streams/reconcile.ts',
+        find: 'index.isActive(id, partition)) return false',
+        replace: 'index.isActive(id, partition)) return true',
       },
     ],
   },

@@ -6,6 +6,7 @@ export interface SimOptions {
   readonly brokers: number | undefined
   readonly transactions: boolean
   readonly cleanup: boolean
+  readonly groups: boolean
   readonly crashPoints: boolean
   readonly trace: boolean
   readonly mutations: boolean
@@ -13,15 +14,20 @@ export interface SimOptions {
   readonly names: readonly string[]
 }
 
-const USAGE = `npm run sim -- [mutations [NAME ...]] [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--crash-points] [--trace]
+/** Default of --minutes for the light run with groups. */
+export const GROUP_MINUTES = 0.33
+
+const USAGE = `npm run sim -- [mutations [NAME ...]] [--seed N] [--seeds K] [--minutes M] [--jobs J] [--brokers B] [--transactions] [--cleanup] [--groups] [--crash-points] [--trace]
 
   --seed N      first seed (default: random)
   --seeds K     number of seeds, from N to N+K-1 (default: 1, with mutations 1000)
-  --minutes M   simulated minutes with faults per seed (default: 1)
+  --minutes M   simulated minutes with faults per seed (default: 1, with --groups ${GROUP_MINUTES})
   --jobs J      parallel processes (default: 2)
   --brokers B   number of nodes, 1 to 7 (default: 3 to 5, chosen by the seed)
   --transactions  transactional producers and read_committed consumers in every seed (default: in half of them)
   --cleanup     topics with retention and compaction in every seed (default: in half of them)
+  --groups      a consumer group, a share group and a streams group on three nodes, with few other clients
+                (default: these groups in a third of the seeds, beside all other clients)
   --crash-points  stop one machine before each change of its disk instead, and recover its logs
   --trace       print the whole trace, not only the end of a failed run
   mutations     insert known bugs (the named ones, or all) and report after how many seeds each is found`
@@ -29,33 +35,27 @@ const USAGE = `npm run sim -- [mutations [NAME ...]] [--seed N] [--seeds K] [--m
 /** @throws Error with the usage text for invalid arguments */
 export function parseOptions(args: readonly string[], randomSeed: number): SimOptions {
   const values = new Map<string, number>()
-  let mutations = false
-  let trace = false
-  let transactions = false
-  let cleanup = false
-  let crashPoints = false
+  const switches = new Set<string>()
   const names: string[] = []
   const rest = [...args]
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === 'mutations') mutations = true
-    else if (word === '--trace') trace = true
-    else if (word === '--transactions') transactions = true
-    else if (word === '--cleanup') cleanup = true
-    else if (word === '--crash-points') crashPoints = true
+    if (/^(mutations|--(trace|transactions|cleanup|groups|crash-points))$/.test(word)) switches.add(word)
     else if (/^--(seed|seeds|minutes|jobs|brokers)$/.test(word)) values.set(word.slice(2), number(rest.shift()))
-    else if (mutations && !word.startsWith('-')) names.push(word)
+    else if (switches.has('mutations') && !word.startsWith('-')) names.push(word)
     else throw new Error(USAGE)
   }
+  const [mutations, groups] = [switches.has('mutations'), switches.has('--groups')]
   return {
     seed: values.get('seed') ?? randomSeed,
     seeds: values.get('seeds') ?? (mutations ? 1000 : 1),
-    minutes: values.get('minutes') ?? 1,
+    minutes: values.get('minutes') ?? (groups ? GROUP_MINUTES : 1),
     jobs: values.get('jobs') ?? 2,
     brokers: values.get('brokers'),
-    transactions,
-    cleanup,
-    crashPoints,
-    trace,
+    transactions: switches.has('--transactions'),
+    cleanup: switches.has('--cleanup'),
+    groups,
+    crashPoints: switches.has('--crash-points'),
+    trace: switches.has('--trace'),
     mutations,
     names,
   }

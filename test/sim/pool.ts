@@ -7,6 +7,7 @@ export interface SeedTask {
   readonly brokers: number | undefined
   readonly transactions: boolean
   readonly cleanup: boolean
+  readonly groups: boolean
   readonly crashPoints: boolean
 }
 

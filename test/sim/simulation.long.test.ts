@@ -14,6 +14,14 @@ t.test('two runs of the same seed are identical', async (t) => {
   t.not(first.hash, other.hash)
 })
 
+t.test('the three kinds of groups run without a violation', async (t) => {
+  const { violation, world } = await simulate({ seed: 21, minutes: 0.33, groups: true })
+  t.equal(violation, undefined, violation ? world.trace.tail(50).join('\n') : 'no violation')
+  const trace = world.trace.tail().join('\n')
+  for (const sign of [/readers-\S+ +has \[\S/, /counters-\S+ +has \[\d/, /workers-\S+ +acknowledges .*: NONE/])
+    t.match(trace, sign)
+})
+
 t.test('three seeds run without a violation', async (t) => {
   for (let seed = 1; seed <= 3; seed++) {
     const { violation, acknowledged, world } = await simulate({ seed, minutes: 0.2, brokers: BROKERS })

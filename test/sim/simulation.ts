@@ -27,6 +27,11 @@ export interface SimulationOptions {
   readonly transactions?: boolean
   /** Adds topics with retention and compaction. Without it, half of the seeds have them. */
   readonly cleanup?: boolean
+  /**
+   * Makes it a light run for groups: three nodes, random faults only, and few other clients. Without it, a third of the
+   * seeds have groups.
+   */
+  readonly groups?: boolean
   readonly keepAll?: boolean
 }
 
@@ -46,14 +51,15 @@ export interface Outcome {
  * cluster recovers and has lost no acknowledged record.
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
-  const { seed, minutes, brokers, keepAll = false } = options
+  const { seed, brokers, groups: isLight = false, keepAll = false } = options
   const world = new World(seed, { keepAll })
   const { random } = world
-  const transactions = random.below(2) === 0 || options.transactions === true
-  const cleanup = random.below(2) === 0 || options.cleanup === true
-  const plan = planCluster(random, brokers ?? 3 + random.below(3), {
+  const transactions = (random.below(2) === 0 && !isLight) || options.transactions === true
+  const cleanup = (random.below(2) === 0 && !isLight) || options.cleanup === true
+  const plan = planCluster(random, brokers ?? (isLight ? 3 : 3 + random.below(3)), {
     hasTransactions: transactions,
     hasCleanup: cleanup,
+    hasGroups: isLight || seed % 3 === 0,
   })
   addNodes(world, plan)
   world.checkers.push(
@@ -67,13 +73,13 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const configs = random.below(2) === 0 ? {} : { 'internal.segment.bytes': '4000' }
   const topics = [
     { name: 'orders', partitions: 1 + random.below(3), replicationFactor, configs },
-    { name: 'events', partitions: transactions ? 2 : 1, replicationFactor, configs: {} },
+    { name: 'events', partitions: transactions || plan.hasGroups ? 2 : 1, replicationFactor, configs: {} },
     ...(cleanup ? CLEANUP_TOPICS.map((topic) => ({ ...topic, replicationFactor })) : []),
   ]
-  const workload = new Workload(world, topics, plan)
+  const workload = new Workload(world, topics, { ...plan, isLight })
   const onUnhandled = (error: unknown) => world.fail(error)
   process.on('unhandledRejection', onUnhandled)
-  await runPhases(world, workload, plan, minutes)
+  await runPhases(world, workload, plan, options)
   process.off('unhandledRejection', onUnhandled)
   let acknowledged = 0
   for (const history of workload.history.partitions.values()) acknowledged += history.acknowledged.size
@@ -87,15 +93,20 @@ export async function simulate(options: SimulationOptions): Promise<Outcome> {
   }
 }
 
-async function runPhases(world: World, workload: Workload, plan: ClusterPlan, minutes: number): Promise<void> {
+async function runPhases(
+  world: World,
+  workload: Workload,
+  plan: ClusterPlan,
+  options: SimulationOptions,
+): Promise<void> {
   const nemesis = new Nemesis(world, plan)
   const scripts = new FaultScriptRunner(world, nemesis, plan)
   for (const node of world.nodes) world.time.after(world.random.below(300), () => node.boot())
   await until(world, 'start', () => findUnhealthy(world))
   if (!(await finished(world, 'topic creation', workload.start()))) return
   nemesis.start()
-  scripts.start()
-  await world.run(minutes * 60_000)
+  if (!options.groups) scripts.start()
+  await world.run(options.minutes * 60_000)
   if (world.violation) return
   workload.stopOperating()
   scripts.end()
@@ -114,6 +125,7 @@ async function runPhases(world: World, workload: Workload, plan: ClusterPlan, mi
   if (world.violation) return
   if (workload.transactions) await finishTransactions(world, workload.transactions)
   if (world.violation) return
+  await until(world, 'groups', () => workload.groups?.unsettled() ?? [])
   await finished(world, 'verification', workload.verify())
 }
 

@@ -1,12 +1,14 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
-import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../src/api/topics.ts'
+import { GROUP_METADATA_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_STATE_TOPIC } from '../../src/api/internal-topics.ts'
 import type { HostPort } from '../../src/base/network.ts'
 import { Admin } from './admin.ts'
 import { checkExpired, checkNewest, isCleaned, isCompacted } from './cleanup.ts'
 import type { ClusterPlan } from './cluster.ts'
 import { attempt, ClusterClient } from './cluster-client.ts'
 import { Consumer } from './consumer.ts'
+import { GroupWorkload } from './groups/group-workload.ts'
+import { GROUP_TOPICS } from './groups/plan.ts'
 import { History, type PartitionHistory } from './history.ts'
 import { Producer, type ProducerOptions } from './producer.ts'
 import { TransactionWorkload } from './transactions/transaction-workload.ts'
@@ -21,9 +23,11 @@ export interface TopicPlan {
   readonly configs: Readonly<Record<string, string>>
 }
 
-const COORDINATOR_TOPICS = [GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC]
-
-type WorkloadPlan = Pick<ClusterPlan, 'isDynamic' | 'losesDisk' | 'racks' | 'hasTransactions'>
+interface WorkloadPlan
+  extends Pick<ClusterPlan, 'isDynamic' | 'losesDisk' | 'racks' | 'hasTransactions' | 'hasGroups'> {
+  /** Only the topic of the share group gets records, and only groups read. */
+  readonly isLight: boolean
+}
 
 /** All clients of a run: producers, consumers and an administrator. */
 export class Workload {
@@ -31,22 +35,37 @@ export class Workload {
   readonly producers: Producer[] = []
   readonly consumers: Consumer[] = []
   readonly transactions: TransactionWorkload | undefined
+  readonly groups: GroupWorkload | undefined
   readonly #world: World
   readonly #bootstrap: readonly HostPort[]
   readonly #topics: readonly TopicPlan[]
-  readonly #plan: WorkloadPlan
+  readonly #plan: Omit<WorkloadPlan, 'hasTransactions' | 'hasGroups'>
   readonly #clients: ClusterClient[] = []
   #operator: Admin | undefined
 
   constructor(
     world: World,
     topics: readonly TopicPlan[],
-    { isDynamic = false, losesDisk = false, racks = [], hasTransactions = false }: Partial<WorkloadPlan> = {},
+    {
+      isDynamic = false,
+      losesDisk = false,
+      racks = [],
+      isLight = false,
+      hasTransactions,
+      hasGroups,
+    }: Partial<WorkloadPlan> = {},
   ) {
     this.#world = world
-    this.#plan = { isDynamic, losesDisk, racks, hasTransactions }
+    this.#plan = { isDynamic, losesDisk, racks, isLight }
     this.#topics = topics
     this.#bootstrap = world.nodes.map(({ host }) => ({ host, port: 9092 }))
+    if (hasGroups) {
+      this.groups = new GroupWorkload(world, {
+        history: this.history,
+        partitionsOf: (topic) => topics.find(({ name }) => name === topic)!.partitions,
+        newClient: (name) => this.client(name),
+      })
+    }
     if (!hasTransactions) return
     this.transactions = new TransactionWorkload(world, {
       history: this.history,
@@ -73,10 +92,16 @@ export class Workload {
       for (let index = 0; index < partitions; index++) this.#startClients(name, index)
     }
     await this.transactions?.start(admin)
+    await this.groups?.start(admin)
     const operator = this.client('operator')
     const { isDynamic, losesDisk } = this.#plan
     this.#operator = new Admin(this.#world, operator, {
-      topics: [...this.#topics.map(({ name }) => name), ...(this.transactions ? COORDINATOR_TOPICS : [])],
+      topics: [
+        ...this.#topics.map(({ name }) => name),
+        ...(this.transactions || this.groups ? [GROUP_METADATA_TOPIC] : []),
+        ...(this.transactions ? [TRANSACTION_STATE_TOPIC] : []),
+        ...(this.groups ? [SHARE_STATE_TOPIC] : []),
+      ],
       brokers: this.#world.nodes.length,
       replicationFactor: this.#topics[0]!.replicationFactor,
       pauseMs: 1000 + this.#world.random.below(8000),
@@ -85,8 +110,9 @@ export class Workload {
     this.#guard(this.#operator.run())
   }
 
-  /** Stops administrative changes. */
+  /** Stops administrative changes, and the coming and going of the members of groups. */
   stopOperating(): void {
+    this.groups?.calm()
     this.#operator?.stop()
   }
 
@@ -127,6 +153,7 @@ export class Workload {
       for (let index = 0; index < partitions; index++) await this.#verify(name, index)
     }
     await this.transactions?.verify()
+    await this.groups?.verify()
   }
 
   close(): void {
@@ -178,16 +205,18 @@ export class Workload {
 
   #startClients(topic: string, partition: number): void {
     const { random } = this.#world
+    const { isLight, racks } = this.#plan
+    if (isLight && topic !== GROUP_TOPICS[0]) return
     const kinds: Pick<ProducerOptions, 'acks' | 'idempotent' | 'window'>[] = [
       { acks: -1, idempotent: true, window: 1 + random.below(5) },
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
     // A producer that is not idempotent may write a record twice.
-    const second = this.transactions ? kinds.length : random.below(4)
+    const second = this.transactions || isLight ? kinds.length : random.below(4)
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
     // With few writes, outdated state often looks current, which reveals other bugs.
-    const pauseMs = random.below(3) === 0 ? 1000 + random.below(4000) : 150 + random.below(600)
+    const pauseMs = random.below(3) === 0 || isLight ? 1000 + random.below(4000) : 150 + random.below(600)
     for (const [index, kind] of chosen.entries()) {
       const client = this.client(`p${index}-${topic}-${partition}`)
       const producer = new Producer(this.#world, client, this.history, {
@@ -200,7 +229,8 @@ export class Workload {
       this.producers.push(producer)
       this.#guard(producer.run())
     }
-    for (const rack of this.#plan.racks.length > 0 ? this.#plan.racks : ['']) {
+    if (isLight) return
+    for (const rack of racks.length > 0 ? racks : ['']) {
       const consumer = new Consumer(this.client(`c${rack}-${topic}-${partition}`), this.history, topic, partition, {
         rackId: rack,
         ...(isCleaned(topic) && {

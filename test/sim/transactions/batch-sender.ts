@@ -4,10 +4,10 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { groupByTopic } from '../../../src/api/topics.ts'
 import { isCompacted, keyOf } from '../cleanup.ts'
+import type { ClientProcess } from '../client-process.ts'
 import type { Leader } from '../cluster-client.ts'
 import type { History } from '../history.ts'
 import { RETRIABLE } from '../producer.ts'
-import type { ClientProcess } from './client-process.ts'
 
 /** Producer id and epoch of a transactional id, as requests have them. */
 export interface ProducerIdentity {

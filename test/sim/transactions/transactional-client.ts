@@ -2,11 +2,11 @@ import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { groupByTopic } from '../../../src/api/topics.ts'
 import type { HostPort } from '../../../src/base/network.ts'
+import type { ClientProcess } from '../client-process.ts'
 import type { Consumer } from '../consumer.ts'
 import type { History } from '../history.ts'
 import { must } from '../violation.ts'
 import { BatchSender, type PartitionWrite, type ProducerIdentity } from './batch-sender.ts'
-import type { ClientProcess } from './client-process.ts'
 import type { ClientTransaction } from './ledger.ts'
 
 /** Versions of the requests that a client sends. They decide which rules its transactions follow (KIP-890). */

@@ -1,5 +1,5 @@
+import { type ClientProcess, KilledError } from '../client-process.ts'
 import type { World } from '../world.ts'
-import { type ClientProcess, KilledError } from './client-process.ts'
 import { FencedError } from './transactional-client.ts'
 
 /** Time after which a process is replaced at the latest, in ms. */

@@ -1,8 +1,8 @@
-import { API_KEY } from '../../../protocol/api/index.ts'
-import { ErrorCode } from '../../../protocol/errors.ts'
-import type { HostPort } from '../../../src/base/network.ts'
-import { attempt, type ClusterClient } from '../cluster-client.ts'
-import type { Trace } from '../trace.ts'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import type { HostPort } from '../../src/base/network.ts'
+import { attempt, type ClusterClient } from './cluster-client.ts'
+import type { Trace } from './trace.ts'
 
 /** The process was killed. */
 export class KilledError extends Error {}

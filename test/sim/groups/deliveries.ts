@@ -1,0 +1,70 @@
+import { must } from '../violation.ts'
+import { DELIVERY_LIMIT } from './plan.ts'
+
+export const ACKNOWLEDGEMENT = { ACCEPT: 1, RELEASE: 2, REJECT: 3 } as const
+
+/** A record that a member of the share group has acquired. */
+export interface Delivery {
+  readonly partition: number
+  readonly offset: number
+  readonly count: number
+}
+
+interface RecordState {
+  highestCount: number
+  /** A member has sent ACCEPT or REJECT, whatever the response was. */
+  mayBeFinished: boolean
+  /** The last acknowledgement that a broker has confirmed. */
+  committed?: { readonly type: number; readonly count: number; readonly atMs: number }
+}
+
+/** What the members of the share group have got and acknowledged. */
+export class Deliveries {
+  readonly #records = new Map<string, RecordState>()
+
+  /**
+   * Checks an acquired record.
+   * @param askedMs when the member sent its request; undefined if it went to a broker that may no longer lead the
+   *   partition, and therefore knows nothing of later acknowledgements
+   */
+  acquired(delivery: Delivery, askedMs: number | undefined): void {
+    const state = this.#stateOf(delivery)
+    const { partition, offset, count } = delivery
+    const name = `offset ${offset} of partition ${partition}, delivery ${count},`
+    must(count <= DELIVERY_LIMIT, 'a record is delivered too often', () => `${name} exceeds ${DELIVERY_LIMIT}`)
+    state.highestCount = Math.max(state.highestCount, count)
+    const { committed } = state
+    if (committed === undefined || askedMs === undefined || askedMs < committed.atMs) return
+    const earlier = () => `${name} was acknowledged as ${JSON.stringify(committed)}`
+    must(committed.type === ACKNOWLEDGEMENT.RELEASE, 'a finished record returns', earlier)
+    must(count > committed.count, 'a delivery count is lost', earlier)
+  }
+
+  sent(delivery: Delivery, type: number): void {
+    if (type !== ACKNOWLEDGEMENT.RELEASE) this.#stateOf(delivery).mayBeFinished = true
+  }
+
+  confirmed(delivery: Delivery, type: number, atMs: number): void {
+    const state = this.#stateOf(delivery)
+    const isOpen = (state.committed?.type ?? ACKNOWLEDGEMENT.RELEASE) === ACKNOWLEDGEMENT.RELEASE
+    if (isOpen) state.committed = { type, count: delivery.count, atMs }
+  }
+
+  /** Checks a record when the group has no lag. Deliveries whose response was lost count towards the limit. */
+  checkFinished(partition: number, offset: number): void {
+    const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })
+    must(
+      mayBeFinished || highestCount >= DELIVERY_LIMIT / 2,
+      'a share group skips a record',
+      () =>
+        `no member has accepted or rejected offset ${offset} of partition ${partition} (${highestCount} deliveries)`,
+    )
+  }
+
+  #stateOf({ partition, offset }: Omit<Delivery, 'count'>): RecordState {
+    const key = `${partition}:${offset}`
+    const state = this.#records.get(key) ?? { highestCount: 0, mayBeFinished: false }
+    this.#records.set(key, state)
+    return state
+  }
+}

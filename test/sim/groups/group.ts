@@ -1,0 +1,92 @@
+import { ClientProcess, KilledError } from '../client-process.ts'
+import type { ClusterClient } from '../cluster-client.ts'
+import { must } from '../violation.ts'
+import type { World } from '../world.ts'
+import { Member } from './member.ts'
+import type { GroupProtocol } from './protocols.ts'
+
+const MEMBERS = 3
+
+export interface GroupOptions {
+  readonly protocol: GroupProtocol
+  /** Number of partitions or tasks. */
+  readonly items: number
+  newClient(name: string): ClusterClient
+  /** What a member does besides its heartbeats, until its process is killed. */
+  work?(member: Member): Promise<void>
+}
+
+/** A group whose members join, leave and are killed. Checks that no partition or task has two owners. */
+export class SimulatedGroup {
+  readonly #world: World
+  readonly #options: GroupOptions
+  /** The newest process in each place. */
+  readonly #members: Member[] = []
+  #isCalm = false
+
+  constructor(world: World, options: GroupOptions) {
+    this.#world = world
+    this.#options = options
+  }
+
+  start(): void {
+    for (let place = 0; place < MEMBERS; place++) this.#guard(this.#occupy(place))
+  }
+
+  /** From now on no member leaves or is killed. */
+  calm(): void {
+    this.#isCalm = true
+  }
+
+  /** Returns what is missing for the group to be at rest: all members have work, and all work has a member. */
+  unsettled(): string[] {
+    const { protocol, items } = this.#options
+    const owned = this.#members.map(({ active }) => active)
+    const isComplete = new Set(owned.flat()).size === items
+    const busy = owned.filter(({ length }) => length > 0).length
+    // The range assignor divides each topic on its own.
+    const isSpread =
+      busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
+    return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]
+  }
+
+  /** Runs one process after the other. */
+  async #occupy(place: number): Promise<void> {
+    const { protocol, newClient, work } = this.#options
+    const random = this.#world.random.fork()
+    const name = `${protocol.groupId}-${place}`
+    const instanceId = protocol.isExclusive && random.below(3) === 0 ? name : null
+    for (let count = 1; ; count++) {
+      const process = new ClientProcess(newClient(`${name}.${count}`), this.#world.trace)
+      const member = new Member(this.#world, process, { protocol, instanceId, onChange: () => this.#check() })
+      this.#members[place] = member
+      this.#world.time.after(random.below(20_000), () => {
+        if (this.#isCalm) return
+        if (random.below(2) === 0) member.leave()
+        else process.kill()
+      })
+      if (work) this.#guard(work(member))
+      await member.run().catch(unlessKilled)
+      if (!process.isKilled) process.kill()
+      await this.#world.sleep(random.below(3000))
+    }
+  }
+
+  #check(): void {
+    const owned = this.#members.flatMap(({ active }) => active)
+    const isShared = new Set(owned).size < owned.length
+    must(!isShared || !this.#options.protocol.isExclusive, 'a partition or task has two owners', () => this.#describe())
+  }
+
+  #describe(): string {
+    return this.#members.map(({ process, active }) => `${process.client.name} has [${active}]`).join(', ')
+  }
+
+  #guard(run: Promise<void>): void {
+    run.catch(unlessKilled).catch((error) => this.#world.fail(error))
+  }
+}
+
+function unlessKilled(error: unknown): void {
+  if (!(error instanceof KilledError)) throw error
+}

@@ -1,0 +1,150 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import type { HostPort } from '../../../src/base/network.ts'
+import type { ClientProcess } from '../client-process.ts'
+import { must } from '../violation.ts'
+import type { World } from '../world.ts'
+import { GROUP_TOPICS, SESSION_MS } from './plan.ts'
+import type { Assignment, GroupProtocol, Items } from './protocols.ts'
+
+/** How long a member relies on its session. Less than the session timeout, since clocks drift. */
+const LEASE_MS = 0.9 * SESSION_MS
+const NOTHING: Assignment = { active: [], standby: [] }
+const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
+
+/** Errors after which a member gives up all that it has, and joins again. Any other error is a violation. */
+const REMOVED: readonly number[] = [
+  ErrorCode.UNKNOWN_MEMBER_ID,
+  ErrorCode.FENCED_MEMBER_EPOCH,
+  ErrorCode.FENCED_INSTANCE_ID,
+  ErrorCode.UNRELEASED_INSTANCE_ID,
+  // The answer of a former coordinator that does not know that it was replaced.
+  ErrorCode.GROUP_ID_NOT_FOUND,
+]
+
+export interface MemberOptions {
+  readonly protocol: GroupProtocol
+  readonly instanceId: string | null
+  /** Called when the member has begun to use a partition or task. */
+  onChange(): void
+}
+
+/** One process that is a member of a group, until it leaves or is killed. */
+export class Member {
+  readonly process: ClientProcess
+  readonly #world: World
+  readonly #options: MemberOptions
+  #epoch: number = EPOCH.JOIN
+  /** The coordinator's last word, and what the member has taken of it. */
+  #assigned = NOTHING
+  #owned = NOTHING
+  /** Undefined if the coordinator may not know it. */
+  #reported: Assignment | undefined
+  #leaseEndMs = 0
+  #isLeaving = false
+
+  constructor(world: World, process: ClientProcess, options: MemberOptions) {
+    this.#world = world
+    this.process = process
+    this.#options = options
+  }
+
+  /** The partitions or active tasks that the member uses. */
+  get active(): Items {
+    const isValid = !this.#options.protocol.isExclusive || this.#world.time.monotonicMs() < this.#leaseEndMs
+    return isValid && !this.process.isKilled ? this.#owned.active : []
+  }
+
+  leave(): void {
+    this.#isLeaving = true
+  }
+
+  /** Resolves when the member has left. @throws KilledError */
+  async run(): Promise<void> {
+    const { process } = this
+    const { random } = process.client
+    while (!this.#isLeaving) {
+      await this.#step()
+      await process.sleep(300 + random.below(700))
+    }
+    const returns = this.#options.instanceId !== null && random.below(3) > 0
+    this.#abandon()
+    this.#epoch = returns ? EPOCH.STATIC_LEAVE : EPOCH.LEAVE
+    await this.#heartbeat()
+    process.note(returns ? 'has left for a while' : 'has left')
+  }
+
+  async #step(): Promise<void> {
+    const { errorCode, memberEpoch, assignment, address, sentMs } = await this.#heartbeat()
+    if (errorCode !== ErrorCode.NONE) {
+      const what = `is refused with ${errorName(errorCode)}`
+      must(REMOVED.includes(errorCode), 'an unexpected error', () => `${this.process.client.name} ${what}`)
+      this.process.note(what)
+      this.#abandon()
+      return
+    }
+    this.#epoch = memberEpoch
+    this.#assigned = assignment ?? this.#assigned
+    const { protocol, onChange } = this.#options
+    const isNew = JSON.stringify(this.#assigned) !== JSON.stringify(this.#owned)
+    // Giving up a partition takes some heartbeats, during which no other member may get it.
+    const givesUp = this.#owned.active.some((item) => !this.#assigned.active.includes(item))
+    const takes = isNew && (!givesUp || this.process.client.random.below(4) === 0)
+    if (protocol.isExclusive && (takes || this.#leaseEndMs - sentMs < LEASE_MS / 2)) {
+      if (!(await this.#commit(address))) {
+        this.#reported = undefined
+        return
+      }
+      this.#leaseEndMs = sentMs + LEASE_MS
+    }
+    if (takes) {
+      this.#owned = this.#assigned
+      this.process.note(`has [${this.#owned.active}] at epoch ${memberEpoch}`)
+    }
+    onChange()
+  }
+
+  #heartbeat() {
+    const { client } = this.process
+    const { protocol, instanceId } = this.#options
+    return this.process.askCoordinator('group', protocol.groupId, async (address) => {
+      const sentMs = this.#world.time.monotonicMs()
+      const [owned, reported] = [this.#owned, this.#reported]
+      this.#reported = undefined
+      const answer = await protocol.heartbeat(client, address, {
+        groupId: protocol.groupId,
+        memberId: client.name,
+        instanceId,
+        memberEpoch: this.#epoch,
+        isFull: reported === undefined,
+        owned: owned === reported ? undefined : owned,
+      })
+      if (answer.errorCode === ErrorCode.NONE) this.#reported = owned
+      return { ...answer, address, sentMs }
+    })
+  }
+
+  /** A former coordinator may not know that it was replaced, and answers heartbeats. It cannot commit an offset. */
+  async #commit(address: HostPort): Promise<boolean> {
+    const { client } = this.process
+    const request = {
+      groupId: this.#options.protocol.groupId,
+      memberId: client.name,
+      generationIdOrMemberEpoch: this.#epoch,
+      topics: [
+        { name: GROUP_TOPICS[0], partitions: [{ partitionIndex: 0, committedOffset: 0, committedMetadata: '' }] },
+      ],
+    }
+    const answer = await this.process.attempt(() =>
+      client.request(address, API_KEY.OFFSET_COMMIT, request, { version: 9 }),
+    )
+    return answer?.topics[0]?.partitions[0]?.errorCode === ErrorCode.NONE
+  }
+
+  #abandon(): void {
+    this.#epoch = EPOCH.JOIN
+    this.#assigned = NOTHING
+    this.#owned = NOTHING
+    this.#reported = undefined
+  }
+}

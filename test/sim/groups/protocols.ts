@@ -1,0 +1,132 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import type { HostPort } from '../../../src/base/network.ts'
+import type { ClusterClient } from '../cluster-client.ts'
+import { GROUP_TOPICS } from './plan.ts'
+
+/** Longer than a run: a member that is removed for being slow does not know it, and would be a second owner. */
+const REBALANCE_TIMEOUT_MS = 3_600_000
+
+/** Partitions or tasks, each as `topic id:partition` or `subtopology id:partition`. */
+export type Items = readonly string[]
+
+export interface Assignment {
+  readonly active: Items
+  readonly standby: Items
+}
+
+export interface Heartbeat {
+  readonly groupId: string
+  readonly memberId: string
+  readonly instanceId: string | null
+  readonly memberEpoch: number
+  /** True for the first request and after an error; other requests leave out what has not changed. */
+  readonly isFull: boolean
+  readonly owned: Assignment | undefined
+}
+
+export interface HeartbeatAnswer {
+  readonly errorCode: number
+  readonly memberEpoch: number
+  /** Undefined if it has not changed. */
+  readonly assignment: Assignment | undefined
+}
+
+/** The heartbeat of one kind of group. */
+export interface GroupProtocol {
+  readonly groupId: string
+  /** True if a partition or an active task has at most one owner. Such groups also have static members. */
+  readonly isExclusive: boolean
+  readonly topics: readonly string[]
+  heartbeat(client: ClusterClient, address: HostPort, heartbeat: Heartbeat): Promise<HeartbeatAnswer>
+}
+
+export const splitItem = (item: string): [id: string, partition: number] => {
+  const [id, partition] = item.split(':')
+  return [id!, Number(partition)]
+}
+
+function byId(items: Items): [id: string, partitions: number[]][] {
+  const parts = items.map(splitItem)
+  return [...new Set(parts.map(([id]) => id))].map((id) => [
+    id,
+    parts.flatMap((part) => (part[0] === id ? part[1] : [])),
+  ])
+}
+
+const toPartitions = (items: Items) => byId(items).map(([topicId, partitions]) => ({ topicId, partitions }))
+const toTasks = (items: Items) => byId(items).map(([subtopologyId, partitions]) => ({ subtopologyId, partitions }))
+
+const itemsOf = (id: string, partitions: readonly number[]): Items =>
+  partitions.map((partition) => `${id}:${partition}`)
+
+const fromPartitions = (assignment: { topicPartitions: ReturnType<typeof toPartitions> } | null) =>
+  assignment === null
+    ? undefined
+    : {
+        active: assignment.topicPartitions.flatMap(({ topicId, partitions }) => itemsOf(topicId, partitions)),
+        standby: [],
+      }
+
+const fromTasks = (tasks: ReturnType<typeof toTasks> | null): Items =>
+  (tasks ?? []).flatMap(({ subtopologyId, partitions }) => itemsOf(subtopologyId, partitions))
+
+export const consumerProtocol = (serverAssignor: string): GroupProtocol => ({
+  groupId: 'readers',
+  isExclusive: true,
+  topics: GROUP_TOPICS,
+  async heartbeat(client, address, { isFull, owned, ...member }) {
+    const answer = await client.request(address, API_KEY.CONSUMER_GROUP_HEARTBEAT, {
+      ...member,
+      ...(isFull && {
+        rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+        subscribedTopicNames: [...GROUP_TOPICS],
+        serverAssignor,
+      }),
+      topicPartitions: owned ? toPartitions(owned.active) : null,
+    })
+    return { ...answer, assignment: fromPartitions(answer.assignment) }
+  },
+})
+
+export const SHARE_PROTOCOL: GroupProtocol = {
+  groupId: 'workers',
+  isExclusive: false,
+  topics: [GROUP_TOPICS[0]],
+  async heartbeat(client, address, { groupId, memberId, memberEpoch, isFull }) {
+    const request = { groupId, memberId, memberEpoch, subscribedTopicNames: isFull ? [GROUP_TOPICS[0]] : null }
+    const answer = await client.request(address, API_KEY.SHARE_GROUP_HEARTBEAT, request)
+    return { ...answer, assignment: fromPartitions(answer.assignment) }
+  },
+}
+
+/** One subtopology for each topic. The first has state, and with it a changelog that the coordinator creates. */
+const TOPOLOGY = {
+  epoch: 0,
+  subtopologies: GROUP_TOPICS.map((topic, index) => ({
+    subtopologyId: String(index),
+    sourceTopics: [topic],
+    sourceTopicRegex: [],
+    stateChangelogTopics:
+      index === 0 ? [{ name: 'counters-changelog', partitions: 0, replicationFactor: 0, topicConfigs: [] }] : [],
+    repartitionSinkTopics: [],
+    repartitionSourceTopics: [],
+    copartitionGroups: [],
+  })),
+}
+
+export const STREAMS_PROTOCOL: GroupProtocol = {
+  groupId: 'counters',
+  isExclusive: true,
+  topics: GROUP_TOPICS,
+  async heartbeat(client, address, { isFull, owned, ...member }) {
+    const { activeTasks, standbyTasks, ...answer } = await client.request(address, API_KEY.STREAMS_GROUP_HEARTBEAT, {
+      ...member,
+      endpointInformationEpoch: 0,
+      ...(member.memberEpoch === 0 && { rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS, topology: TOPOLOGY }),
+      ...(isFull && { processId: client.name }),
+      ...(owned && { activeTasks: toTasks(owned.active), standbyTasks: toTasks(owned.standby), warmupTasks: [] }),
+    })
+    const assignment = { active: fromTasks(activeTasks), standby: fromTasks(standbyTasks) }
+    return { ...answer, assignment: activeTasks === null ? undefined : assignment }
+  },
+}
