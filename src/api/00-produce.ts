@@ -24,8 +24,9 @@ import { demand, type Right, rightTo } from './authorize.ts'
 import { CONDITIONAL_PRODUCER, withExpectedOffset } from './conditional-append.ts'
 import { failed } from './failed-produce.ts'
 import { CloseConnection, handlerFor, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { groupByTopic, isInternalTopic, nodeEndpoints } from './topics.ts'
+import { groupByTopic, nodeEndpoints } from './topics.ts'
 import { appendChecked } from './value-check.ts'
 
 type Response = typeof ProduceResponse.Input

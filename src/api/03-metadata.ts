@@ -21,8 +21,9 @@ import type { PartitionImage, TopicImage } from '../metadata/image.ts'
 import { authorizedOnCluster, authorizedOperations, type Right, rightTo } from './authorize.ts'
 import { createMissingTopics, errorOfMissing } from './auto-create.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { brokerEndpoint, isInternalTopic, liveBrokers, offlineReplicas } from './topics.ts'
+import { brokerEndpoint, liveBrokers, offlineReplicas } from './topics.ts'
 
 type RequestTopic = NonNullable<MetadataRequest['topics']>[number]
 type ResponseTopic = (typeof MetadataResponse.Input)['topics'][number]

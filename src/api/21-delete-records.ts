@@ -15,8 +15,9 @@ import type { DeleteRecordsEntry, DeleteRecordsResult } from '../replica/types.t
 import { rightTo } from './authorize.ts'
 import { distinct } from './distinct.ts'
 import { handlerFor } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { groupByTopic, isInternalTopic } from './topics.ts'
+import { groupByTopic } from './topics.ts'
 
 export const deleteRecords = (services: Services) =>
   handlerFor(DeleteRecordsRequest, DeleteRecordsResponse, {

@@ -15,8 +15,9 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { TopicPartition } from '../coordinator/transaction/ports.ts'
 import { demand, rightTo } from './authorize.ts'
 import { handlerFor, type RequestContext } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { groupByTopic, isInternalTopic } from './topics.ts'
+import { groupByTopic } from './topics.ts'
 import { producerIdentity, withFencing } from './transactions.ts'
 
 type Transaction = AddPartitionsToTxnRequest['transactions'][number]

@@ -12,8 +12,8 @@
 import { AddOffsetsToTxnRequest, AddOffsetsToTxnResponse } from '../../protocol/api/25-add-offsets-to-txn.ts'
 import { demand } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { GROUP_METADATA_TOPIC } from './topics.ts'
 import { producerIdentity, withFencing } from './transactions.ts'
 
 export const addOffsetsToTxn = (services: Services) =>

@@ -19,8 +19,9 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { groupBy } from '../base/group-by.ts'
 import { demand, mayOnCluster } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { GROUP_METADATA_TOPIC, groupByTopic } from './topics.ts'
+import { groupByTopic } from './topics.ts'
 
 type Marker = WriteTxnMarkersRequest['markers'][number]
 

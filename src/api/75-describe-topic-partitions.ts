@@ -16,8 +16,9 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { authorizedOperations, rightTo, split } from './authorize.ts'
 import { handlerFor } from './handler.ts'
+import { isInternalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
-import { isInternalTopic, isLegalTopicName, offlineReplicas } from './topics.ts'
+import { isLegalTopicName, offlineReplicas } from './topics.ts'
 
 type Response = typeof DescribeTopicPartitionsResponse.Input
 type ResponseTopic = Response['topics'][number]

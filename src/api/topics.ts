@@ -5,8 +5,6 @@ import type { MetadataImage, PartitionImage } from '../metadata/image.ts'
 import { problemOfTopicName } from '../metadata/topic-names.ts'
 import type { Services } from './services.ts'
 
-export { GROUP_METADATA_TOPIC, isInternalTopic, TRANSACTION_STATE_TOPIC } from './internal-topics.ts'
-
 export const isLegalTopicName = (name: string): boolean => problemOfTopicName(name) === undefined
 
 /** Returns a function for the names of a request's topics; undefined for an unknown topic id. */
