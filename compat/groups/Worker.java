@@ -20,7 +20,8 @@ public class Worker {
                 if (action.equals("hold")) input.nextLine();
                 consumer.acknowledge(record, AcknowledgeType.valueOf(action.replace("hold", "accept").toUpperCase()));
             }
-            consumer.commitSync();
+            // By default it waits a minute for a broker that was killed.
+            consumer.commitSync(Duration.ofSeconds(3));
         }
     }
 }

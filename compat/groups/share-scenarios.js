@@ -12,6 +12,7 @@ import { Workers } from './workers.js'
 const [OFFSETS, STATE, DEAD_LETTERS] = ['__consumer_offsets', '__share_group_state', 'dlq.jobs']
 const GROUP_RESOURCE = 32
 const STEP_MS = 60_000
+const HOLD_MS = 5000
 const CONFIG = {
   ...SOAK_TIMES,
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
@@ -123,7 +124,13 @@ class Queue {
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    await eventually(`${value} returns`, () => this.groups.every((workers) => later(workers).length > 0), STEP_MS)
+    // A client fetches ahead, so the worker that holds the record may be the one that gets it again.
+    const resumeAt = Date.now() + HOLD_MS
+    const hasReturned = () => {
+      if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
+      return this.groups.every((workers) => later(workers).length > 0)
+    }
+    await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
     // The third delivery counts only if the client has closed its session with the former leader.
     for (const workers of this.groups) {
