@@ -18,7 +18,7 @@ export interface RegistryClientOptions {
   readonly timeoutMs?: number | undefined
 }
 
-export class RegistryClientError extends ExpectedError {
+class RegistryClientError extends ExpectedError {
   override name = 'RegistryClientError'
   /** Such as 40401; undefined if no registry has answered. */
   readonly errorCode: number | undefined

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Json } from '../../../src/registry/formats/json.ts'
 import { jsonSchema, problems } from './helpers.ts'
-import { checkChanges } from './json-schema-pairs.ts'
+import { checkChanges, checkValidator } from './json-schema-pairs.ts'
 
 const $schema = 'https://json-schema.org/draft/2020-12/schema'
 const open = (properties: object, more = {}) => ({ type: 'object', properties, ...more })
@@ -126,3 +126,5 @@ t.test('after a random change that is called compatible, the values of the old s
   t.same(wrong, [])
   t.ok(values > 100)
 })
+
+t.test('random values are judged as by Ajv', async (t) => t.same(checkValidator(1, 20), []))

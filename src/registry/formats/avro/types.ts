@@ -37,7 +37,7 @@ export interface EnumType extends Named {
   readonly default: string | undefined
 }
 
-export interface FixedType extends Named {
+interface FixedType extends Named {
   readonly kind: 'fixed'
   readonly size: number
 }
