@@ -2,7 +2,7 @@ import { DecodeError } from './errors.ts'
 
 /** Reads the gauges and sums of OpenTelemetry's MetricsData, the protocol buffer in which clients report (KIP-714). */
 
-export type Attribute = readonly [key: string, value: string]
+type Attribute = readonly [key: string, value: string]
 
 export interface DataPoint {
   readonly name: string

@@ -14,7 +14,7 @@ export interface Assignment {
   readonly standby: Items
 }
 
-export interface Heartbeat {
+interface Heartbeat {
   readonly groupId: string
   readonly memberId: string
   readonly instanceId: string | null
@@ -24,7 +24,7 @@ export interface Heartbeat {
   readonly owned: Assignment | undefined
 }
 
-export interface HeartbeatAnswer {
+interface HeartbeatAnswer {
   readonly errorCode: number
   readonly memberEpoch: number
   /** Undefined if it has not changed. */
