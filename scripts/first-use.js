@@ -6,7 +6,7 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, 
 import { modifiedMs } from './freshness.js'
 
 const QUIET = ['--ignore-scripts', '--no-audit', '--no-fund']
-const BUILD_TOOL = /^(esbuild|fflate|typescript|@types\/.*)$/
+const BUILD_TOOL = /^(esbuild|fflate|preact|typescript|@types\/.*)$/
 
 function run(command, args, what, cwd) {
   process.stderr.write(`${what} ...\n`)
