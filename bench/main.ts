@@ -8,13 +8,14 @@ import { growth } from './growth.ts'
 import { guard } from './guard.ts'
 import { latency } from './latency.ts'
 import { table } from './numbers.ts'
+import { registry } from './registry.ts'
 import { reset } from './reset.ts'
 import { start } from './start.ts'
 import { fetch, produce } from './throughput.ts'
 import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|transactions|cores|tls-crowd|cost|console|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|registry|transactions|cores|tls-crowd|cost|console|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
@@ -56,7 +57,7 @@ export interface Settings {
 }
 
 /** What needs nothing but this repository. */
-const OWN = { start, produce, fetch, latency, background, reset, growth }
+const OWN = { start, produce, fetch, latency, background, reset, registry, growth }
 const VERBS = { ...OWN, transactions, cores, 'tls-crowd': tlsCrowd, cost, console: consoleBench, guard, compare }
 const TAKE_NAMES = ['guard', 'compare', 'growth']
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }

@@ -3,6 +3,7 @@
 //   npm run soak -- cluster|rolling|fourth --minutes 10 [--seed 7] [--keep]
 //   npm run soak -- controller|failover --count 10 [--layout combined|separate]
 //   npm run soak -- minority|unclean|isolated
+//   npm run soak -- registry [--count 20]
 //   npm run soak -- months     half a year on a clock that is set forward
 //   npm run soak -- mixed      with nodes of Apache Kafka, which needs Java and Maven
 import { randomInt } from 'node:crypto'
@@ -19,6 +20,7 @@ import { mixedSoak } from './mixed.ts'
 import { monthsSoak } from './months.ts'
 import { LAYOUTS } from './nodes.ts'
 import type { Outcome, SoakRun } from './outcome.ts'
+import { registrySoak } from './registry.ts'
 import { rollingSoak } from './rolling.ts'
 import { uncleanSoak } from './unclean.ts'
 
@@ -53,6 +55,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   minority: () => minoritySoak(run(1)),
   mixed: () => mixedSoak(run(1)),
   months: () => monthsSoak(run(1)),
+  registry: () => registrySoak(run(1), count),
   unclean: () => uncleanSoak(run(1)),
 }
 const name = positionals[0] ?? ''

@@ -1,0 +1,22 @@
+// Takes the place of @confluentinc/kafka-javascript in the shipped tests. That package downloads or compiles librdkafka
+// when it is installed, and the tests use only the part of it that imitates kafkajs.
+const kafkajs = require('kafkajs')
+
+class Kafka {
+  #kafka
+
+  constructor({ kafkaJS }) {
+    this.#kafka = new kafkajs.Kafka({ ...kafkaJS, logLevel: kafkajs.logLevel.NOTHING })
+  }
+
+  producer() {
+    return this.#kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
+  }
+
+  consumer({ kafkaJS: { groupId, fromBeginning } }) {
+    const consumer = this.#kafka.consumer({ groupId, maxWaitTimeInMs: 50 })
+    return { ...consumer, subscribe: (topics) => consumer.subscribe({ ...topics, fromBeginning }) }
+  }
+}
+
+exports.KafkaJS = { ...kafkajs, Kafka }

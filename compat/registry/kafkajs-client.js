@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs'
+import { SchemaRegistry } from '@kafkajs/confluent-schema-registry'
+
+const registry = () => new SchemaRegistry({ host: process.env.SCHEMA_REGISTRY_URL })
+
+export async function encode({ type, extension, reference, topic, version }, order) {
+  const file = (name) => readFileSync(`schemas/${name}.${extension}`, 'utf8')
+  const subject = `${topic}-customer`
+  await registry().register({ type, schema: file('customer') }, { subject })
+  const references = [{ name: reference, subject, version: 1 }]
+  const schema = { type, schema: file(`order-${version}`), references }
+  const { id } = await registry().register(schema, { subject: `${topic}-value` })
+  // A new client has to fetch the schema.
+  const value = await registry().encode(id, order)
+  // This client leaves out the index of a Protobuf message, which all other clients need.
+  return type === 'PROTOBUF' ? Buffer.concat([value.subarray(0, 5), Buffer.of(0), value.subarray(5)]) : value
+}
+
+export const statusOf = (error) => error.status ?? String(error)
+
+export const decode = (_type, _topic, value) => registry().decode(value)

@@ -1,0 +1,164 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Program, ready } from '../node/broker-process.ts'
+import { ClusterClient } from './cluster-client.ts'
+import { expect } from './content.ts'
+import { COMBINED, type NodeProgram, Nodes, SOAK_TIMES } from './nodes.ts'
+import type { Outcome, SoakRun } from './outcome.ts'
+import { sleep, spread, until } from './waiting.ts'
+
+const CLIENTS = 20
+/** Acknowledgements between two kills. */
+const PROGRESS = 20
+const WITHIN_MS = 120_000
+const CONFIG = {
+  ...SOAK_TIMES,
+  'odradek.schema.registry.listener': '0',
+  'odradek.schema.registry.compatibility': 'NONE',
+  'log.roll.ms': '1000',
+  'log.cleaner.backoff.ms': '200',
+  'log.cleaner.min.cleanable.ratio': '0',
+  'log.cleaner.delete.retention.ms': '1000',
+}
+
+interface Registered {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  readonly schema: string
+}
+
+/** The registries of three nodes, and what they have acknowledged. */
+class Registries {
+  /** By node id. The port changes with each start. */
+  readonly urls = new Map<number, string>()
+  readonly acknowledged: Registered[] = []
+  readonly removed = new Set<Registered>()
+  readonly #run: SoakRun
+  #schemas = 0
+
+  constructor(soak: SoakRun) {
+    this.#run = soak
+  }
+
+  readonly program = (id: number): NodeProgram => ({
+    start: (file) => new Program({ args: ['start', '--config', file] }),
+    ready: async (program) => {
+      await ready(program)
+      this.urls.set(id, /schema registry: (\S+)/.exec(program.stdout)![1]!)
+    },
+  })
+
+  /** Repeats a request at any node, as clients do, until the answer is no server error. */
+  async ask<T>(method: string, path: string, body?: object, nodeId?: number): Promise<T & { error_code?: number }> {
+    const send = async () => {
+      const url = this.urls.get(nodeId ?? 1 + this.#run.random.below(3))
+      const response = await fetch(url + path, { method, ...(body && { body: JSON.stringify(body) }) })
+      return (await response.json()) as T & { error_code?: number }
+    }
+    return until(WITHIN_MS, `${method} ${path} was not answered`, send, (json) => !/^5/.test(`${json.error_code}`))
+  }
+
+  async register(subject: string): Promise<Registered> {
+    const schema = `{"type":"fixed","name":"F","size":${++this.#schemas}}`
+    const registered = await this.ask<Registered>('POST', `/subjects/${subject}/versions`, { schema })
+    expect(registered.schema === schema, () => `a registration was answered with ${JSON.stringify(registered)}`)
+    this.acknowledged.push(registered)
+    return registered
+  }
+
+  /** Registers the highest id so far, and deletes it permanently. */
+  async registerAndRemove(): Promise<void> {
+    const registered = await this.register(`gone-${this.#schemas}`)
+    this.removed.add(registered)
+    for (const query of ['', '?permanent=true']) await this.ask('DELETE', `/subjects/${registered.subject}${query}`)
+  }
+
+  async check(when: string): Promise<void> {
+    const { acknowledged, removed } = this
+    const ids = new Set(acknowledged.map(({ id }) => id))
+    expect(ids.size === acknowledged.length, () => `${when}: ${acknowledged.length} schemas have ${ids.size} ids`)
+    const lineOf = ({ subject, version, id, schema }: Registered) => `${subject} ${version} ${id} ${schema}`
+    const expected = new Set(acknowledged.filter((one) => !removed.has(one)).map(lineOf))
+    for (const nodeId of this.urls.keys()) {
+      const found = new Set(
+        (await this.ask<Registered[]>('GET', '/schemas?deleted=true', undefined, nodeId)).map(lineOf),
+      )
+      const wrong = [...expected, ...found].filter((line) => !expected.has(line) || !found.has(line))
+      expect(wrong.length === 0, () => `${when}: node ${nodeId} lacks or adds ${wrong.slice(0, 5).join(', ')}`)
+    }
+  }
+}
+
+/** Kills the leader of `_schemas` while clients register schemas at all three nodes. */
+export async function registrySoak(soak: SoakRun, kills: number): Promise<Outcome> {
+  const registries = new Registries(soak)
+  const nodes = await Nodes.start({ random: soak.random, roles: COMBINED, config: CONFIG, program: registries.program })
+  try {
+    await killUnderLoad(nodes, registries, kills)
+    await registries.check('after the kills')
+    await registries.registerAndRemove()
+    await compact(nodes, registries)
+    for (const node of nodes.all) await node.kill()
+    await Promise.all(nodes.all.map((node) => node.start()))
+    await registries.register('last')
+    await registries.check('after compaction and a restart')
+    return { passed: 1, failed: 0 }
+  } catch (error) {
+    nodes.end()
+    process.stdout.write(`VIOLATION: ${(error as Error).message}\n${nodes.describe()}\n`)
+    return { passed: 0, failed: 1 }
+  } finally {
+    nodes.end()
+    if (!soak.keep) nodes.remove()
+  }
+}
+
+async function killUnderLoad(nodes: Nodes, registries: Registries, kills: number): Promise<void> {
+  const { acknowledged } = registries
+  let isOver = false
+  const client = async (_: unknown, index: number) => {
+    while (!isOver) {
+      await (index === 0 ? registries.registerAndRemove() : registries.register(`subject-${index % 5}`))
+      await sleep(100)
+    }
+  }
+  const progress = async (count: number) => {
+    const wanted = acknowledged.length + count
+    const isReached = (length: number) => length >= wanted
+    await until(WITHIN_MS, 'the clients made no progress', async () => acknowledged.length, isReached)
+  }
+  const cluster = new ClusterClient(nodes)
+  const recoveries: number[] = []
+  const killer = async () => {
+    for (await progress(PROGRESS); recoveries.length < kills; ) {
+      await cluster.waitForIsr(['_schemas'])
+      const node = nodes.node((await cluster.partition('_schemas')).leader)
+      await node.kill()
+      const from = performance.now()
+      await progress(PROGRESS)
+      recoveries.push(performance.now() - from)
+      await node.start()
+    }
+    isOver = true
+  }
+  await Promise.all([killer(), ...Array.from({ length: CLIENTS }, client)])
+  cluster.close()
+  process.stdout.write(
+    `${acknowledged.length} schemas; from a kill to ${PROGRESS} more schemas: ${spread(recoveries)}\n`,
+  )
+}
+
+/** Resolves when no replica has a record of a schema that was deleted. */
+async function compact(nodes: Nodes, registries: Registries): Promise<void> {
+  const remains = async () => {
+    // A write begins a new segment, so that the cleaner may take the last segment.
+    await registries.ask('PUT', '/config/other', { compatibility: 'FULL' })
+    return nodes.all.filter(({ id }) => {
+      const folder = join(nodes.dir, `node-${id}`, '_schemas-0')
+      const segments = readdirSync(folder).filter((name) => name.endsWith('.log'))
+      return segments.some((name) => readFileSync(join(folder, name)).includes('"gone-'))
+    }).length
+  }
+  await until(WITHIN_MS, '_schemas was not compacted', remains, (count) => count === 0)
+}
