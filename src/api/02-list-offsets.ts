@@ -32,11 +32,12 @@ export const listOffsets = (services: Services) =>
       const { replicaId, isolationLevel } = request
       const { apiVersion } = context
       const asked = request.topics.flatMap(({ name, partitions }) =>
-        partitions.map(({ partitionIndex, timestamp, ...asked }) => ({
+        partitions.map(({ partitionIndex, timestamp, currentLeaderEpoch, maxNumOffsets }) => ({
           topic: name,
           partition: partitionIndex,
           timestamp: toInt64(timestamp),
-          ...asked,
+          currentLeaderEpoch,
+          maxNumOffsets,
         })),
       )
       const mayDescribe = rightTo(services, context, 'DESCRIBE', 'TOPIC')

@@ -129,7 +129,7 @@ export interface ListOffsetsEntry {
   /** Milliseconds, or a value of SPECIAL_TIMESTAMP. */
   timestamp: Int64
   /** v0 only. */
-  maxNumOffsets?: number
+  maxNumOffsets?: number | undefined
 }
 
 export interface ListOffsetsResult {

@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { Int64 } from '../../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { Offset } from '../../base/brand.ts'
+import { Slices } from '../../base/slices.ts'
 import { errorCodeOf } from '../error-code.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
@@ -44,7 +45,9 @@ export async function listOffsets(
 ): Promise<ListOffsetsResult[]> {
   const unanswered = countByPartition(entries)
   const results: ListOffsetsResult[] = []
+  const slices = new Slices(manager)
   for (const entry of entries) {
+    if (slices.isOver) await slices.pause(0)
     const key = keyOf(entry)
     const count = unanswered.get(key)
     if (count === undefined) continue
@@ -58,7 +61,7 @@ const keyOf = (entry: ListOffsetsEntry): string => `${entry.topic}:${entry.parti
 
 function countByPartition(entries: readonly ListOffsetsEntry[]): Map<string, number> {
   const counts = new Map<string, number>()
-  for (const entry of entries) counts.set(keyOf(entry), (counts.get(keyOf(entry)) ?? 0) + 1)
+  for (const key of entries.map(keyOf)) counts.set(key, (counts.get(key) ?? 0) + 1)
   return counts
 }
 
