@@ -5,8 +5,9 @@ import { batches } from '../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../protocol/records/record.ts'
 import { ACKNOWLEDGE_TYPE, SESSION_EPOCH } from '../../protocol/share/state.ts'
 import { uuidFromRandom } from '../../protocol/wire/uuid.ts'
+import { groupBy } from '../base/group-by.ts'
 import { type Client, check } from '../client/client.ts'
-import { groupBy, NO_LEADER } from '../client/topic-partitions.ts'
+import { NO_LEADER } from '../client/topic-partitions.ts'
 import { PeerError } from '../net/peer.ts'
 
 const MAX_WAIT_MS = 500

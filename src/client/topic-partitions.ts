@@ -1,3 +1,4 @@
+import { groupBy } from '../base/group-by.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { ClientError } from './client-error.ts'
 
@@ -59,17 +60,6 @@ export function byTopicAndPartition(
 ): number {
   if (one.topic !== other.topic) return one.topic < other.topic ? -1 : 1
   return one.partition - other.partition
-}
-
-export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    const group = groups.get(key)
-    if (group) group.push(item)
-    else groups.set(key, [item])
-  }
-  return groups
 }
 
 /** Groups partitions by topic, as most requests need them. */

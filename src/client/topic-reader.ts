@@ -3,11 +3,12 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { AbortedTransactions } from '../../protocol/records/aborted-transactions.ts'
 import { batches } from '../../protocol/records/batch.ts'
 import { type DecodedRecord, readRecords } from '../../protocol/records/record.ts'
+import { groupBy } from '../base/group-by.ts'
 import { PeerError } from '../net/peer.ts'
 import { type Client, check, errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { type IsolationLevel, OFFSET_OF, offsetsAt } from './offsets.ts'
-import { groupBy, ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
+import { ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
 
 const MAX_WAIT_MS = 500
 const MAX_BYTES = 32 * 1024 * 1024

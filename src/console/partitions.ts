@@ -1,11 +1,12 @@
 // Offsets, sizes and health of partitions. A broker that does not answer leaves gaps, and does not fail a page.
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { groupBy } from '../base/group-by.ts'
 import { type Client, check, type TopicMetadata } from '../client/client.ts'
 import { reassignmentKey } from '../client/cluster-info.ts'
 import { tryOffsetsAt } from '../client/offsets.ts'
 import { topicConfigs } from '../client/topic-configs.ts'
-import { groupBy, type LedPartition, NO_LEADER, nestedInTopics, partitionKey } from '../client/topic-partitions.ts'
+import { type LedPartition, NO_LEADER, nestedInTopics, partitionKey } from '../client/topic-partitions.ts'
 import type { Health } from './answers.ts'
 import type { Call } from './endpoint.ts'
 

@@ -1,5 +1,5 @@
+import { groupBy } from '../base/group-by.ts'
 import type { Client } from '../client/client.ts'
-import { groupBy } from '../client/topic-partitions.ts'
 import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
 import { compactionBehind } from './checks/compaction.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'

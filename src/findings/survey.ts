@@ -1,11 +1,12 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
 import type { ClientEvidence, Evidence, GroupEvidence, PartitionEvidence } from '../../protocol/observations.ts'
 import type { DecodedRecord } from '../../protocol/records/record.ts'
+import { groupBy } from '../base/group-by.ts'
 import type { Client, Connection, TopicMetadata } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
 import { observationsOf } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
-import { groupBy, type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
+import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
 import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
 

@@ -1,8 +1,7 @@
 import { API_KEY } from '../../protocol/api/index.ts'
-import { DecodeError, ErrorCode } from '../../protocol/errors.ts'
-import { ConsumerProtocolSubscription } from '../../protocol/group/consumer-protocol-subscription.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
-import { Reader } from '../../protocol/wire/reader.ts'
+import { subscriptionOf } from '../client/group-members.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
 import { type ClusterView, expectNone } from './cluster-view.ts'
 import type { GroupState } from './controls.ts'
@@ -72,18 +71,6 @@ async function describeGroup(broker: BrokerPart, groupId: string): Promise<Descr
 
 function described(groupId: string, state: string, members: GroupState['members'], topics: string[]): DescribedGroup {
   return { groupId, state, members: members.map(({ memberId, clientId }) => ({ memberId, clientId })), topics }
-}
-
-/** Returns no topics during a rebalance, and for members that are no consumers. */
-function subscriptionOf(metadata: Buffer): readonly string[] {
-  try {
-    const reader = new Reader(metadata)
-    reader.int16()
-    return ConsumerProtocolSubscription.decode(reader, 0).topics
-  } catch (error) {
-    if (error instanceof DecodeError) return []
-    throw error
-  }
 }
 
 /** Returns the ids of the groups that a broker coordinates. */

@@ -1,8 +1,8 @@
 // What only a broker can know.
 
+import { groupBy } from '../../base/group-by.ts'
 import { CONSOLE_CLIENT_ID } from '../../base/request.ts'
 import { clientRequests, groupEvents, seenClients } from '../../client/observations.ts'
-import { groupBy } from '../../client/topic-partitions.ts'
 import { examine } from '../../findings/examine.ts'
 import { Clients, Findings, GroupEvents, Requests } from '../answers.ts'
 import { byName, endpoint, required } from '../endpoint.ts'

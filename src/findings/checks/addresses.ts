@@ -1,4 +1,4 @@
-import { groupBy } from '../../client/topic-partitions.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'

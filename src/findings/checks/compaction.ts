@@ -1,5 +1,5 @@
 import type { CompactionObstacle } from '../../../protocol/observations.ts'
-import { groupBy } from '../../client/topic-partitions.ts'
+import { groupBy } from '../../base/group-by.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration } from '../words.ts'

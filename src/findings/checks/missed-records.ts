@@ -1,4 +1,5 @@
-import { groupBy, partitionKey } from '../../client/topic-partitions.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count, duration, listed, shellWord } from '../words.ts'

@@ -1,5 +1,6 @@
 import { STALL_MS } from '../../../protocol/observations.ts'
-import { groupBy, partitionKey } from '../../client/topic-partitions.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import type { GroupOffset } from '../groups.ts'
 import type { Survey } from '../survey.ts'

@@ -1,5 +1,6 @@
+import { groupBy } from '../../base/group-by.ts'
 import { type OpenTransaction, openTransactions } from '../../client/open-transactions.ts'
-import { groupBy, partitionKey } from '../../client/topic-partitions.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
 import { listTransactions, transactionInfo } from '../../client/transaction-info.ts'
 import type { Finding } from '../finding.ts'
 import type { Span, Survey } from '../survey.ts'
