@@ -1,11 +1,11 @@
 import type { Argv } from 'yargs'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { groupBy } from '../base/group-by.ts'
 import { type Client, errorText } from '../client/client.ts'
 import { OFFSET_OF, offsetsAt } from '../client/offsets.ts'
 import {
   byTopicAndPartition,
-  groupBy,
   type LedPartition,
   namedPartitions,
   nestedInTopics,

@@ -1,15 +1,9 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import { groupBy } from '../base/group-by.ts'
 import { type Client, check } from './client.ts'
 import { ClientError } from './client-error.ts'
-import {
-  groupBy,
-  type LedPartition,
-  NO_LEADER,
-  nestedInTopics,
-  partitionKey,
-  partitionText,
-} from './topic-partitions.ts'
+import { type LedPartition, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
 import { listTransactions, transactionInfo } from './transaction-info.ts'
 
 /** A transaction that has no end marker in a partition. */

@@ -1,15 +1,9 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { check, type TopicMetadata } from '../../client/client.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
-import {
-  groupBy,
-  ledPartitions,
-  NO_LEADER,
-  nestedInTopics,
-  partitionKey,
-  partitionText,
-} from '../../client/topic-partitions.ts'
+import { ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText } from '../../client/topic-partitions.ts'
 import { HttpError } from '../../http/routes.ts'
 import { Config, Done, Topic, TopicSummary } from '../answers.ts'
 import { byName, type Call, endpoint, optional, required } from '../endpoint.ts'
