@@ -27,14 +27,18 @@ export function typeOfSchemaFile(file: string, text: string): SchemaType {
   return isAvro ? 'AVRO' : 'JSON'
 }
 
-function topOf(text: string): JsonObject {
+function jsonOf(text: string): unknown {
   try {
-    const json: unknown = JSON.parse(text.trim())
-    return isObject(json) ? json : {}
+    return JSON.parse(text.trim())
   } catch {
     // The parser of the format reports the error, with its place.
-    return {}
+    return undefined
   }
+}
+
+function topOf(text: string): JsonObject {
+  const json = jsonOf(text)
+  return isObject(json) ? json : {}
 }
 
 /** A start schema that is registered. */
@@ -59,14 +63,33 @@ export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]
 function avroNames(text: string, other: EarlierSchema): string[] {
   const { name, namespace } = topOf(other.text)
   if (typeof name !== 'string') return []
-  const fullName = name.includes('.') || !namespace ? name : `${namespace}.${name}`
+  const fullName = fullNameOf(name, namespace)
   const names = [fullName, fullName.split('.').at(-1)!]
-  const values = [...text.matchAll(/(?:"(\w+)"\s*:\s*)?"((?:[^"\\]|\\.)*)"/g)].filter(([, , value]) =>
-    names.includes(value!),
-  )
-  const isUsed = values.some(([, key = 'type']) => ['type', 'items', 'values'].includes(key))
-  return isUsed && !values.some(([, key]) => key === 'name') ? [fullName] : []
+  const { used, declared } = avroTypesOf(text)
+  return names.some((each) => used.has(each)) && !declared.has(fullName) ? [fullName] : []
 }
+
+/** Returns the names that stand for types in an Avro schema, and the full names that it declares. */
+function avroTypesOf(text: string): { used: Set<string>; declared: Set<string> } {
+  const [used, declared] = [new Set<string>(), new Set<string>()]
+  const places: [json: unknown, namespace: unknown][] = [[jsonOf(text), undefined]]
+  for (const [json, outer] of places) {
+    if (typeof json === 'string') used.add(json)
+    if (Array.isArray(json)) for (const item of json) places.push([item, outer])
+    if (!isObject(json)) continue
+    let namespace = outer
+    if (NAMED_AVRO_TYPES.includes(json.type) && typeof json.name === 'string') {
+      const fullName = fullNameOf(json.name, json.namespace ?? outer)
+      declared.add(fullName)
+      namespace = fullName.split('.').slice(0, -1).join('.')
+    }
+    for (const key of ['type', 'items', 'values', 'fields']) places.push([json[key], namespace])
+  }
+  return { used, declared }
+}
+
+const fullNameOf = (name: string, namespace: unknown): string =>
+  name.includes('.') || !namespace ? name : `${namespace}.${name}`
 
 /** Returns the imports and `$ref` URLs of the text that name the other schema: by its subject, `$id` or file. */
 function fileNames(text: string, other: EarlierSchema): string[] {

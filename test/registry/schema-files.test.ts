@@ -1,0 +1,20 @@
+import t from 'tap'
+import { requestOf } from '../../src/registry/schema-files.ts'
+
+const address = { type: 'record', name: 'Address', namespace: 'shop', fields: [] }
+const earlier = [{ subject: 'address', text: JSON.stringify(address), schemaType: 'AVRO', version: 1 } as const]
+
+function referencesOf(...fields: object[]): string[] {
+  const text = JSON.stringify({ type: 'record', name: 'Order', namespace: 'shop', fields })
+  return requestOf({ subject: 'order', text }, earlier).references!.map(({ name }) => name)
+}
+
+t.test('an Avro file refers to the earlier types that it uses and does not declare', async (t) => {
+  t.same(referencesOf({ name: 'Address', type: 'Address' }), ['shop.Address'])
+  t.same(referencesOf({ name: 'to', type: ['null', { type: 'array', items: 'shop.Address' }] }), ['shop.Address'])
+  t.same(referencesOf({ name: 'kind', type: { type: 'enum', name: 'Kind', symbols: ['Address'] } }), [])
+  const own = { name: 'to', type: { ...address, namespace: undefined } }
+  t.same(referencesOf(own, { name: 'from', type: 'Address' }), [])
+  const foreign = { name: 'to', type: { ...address, namespace: 'post' } }
+  t.same(referencesOf(foreign, { name: 'from', type: 'shop.Address' }), ['shop.Address'])
+})
