@@ -35,6 +35,7 @@ export async function bundle() {
   if (isFresh('dist/index.mjs')) return
   await bundleProgram()
   await bundlePage()
+  await bundleSchemaThread()
   await bundleLibrary()
 }
 
@@ -61,6 +62,16 @@ async function bundleProgram() {
   })
   if (cached.status !== 0)
     process.stderr.write(`no compile cache was written, so the program starts slower:\n${cached.stderr}`)
+}
+
+/** Both the program and the library start this file as a thread. */
+async function bundleSchemaThread() {
+  await build({
+    ...shared,
+    banner: { js: bundleUrl },
+    entryPoints: ['dist/src/node/registry/schema-thread-main.js'],
+    outfile: 'dist/program/schema-thread.cjs',
+  })
 }
 
 async function bundleLibrary() {

@@ -1,16 +1,9 @@
 import { type Content, type Contract, fingerprintOf, merged, propertyOf, sortedJson } from './content.ts'
-import { CODE, invalidSchema, RegistryError } from './errors.ts'
-import { parseSchema } from './formats/parse.ts'
-import {
-  describeIncompatibility,
-  type Schema,
-  SchemaError,
-  type SchemaReference,
-  type SchemaSource,
-  SchemaTooLargeError,
-} from './formats/schema.ts'
+import { invalidSchema, RegistryError } from './errors.ts'
+import type { SchemaTexts } from './formats/parse.ts'
+import type { SchemaReference, SchemaSource } from './formats/schema.ts'
+import { type JobRunner, textsIn } from './jobs/runner.ts'
 import type { RegistryState, Version } from './state.ts'
-import type { Turns } from './turns.ts'
 
 /** A schema in a request. */
 export interface SchemaRequest extends Contract, Omit<SchemaSource, 'schema'> {
@@ -22,93 +15,79 @@ export interface SchemaRequest extends Contract, Omit<SchemaSource, 'schema'> {
   readonly normalize?: boolean | undefined
 }
 
-/** @throws RegistryError */
-export function parsed(state: RegistryState, source: SchemaSource): Schema {
-  try {
-    return parseSchema(source, ({ subject, version }) => state.find(subject, version, true))
-  } catch (error) {
-    if (error instanceof SchemaTooLargeError)
-      throw new RegistryError(CODE.TOO_LARGE, `Invalid schema: ${error.message}`)
-    throw error instanceof SchemaError ? invalidSchema(error.message) : error
-  }
-}
-
 /** Fingerprints of the versions' schemas as they are printed here. Other registries and releases print them otherwise. */
 const printed = { asGiven: new WeakMap<Version, string>(), normalized: new WeakMap<Version, string>() }
 
-/** The schema of a request, parsed, in comparison with the versions of one subject. */
+/** What a candidate is made of. */
+interface Parts {
+  readonly state: RegistryState
+  readonly jobs: JobRunner
+  readonly subject: string
+  readonly request: SchemaRequest
+  readonly schema: SchemaTexts
+  readonly normalize: boolean
+}
+
+/** The valid schema of a request, in comparison with the versions of one subject. */
 export class Candidate {
   /** What a new version would have. */
   readonly content: Content
-  readonly #state: RegistryState
-  readonly #turns: Turns
-  readonly #subject: string
-  readonly #request: SchemaRequest
-  readonly #schema: Schema
-  readonly #normalizes: boolean
+  readonly #parts: Parts
 
   /** @throws RegistryError if the schema or a reference is invalid */
-  static of(state: RegistryState, turns: Turns, subject: string, request: SchemaRequest): Promise<Candidate> {
-    return turns.run(() => new Candidate(state, turns, subject, request))
-  }
-
-  private constructor(state: RegistryState, turns: Turns, subject: string, request: SchemaRequest) {
-    this.#state = state
-    this.#turns = turns
-    this.#subject = subject
-    this.#request = request
+  static async of(state: RegistryState, jobs: JobRunner, subject: string, request: SchemaRequest): Promise<Candidate> {
     const settings = state.settingsOf(subject)
     const latest = state.find(subject, 'latest')
     const source = request.schema === undefined ? latest : { ...request, schema: request.schema }
     if (source === undefined) throw invalidSchema('the request has no schema')
     const references = (source.references ?? []).map((reference) => resolved(state, reference))
-    this.#normalizes = request.normalize || settings.normalize === true
-    this.#schema = parsed(state, { ...source, references })
-    this.content = {
-      ...this.#print(this.#schema, references),
+    const schema = textsIn(state, { ...source, references })
+    const normalize = request.normalize || settings.normalize === true
+    const parts = { state, jobs, subject, request, schema, normalize }
+    return new Candidate(parts, {
+      ...(await print(parts, references)),
       metadata: merged(settings.defaultMetadata, request.metadata ?? latest?.metadata, settings.overrideMetadata),
       ruleSet: merged(settings.defaultRuleSet, request.ruleSet ?? latest?.ruleSet, settings.overrideRuleSet),
-    }
+    })
   }
 
-  #print(schema: Schema, references: readonly SchemaReference[]): Content {
-    if (!this.#normalizes) return { schemaType: schema.type, schema: schema.text, references }
-    const sorted = references.toSorted((one, other) => (one.name < other.name ? -1 : 1))
-    return { schemaType: schema.type, schema: schema.normalText(), references: sorted }
+  private constructor(parts: Parts, content: Content) {
+    this.#parts = parts
+    this.content = content
   }
 
   /** Returns the newest version with this schema. A request without metadata or rules matches those of any version. */
   async findVersion(withDeleted = false): Promise<Version | undefined> {
     const { schemaType, schema, references } = this.content
     const wanted = fingerprintOf({ schemaType, schema, references })
-    const known = this.#normalizes ? printed.normalized : printed.asGiven
-    for (const version of this.#state.versionsOf(this.#subject, withDeleted).reverse()) {
+    const known = this.#parts.normalize ? printed.normalized : printed.asGiven
+    for (const version of this.#parts.state.versionsOf(this.#parts.subject, withDeleted).reverse()) {
       if (version.schemaType !== schemaType) continue
       if (version.fingerprint !== wanted && !known.has(version))
-        known.set(version, await this.#turns.run(() => this.#fingerprintAsPrinted(version)))
+        known.set(version, await this.#fingerprintAsPrinted(version))
       const isSame = version.fingerprint === wanted || known.get(version) === wanted
       if (isSame && this.#hasContractOf(version)) return version
     }
     return undefined
   }
 
-  #fingerprintAsPrinted(version: Version): string {
-    const schema = this.#stored(version)
-    return schema instanceof RegistryError ? '' : fingerprintOf(this.#print(schema, version.references))
+  async #fingerprintAsPrinted(version: Version): Promise<string> {
+    const content = await this.#withStored(version, (schema) => print({ ...this.#parts, schema }, version.references))
+    return content instanceof RegistryError ? '' : fingerprintOf(content)
   }
 
   #hasContractOf(version: Version): boolean {
     return (['metadata', 'ruleSet'] as const).every((part) => {
-      const given = this.#request[part]
+      const given = this.#parts.request[part]
       return given === undefined || [given, this.content[part]].map(sortedJson).includes(sortedJson(version[part]))
     })
   }
 
   /** Returns the versions that the compatibility level compares a new version with, the newest first. */
   predecessors(): Version[] {
-    const { compatibilityLevel: level, compatibilityGroup: group } = this.#state.settingsOf(this.#subject)
+    const { compatibilityLevel: level, compatibilityGroup: group } = this.#parts.state.settingsOf(this.#parts.subject)
     const inGroup = (version: Version) => !group || propertyOf(version, group) === propertyOf(this.content, group)
-    const versions = this.#state.versionsOf(this.#subject).filter(inGroup).reverse()
+    const versions = this.#parts.state.versionsOf(this.#parts.subject).filter(inGroup).reverse()
     return level.endsWith('_TRANSITIVE') ? versions : versions.slice(0, 1)
   }
 
@@ -117,7 +96,7 @@ export class Candidate {
    * @param passed the comparisons that an earlier attempt of the same request has passed; gets the new comparisons
    */
   async incompatibilities(versions: readonly Version[], passed = new Set<string>()): Promise<string[]> {
-    const level = this.#state.settingsOf(this.#subject).compatibilityLevel
+    const level = this.#parts.state.settingsOf(this.#parts.subject).compatibilityLevel
     if (level === 'NONE') return []
     const own = `${level} ${fingerprintOf(this.content)}`
     for (const version of versions) {
@@ -131,28 +110,33 @@ export class Candidate {
   }
 
   async #compare(version: Version, level: string): Promise<string[]> {
+    const { jobs, schema } = this.#parts
     const name = `version ${version.version}`
-    const old = await this.#turns.run(() => this.#stored(version))
-    if (old instanceof RegistryError) return [`${name} cannot be compared. ${old.message}`]
-    const reasons = async (reader: Schema, writer: Schema, what: string) =>
-      (await this.#turns.run(() => reader.incompatibilities(writer))).map(
-        (reason) => `${what}: ${describeIncompatibility(reason)}`,
-      )
-    const own = this.#schema
+    const directions = { backward: !level.startsWith('FORWARD'), forward: !level.startsWith('BACKWARD') }
+    const reasons = await this.#withStored(version, (old) => jobs.run('compare', { schema, old, ...directions }))
+    if (reasons instanceof RegistryError) return [`${name} cannot be compared. ${reasons.message}`]
     return [
-      ...(level.startsWith('FORWARD') ? [] : await reasons(own, old, `the new schema cannot read data of ${name}`)),
-      ...(level.startsWith('BACKWARD') ? [] : await reasons(old, own, `${name} cannot read data of the new schema`)),
+      ...reasons.backward.map((reason) => `the new schema cannot read data of ${name}: ${reason}`),
+      ...reasons.forward.map((reason) => `${name} cannot read data of the new schema: ${reason}`),
     ]
   }
 
   /** Another registry may have stored a schema that is not valid here. */
-  #stored(version: Version): Schema | RegistryError {
+  async #withStored<T>(version: Version, use: (schema: SchemaTexts) => Promise<T>): Promise<T | RegistryError> {
     try {
-      return parsed(this.#state, version)
+      return await use(textsIn(this.#parts.state, version))
     } catch (error) {
       if (error instanceof RegistryError) return error
       throw error
     }
+  }
+}
+
+async function print({ jobs, schema, normalize }: Parts, references: readonly SchemaReference[]): Promise<Content> {
+  return {
+    schemaType: schema.type,
+    schema: await jobs.run('print', { schema, normalize }),
+    references: normalize ? references.toSorted((one, other) => (one.name < other.name ? -1 : 1)) : references,
   }
 }
 

@@ -1,3 +1,5 @@
+import type { Job, Outcome } from './jobs/jobs.ts'
+
 export const SCHEMAS_TOPIC = '_schemas'
 
 /** A place in the log of `_schemas`. A topic that was deleted and created again has another id. */
@@ -34,4 +36,9 @@ export interface SchemasTopic {
    * false if the log ends elsewhere. After a rejection the batch may be in the log.
    */
   append(at: Position, batch: Buffer): Promise<boolean>
+}
+
+/** Another thread than the broker's. `src/node` implements it. */
+export interface JobThread {
+  run(job: Job): Promise<Outcome>
 }

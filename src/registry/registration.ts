@@ -1,11 +1,11 @@
 import { Candidate, type SchemaRequest } from './candidate.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { CODE, invalidSchema, notPermitted, RegistryError } from './errors.ts'
+import type { JobRunner } from './jobs/runner.ts'
 import { checkWritable } from './settings.ts'
 import { contextOf, type RegistryState, type Version } from './state.ts'
 import type { Decide, Decision } from './store.ts'
 import { newVersionRecord } from './topic-records.ts'
-import type { Turns } from './turns.ts'
 
 /** Ids and versions are 32-bit numbers in records and in clients. */
 export const MAX_NUMBER = 2 ** 31 - 1
@@ -13,11 +13,11 @@ export const MAX_NUMBER = 2 ** 31 - 1
 export type Registered = Content & Pick<Version, 'subject' | 'version' | 'id' | 'guid'>
 
 /** Adds a version to a subject, unless the subject has the schema already. */
-export function register(turns: Turns, name: string, request: SchemaRequest): Decide<Registered> {
+export function register(jobs: JobRunner, name: string, request: SchemaRequest): Decide<Registered> {
   const passed = new Set<string>()
   return async (state) => {
     const subject = state.resolve(name)
-    const candidate = await Candidate.of(state, turns, subject, request)
+    const candidate = await Candidate.of(state, jobs, subject, request)
     const { id, version } = request
     const known = await candidate.findVersion()
     if (known && (id ?? known.id) === known.id && (version ?? known.version) === known.version)

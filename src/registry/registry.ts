@@ -3,7 +3,8 @@ import type { System } from '../base/ports.ts'
 import type { Guard, RouteTable } from '../http/routes.ts'
 import type { RegistryConfig } from './config.ts'
 import { RegistryError, schemaNotFound } from './errors.ts'
-import type { SchemasTopic } from './ports.ts'
+import { JobRunner } from './jobs/runner.ts'
+import type { JobThread, SchemasTopic } from './ports.ts'
 import type { SchemaLookup } from './records/lookup.ts'
 import { register } from './registration.ts'
 import { subjectOf } from './rest/requests.ts'
@@ -18,6 +19,7 @@ export interface RegistryOptions {
   readonly config: RegistryConfig
   readonly logger: Logger
   readonly topic: SchemasTopic
+  readonly thread: JobThread
   /** Refuses the requests for which the node is not ready. */
   readonly guard: Guard
 }
@@ -28,15 +30,15 @@ export class Registry {
   /** For code in this node. Its methods reject with a RegistryError if the topic cannot be read. */
   readonly lookup: SchemaLookup
   readonly #store: Store
-  readonly #turns: Turns
+  readonly #jobs: JobRunner
 
-  constructor({ system, config, logger, topic, guard }: RegistryOptions) {
+  constructor({ system, config, logger, topic, thread, guard }: RegistryOptions) {
     const turns = new Turns(system)
     const defaultLevel = config['odradek.schema.registry.compatibility']
     const store = new Store(system, { topic, turns, logger, defaultLevel })
-    this.#turns = turns
+    this.#jobs = new JobRunner(turns, thread)
     this.#store = store
-    this.table = restTable({ store, turns, config, logger, guard })
+    this.table = restTable({ store, turns, jobs: this.#jobs, config, logger, guard })
     this.lookup = lookupIn(store)
   }
 
@@ -50,7 +52,7 @@ export class Registry {
     const earlier: EarlierSchema[] = []
     for (const schema of schemas) {
       try {
-        const decide = register(this.#turns, subjectOf(schema.subject), requestOf(schema, earlier))
+        const decide = register(this.#jobs, subjectOf(schema.subject), requestOf(schema, earlier))
         const { schemaType, version } = await this.#store.write(decide)
         earlier.push({ ...schema, schemaType, version })
       } catch (error) {

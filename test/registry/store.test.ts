@@ -2,7 +2,9 @@ import t from 'tap'
 import { BatchView } from '../../protocol/records/batch.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import type { Timers } from '../../src/base/time.ts'
+import { schemaThread } from '../../src/node/registry/schema-thread.ts'
 import { deleteSubject } from '../../src/registry/deletion.ts'
+import { JobRunner } from '../../src/registry/jobs/runner.ts'
 import type { Position, SchemasTopic } from '../../src/registry/ports.ts'
 import { register } from '../../src/registry/registration.ts'
 import { Store } from '../../src/registry/store.ts'
@@ -49,7 +51,9 @@ function nodeOf(topic: MemoryTopic) {
   return {
     store,
     add: (subject: string, size: number) =>
-      store.write(register(turns, subject, { schema: `{"type":"fixed","name":"F","size":${size}}` })),
+      store.write(
+        register(new JobRunner(turns, schemaThread), subject, { schema: `{"type":"fixed","name":"F","size":${size}}` }),
+      ),
     remove: (subject: string, isPermanent: boolean) =>
       store.write((state) => deleteSubject(state, subject, isPermanent)),
     subjects: () => store.read((state) => state.subjects(true)),

@@ -11,6 +11,7 @@ import { Registry } from '../../registry/registry.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
 import { ConfigError } from '../config/config.ts'
 import type { NodeTls } from '../tls.ts'
+import { schemaThread } from './schema-thread.ts'
 import { NodeSchemasTopic, type SchemasTopicOptions } from './schemas-topic.ts'
 
 export interface NodeRegistryOptions extends SchemasTopicOptions {
@@ -46,7 +47,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
   const guard = () => {
     if (!serves()) throw new HttpError(503, 'the node is starting or stopping')
   }
-  const registry = new Registry({ system, config: live.values, logger, topic, guard })
+  const registry = new Registry({ system, config: live.values, logger, topic, thread: schemaThread, guard })
   const validated = live.values['odradek.schema.registry.validated.topics']
   const key = 'odradek.schema.registry.listener'
   const at = parseHttpAddress(live.values[key]!)!

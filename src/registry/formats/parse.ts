@@ -18,18 +18,40 @@ const FORMATS: Record<SchemaType, Format> = { AVRO: AvroSchema, JSON: JsonSchema
 /** Returns the schema that a reference names, or undefined if its subject has no such version. */
 export type FindReference = (reference: SchemaReference) => SchemaSource | undefined
 
+/** A schema with all that it refers to, not parsed yet. */
+export interface SchemaTexts {
+  readonly type: SchemaType
+  readonly text: string
+  readonly dependencies: readonly Dependency[]
+}
+
 /**
  * Parses a schema with all that it refers to. The libraries of a format are loaded at its first use.
  * @throws SchemaError with the cause
  */
-export function parseSchema(source: SchemaSource, find: FindReference = () => undefined): Schema {
+export const parseSchema = (source: SchemaSource, find: FindReference = () => undefined): Schema =>
+  parseTexts(textsOf(source, find))
+
+/** @throws SchemaError */
+export const parseTexts = ({ type, text, dependencies }: SchemaTexts): Schema => new FORMATS[type](text, dependencies)
+
+/** @throws SchemaError for a wrong reference, and for too many bytes */
+export function textsOf(source: SchemaSource, find: FindReference): SchemaTexts {
   const dependencies = dependenciesOf(source, find)
-  const bytes = dependencies.reduce((sum, { text }) => sum + Buffer.byteLength(text), Buffer.byteLength(source.schema))
-  if (bytes > MAX_SCHEMA_BYTES) {
-    const what = dependencies.length === 0 ? 'the schema has' : 'the schema and its references have'
-    throw new SchemaTooLargeError(`${what} ${bytes} bytes; the limit is ${MAX_SCHEMA_BYTES}`)
-  }
-  return new FORMATS[source.schemaType ?? 'AVRO'](withoutMark(source.schema), dependencies)
+  const texts = { type: source.schemaType ?? 'AVRO', text: withoutMark(source.schema), dependencies }
+  checkSize(texts)
+  return texts
+}
+
+export const sizeOf = ({ text, dependencies }: SchemaTexts): number =>
+  dependencies.reduce((sum, each) => sum + Buffer.byteLength(each.text), Buffer.byteLength(text))
+
+/** @param when words that follow "has so many bytes" */
+export function checkSize(texts: SchemaTexts, when = ''): void {
+  const bytes = sizeOf(texts)
+  if (bytes <= MAX_SCHEMA_BYTES) return
+  const what = texts.dependencies.length === 0 ? 'the schema has' : 'the schema and its references have'
+  throw new SchemaTooLargeError(`${what} ${bytes} bytes${when}; the limit is ${MAX_SCHEMA_BYTES}`)
 }
 
 /** A client that reads a file as UTF-8 keeps its byte-order mark. */

@@ -1,21 +1,21 @@
 import type { Route } from '../../http/routes.ts'
-import { Candidate, parsed } from '../candidate.ts'
+import { Candidate } from '../candidate.ts'
 import { type Content, contentJson, type JsonObject, propertyOf } from '../content.ts'
 import { deleteSubject, deleteVersion } from '../deletion.ts'
 import { schemaNotFound, subjectNotFound } from '../errors.ts'
 import { SCHEMA_TYPES } from '../formats/schema.ts'
+import { type JobRunner, textsIn } from '../jobs/runner.ts'
 import { type Registered, register } from '../registration.ts'
 import { configOf, deleteConfig, deleteMode, modeOf, setConfig, setMode } from '../settings.ts'
 import { contextOf, type RegistryState, type Version } from '../state.ts'
 import type { Decide } from '../store.ts'
-import type { Turns } from '../turns.ts'
 import { flag, modeIn, page, schemaRequestOf, settingsOf, subjectOf, versionOf } from './requests.ts'
 
 export interface Call {
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: JsonObject
-  readonly turns: Turns
+  readonly jobs: JobRunner
 }
 
 /** The result is sent as JSON. */
@@ -39,9 +39,10 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 const descriptors = new WeakMap<Content, string>()
 
 /** Applies `format=serialized`, with which Confluent's clients ask for the descriptor of a Protobuf schema. */
-async function formatted(state: RegistryState, version: Version, { query, turns }: Call): Promise<Version> {
+async function formatted(state: RegistryState, version: Version, { query, jobs }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
-  if (!descriptors.has(version)) descriptors.set(version, await turns.run(() => parsed(state, version).serialized()))
+  if (!descriptors.has(version))
+    descriptors.set(version, await jobs.run('serialize', { schema: textsIn(state, version) }))
   return { ...version, schema: descriptors.get(version)! }
 }
 
@@ -81,7 +82,7 @@ function allSchemas(state: RegistryState, call: Call): JsonObject[] {
 }
 
 const candidateIn = (state: RegistryState, call: Call): Promise<Candidate> =>
-  Candidate.of(state, call.turns, subjectIn(state, call), schemaRequestOf(call.body, call.query))
+  Candidate.of(state, call.jobs, subjectIn(state, call), schemaRequestOf(call.body, call.query))
 
 async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
   const withDeleted = flag(call.query, 'deleted')
@@ -196,8 +197,8 @@ export const ENDPOINTS: readonly Endpoint[] = [
   {
     method: 'POST',
     path: `${SUBJECT}/versions`,
-    write: ({ turns, path, body, query }) =>
-      withResult(register(turns, subjectOf(path.subject!), schemaRequestOf(body, query)), versionJson),
+    write: ({ jobs, path, body, query }) =>
+      withResult(register(jobs, subjectOf(path.subject!), schemaRequestOf(body, query)), versionJson),
   },
   {
     method: 'GET',

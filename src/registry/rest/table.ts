@@ -5,6 +5,7 @@ import { type Guard, HttpError, type HttpRequest, type Reply, type RouteTable } 
 import { isSameSecret } from '../../security/secrets.ts'
 import { parseLogins, type RegistryConfig } from '../config.ts'
 import { CODE, RegistryError } from '../errors.ts'
+import type { JobRunner } from '../jobs/runner.ts'
 import type { Store } from '../store.ts'
 import type { Turns } from '../turns.ts'
 import { type Call, ENDPOINTS, type Endpoint } from './endpoints.ts'
@@ -18,6 +19,7 @@ const MAX_WAITING_BYTES = 32 * 1024 * 1024
 export interface RestOptions {
   readonly store: Store
   readonly turns: Turns
+  readonly jobs: JobRunner
   readonly config: RegistryConfig
   readonly logger: Logger
   /** Runs after the login. */
@@ -25,7 +27,7 @@ export interface RestOptions {
 }
 
 /** Returns the REST API that the clients of Confluent's Schema Registry use. */
-export function restTable({ store, turns, config, logger, guard }: RestOptions): RouteTable {
+export function restTable({ store, turns, jobs, config, logger, guard }: RestOptions): RouteTable {
   let waitingBytes = 0
   const answer = async (endpoint: Endpoint, request: HttpRequest, path: Call['path']): Promise<Reply> => {
     const hasBody = endpoint.method === 'POST' || endpoint.method === 'PUT'
@@ -35,7 +37,7 @@ export function restTable({ store, turns, config, logger, guard }: RestOptions):
     waitingBytes += bytes.length
     try {
       const body = hasBody ? await turns.run(() => parseJsonBody(bytes)) : {}
-      const call = { path, query: request.query, body, turns }
+      const call = { path, query: request.query, body, jobs }
       const result = await ('write' in endpoint
         ? store.write(endpoint.write(call))
         : store.read((state) => turns.run(() => endpoint.read(state, call))))

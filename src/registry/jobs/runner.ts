@@ -1,0 +1,47 @@
+import { CODE, invalidSchema, RegistryError } from '../errors.ts'
+import { type SchemaTexts, sizeOf, textsOf } from '../formats/parse.ts'
+import { SchemaError, type SchemaSource, SchemaTooLargeError } from '../formats/schema.ts'
+import type { JobThread } from '../ports.ts'
+import type { RegistryState } from '../state.ts'
+import type { Turns } from '../turns.ts'
+import { type Job, type JobInput, type JobName, type JobResult, outcomeOf } from './jobs.ts'
+
+/** Avro needs no library, and a job with so few bytes takes less time than the start of a thread. */
+const MAX_SMALL_BYTES = 10_000
+
+/** Runs jobs so that the clients of the broker do not wait for them. */
+export class JobRunner {
+  readonly #turns: Turns
+  readonly #thread: JobThread
+
+  constructor(turns: Turns, thread: JobThread) {
+    this.#turns = turns
+    this.#thread = thread
+  }
+
+  /** @throws RegistryError for an invalid schema */
+  async run<Name extends JobName>(name: Name, input: JobInput<Name>): Promise<JobResult<Name>> {
+    const job = { name, input }
+    const outcome = await (isSmall(job) ? this.#turns.run(() => outcomeOf(job)) : this.#thread.run(job))
+    if ('invalid' in outcome) throw refusal(outcome.invalid, outcome.isTooLarge)
+    return outcome.result as JobResult<Name>
+  }
+}
+
+function isSmall({ input }: Job): boolean {
+  const schemas = 'old' in input ? [input.schema, input.old] : [input.schema]
+  const bytes = schemas.reduce((sum, schema) => sum + sizeOf(schema), 0)
+  return bytes <= MAX_SMALL_BYTES && schemas.every(({ type }) => type === 'AVRO')
+}
+
+/** Returns a schema with the stored schemas that it refers to. @throws RegistryError */
+export function textsIn(state: RegistryState, source: SchemaSource): SchemaTexts {
+  try {
+    return textsOf(source, ({ subject, version }) => state.find(subject, version, true))
+  } catch (error) {
+    throw error instanceof SchemaError ? refusal(error.message, error instanceof SchemaTooLargeError) : error
+  }
+}
+
+const refusal = (reason: string, isTooLarge: boolean): RegistryError =>
+  isTooLarge ? new RegistryError(CODE.TOO_LARGE, `Invalid schema: ${reason}`) : invalidSchema(reason)

@@ -1,0 +1,48 @@
+import t from 'tap'
+import { schemaThread } from '../../../src/node/registry/schema-thread.ts'
+import type { SchemaTexts } from '../../../src/registry/formats/parse.ts'
+import { JobRunner } from '../../../src/registry/jobs/runner.ts'
+import type { Turns } from '../../../src/registry/turns.ts'
+import { record } from '../setup.ts'
+
+const texts = (type: SchemaTexts['type'], text: string): SchemaTexts => ({ type, text, dependencies: [] })
+const wide = texts('AVRO', record('R', ...Array.from({ length: 1000 }, (_, index) => `f${index}`)))
+
+let stepsHere = 0
+const turns = {
+  async run(step: () => unknown) {
+    stepsHere++
+    return step()
+  },
+} as Turns
+const jobs = new JobRunner(turns, schemaThread)
+const print = (schema: SchemaTexts) => jobs.run('print', { schema, normalize: false })
+
+t.test('only small Avro schemas are parsed and compared on the thread of the broker', async (t) => {
+  t.equal(await print(wide), wide.text)
+  t.equal(await print(texts('JSON', '{ }')), '{}')
+  t.equal(await print(texts('PROTOBUF', 'message A{}')), 'syntax = "proto2";\n\nmessage A {}\n')
+  const small = texts('AVRO', record('R', 'new'))
+  t.match(await jobs.run('compare', { schema: small, old: wide, backward: true, forward: false }), {
+    backward: [/^R\.new: the reader's field has no default/],
+    forward: { length: 0 },
+  })
+  t.equal(stepsHere, 0)
+  t.equal(await print(small), small.text)
+  t.equal(stepsHere, 1)
+})
+
+t.test('an invalid schema keeps its code and its cause on the way from the thread', async (t) => {
+  await t.rejects(print(texts('PROTOBUF', 'message {')), { code: 42201, message: /^Invalid schema: line 1: expected/ })
+})
+
+t.test('a schema is refused if its stored text would be too large to parse again', async (t) => {
+  const numbers = texts('AVRO', `{"type":"int","x":[${Array(50_000).fill('1e20')}]}`)
+  await t.rejects(print(numbers), { code: 42209, message: /bytes when printed; the limit is 1000000/ })
+})
+
+t.test('a fault of the thread fails one job, and the next job gets a new thread', async (t) => {
+  const [failed, next] = [print(texts('XML' as never, '')), print(wide)]
+  await t.rejects(failed, /not a constructor/)
+  t.equal(await next, wide.text)
+})
