@@ -90,7 +90,7 @@ export class SharePartition {
   async #load(): Promise<void> {
     const { states, replicas } = this.#context
     const stored = await states.read(this.key, { leaderEpoch: this.#leaderEpoch })
-    if (stored.errorCode !== ErrorCode.NONE) return this.end(failureOf(stored))
+    if (stored.errorCode !== ErrorCode.NONE) return this.#endLoading(failureOf(stored))
     this.#stateEpoch = stored.stateEpoch
     const { start } = this.#settings
     const startOffset =
@@ -100,14 +100,27 @@ export class SharePartition {
     const records = new InFlightRecords(startOffset, stored.stateBatches)
     // A start that depends on the time is stored at once, or the next leader would skip what has arrived in between.
     const problem = stored.startOffset < 0 && start !== 'earliest' ? await this.#write(records, []) : undefined
-    if (problem) return this.end(problem)
+    if (problem) return this.#endLoading(problem)
     this.#records = records
     this.#changed(records)
   }
 
+  /** The Java client throws from `poll` if a fetch gets COORDINATOR_NOT_AVAILABLE, so fetches get an error that it retries. */
+  #endLoading(problem: Failure): void {
+    if (this.ended || problem.errorCode !== ErrorCode.COORDINATOR_NOT_AVAILABLE) {
+      this.end(problem)
+      return
+    }
+    const { topic, index } = this.partition
+    this.#context.logger.warn(
+      `share group ${this.key.groupId} cannot read ${topic}-${index}: no share coordinator answers`,
+    )
+    this.end(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER))
+  }
+
   /**
    * Ends this object if an admin has reset the state. That needs a group without members, but a member that hangs keeps
-   * its session, and with it this object.
+   * its session, and with it this object. Nothing is delivered until the share coordinator has answered.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
@@ -116,6 +129,7 @@ export class SharePartition {
     this.#isVerifying = false
     if (errorCode === ErrorCode.NONE && stateEpoch !== this.#stateEpoch)
       this.end(failure(ErrorCode.NOT_LEADER_OR_FOLLOWER))
+    else this.wake()
   }
 
   get #settings(): ShareSettings {
@@ -125,7 +139,7 @@ export class SharePartition {
   /** Returns where the next fetch reads, and how many records; undefined if there is nothing to deliver now. */
   nextRead(maxRecords: number, settings: ShareSettings): { offset: number; count: number } | undefined {
     const records = this.#records
-    if (!records || this.ended) return undefined
+    if (!records || this.#isVerifying || this.ended) return undefined
     records.dropBefore(this.partition.log.logStartOffset)
     const offset = records.nextOffset(settings.maxLocks)
     if (offset === undefined || offset >= this.readableEnd(settings)) return undefined

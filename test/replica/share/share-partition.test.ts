@@ -1,0 +1,54 @@
+import { setImmediate } from 'node:timers/promises'
+import t from 'tap'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { NO_STATE, type StateResult, stateResult } from '../../../protocol/share/state.ts'
+import type { ShareSettings } from '../../../src/replica/share/ports.ts'
+import { SharePartition } from '../../../src/replica/share/share-partition.ts'
+
+const SETTINGS = { maxLocks: 100, start: 'earliest' } as ShareSettings
+const STORED = { ...NO_STATE, stateEpoch: 1, startOffset: 0 }
+
+/** Returns a share partition of ten records when it has got this answer from its coordinator. */
+async function load(stored: StateResult) {
+  const seen = { warnings: [] as string[], wakes: 0, answerSummary: (_summary: StateResult) => {} }
+  const context = {
+    states: {
+      read: async () => stored,
+      summarize: () => new Promise((resolve) => Object.assign(seen, { answerSummary: resolve })),
+    },
+    replicas: { fetches: { check: () => seen.wakes++ } },
+    logger: { warn: (text: string) => seen.warnings.push(text) },
+    settingsOf: () => SETTINGS,
+  }
+  const partition = {
+    topic: 'jobs',
+    index: 0,
+    highWatermark: 10,
+    log: { logStartOffset: 0 },
+    check: () => ErrorCode.NONE,
+  }
+  const share = new SharePartition(context as never, 'workers', partition as never, () => {})
+  await setImmediate()
+  return { share, seen }
+}
+
+t.test('without a share coordinator, fetches get an error that the Java client retries', async (t) => {
+  const { share, seen } = await load(stateResult(ErrorCode.COORDINATOR_NOT_AVAILABLE))
+  t.equal(share.ended?.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  t.same(seen.warnings, ['share group workers cannot read jobs-0: no share coordinator answers'])
+})
+
+t.test('nothing is delivered from state that an admin may have reset', async (t) => {
+  const { share, seen } = await load(STORED)
+  const verify = async (stateEpoch: number) => {
+    const verified = share.verify()
+    t.equal(share.nextRead(5, SETTINGS), undefined)
+    seen.wakes = 0
+    seen.answerSummary({ ...STORED, stateEpoch })
+    await verified
+    t.equal(seen.wakes, 1, 'waiting fetches go on')
+    return share.nextRead(5, SETTINGS)
+  }
+  t.same(await verify(1), { offset: 0, count: 5 })
+  t.equal(await verify(2), undefined)
+})
