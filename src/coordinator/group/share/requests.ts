@@ -83,7 +83,8 @@ export class ShareRequests {
         ...key,
         startOffset: known.has(key.topicId) ? 0 : NO_START_OFFSET,
       }))
-      await this.#changes.initialize(groupId, stateEpoch, starts)
+      // If only some partitions of a new topic were noted, the next attempt would take the others for added ones.
+      await this.#changes.initialize(groupId, stateEpoch, starts, 'topic')
     })
   }
 

@@ -5,7 +5,14 @@ import { append } from '../consumer/assignors/assignor.ts'
 import { fromList, type Partitions } from '../modern/partitions.ts'
 import type { RequestDeps } from '../requests/deps.ts'
 import type { SharePorts } from './ports.ts'
-import { allPartitions, endInitializing, type StatePartitions, statePartitionsRecord } from './state-partitions.ts'
+import {
+  allPartitions,
+  difference,
+  endInitializing,
+  ofTopics,
+  type StatePartitions,
+  statePartitionsRecord,
+} from './state-partitions.ts'
 
 export type PartitionResult = ShareKey & Pick<StateResult, 'errorCode' | 'errorMessage'>
 
@@ -37,11 +44,15 @@ export class StateChanges {
     return result
   }
 
-  /** Sets the state of partitions that the group has noted as initializing, and notes those that have it now. */
+  /**
+   * Sets the state of partitions that the group has noted as initializing, and notes those that have it now.
+   * @param unit with 'topic', no partition of a topic is noted unless all its partitions in `starts` have succeeded
+   */
   async initialize(
     groupId: string,
     stateEpoch: number,
     starts: readonly (ShareKey & { readonly startOffset: number })[],
+    unit: 'partition' | 'topic' = 'partition',
   ): Promise<PartitionResult[]> {
     const results = await Promise.all(
       starts.map(async ({ startOffset, ...key }) => ({
@@ -49,7 +60,9 @@ export class StateChanges {
         ...(await this.#ports.states.initialize(key, { stateEpoch, startOffset })),
       })),
     )
-    const done = partitionsOf(results.filter(({ errorCode }) => errorCode === ErrorCode.NONE))
+    const failed = partitionsOf(results.filter(({ errorCode }) => errorCode !== ErrorCode.NONE))
+    const succeeded = difference(partitionsOf(results), failed)
+    const done = ofTopics(succeeded, (topicId) => unit === 'partition' || !failed.has(topicId))
     if (done.size === 0) return results
     const errorCode = await this.note(groupId, (state) => endInitializing(state, done))
     return errorCode === ErrorCode.NONE ? results : results.map((result) => ({ ...result, errorCode }))
