@@ -28,7 +28,9 @@ export const describeShareGroupOffsets = (services: Services) =>
     async handle(request, context) {
       demandShareGroups(services)
       const groups = []
-      for (const group of request.groups) groups.push(await describe(services, context, group))
+      // Each group is described once, so that the size of the response does not grow with repeated ids.
+      for (const group of distinct(request.groups, ({ groupId }) => groupId))
+        groups.push(await describe(services, context, group))
       return { throttleTimeMs: 0, groups }
     },
     refuse: ({ groups }, errorCode) => ({

@@ -154,6 +154,17 @@ t.test('sessions are limited, and a member above its quota locks nothing', async
   t.equal(await b.fetch(), '400-799x1')
 })
 
+t.test('the offsets of a group are described once, however often a request names the group', async (t) => {
+  const { test, consumer } = await setUp(t)
+  await consumer('a')
+  const groups = new Array(3).fill({ groupId: GROUP, topics: null })
+  const response = await test.send(API_KEY.DESCRIBE_SHARE_GROUP_OFFSETS, 1, { groups })
+  t.same(
+    response.groups.map(({ topics }) => topics.length),
+    [1],
+  )
+})
+
 t.test('a member needs READ on the topic to fetch and to acknowledge', async (t) => {
   const node = await GuardedNode.start(t)
   const topics = [
