@@ -17,11 +17,11 @@ const BATCH_RECORDS = 100
 const TOPICS = 2000
 const WARM_UP_REQUESTS = 10_000
 /** How a page rests between two loads, as in src/console/page/api.ts. */
-const [POLL_MS, REST_FACTOR] = [1500, 10]
+const [POLL_MS, REST_FACTOR] = [1500, 20]
 
 /** The routes that each page loads, side by side. */
 const PAGES = {
-  overview: ['cluster', 'groups', 'findings'],
+  overview: ['cluster?sizes=none', 'groups', 'findings'],
   topics: ['topics'],
   records: [`topics/${BIG}`, `topics/${BIG}/search`],
   groups: ['groups'],

@@ -11,7 +11,7 @@ import type { Health } from './answers.ts'
 import type { Call } from './endpoint.ts'
 
 /** A request names at most so many partitions or groups, so that the broker serves its clients in between. */
-const PER_REQUEST = 250
+const PER_REQUEST = 100
 /** With this replica id, ListOffsets returns the log end of any replica. */
 const DEBUGGING_REPLICA = -2
 

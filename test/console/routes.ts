@@ -19,9 +19,10 @@ export function routesAt(url: string | undefined, headers: Record<string, string
       return `${status} ${json.error}`
     },
     /** Asks again until the answer passes the test. */
-    async until<T>(path: string, test: (answer: T) => unknown): Promise<T> {
+    async until<T>(path: string, test: (answer: T) => unknown, beforeEach?: () => Promise<void>): Promise<T> {
       const deadline = Date.now() + 20_000
       for (;;) {
+        await beforeEach?.()
         const { status, json } = await send('GET', path)
         if (status === 200 && test(json as T)) return json as T
         if (Date.now() > deadline) throw new Error(`${path} still returns ${JSON.stringify(json)}`)

@@ -4,8 +4,8 @@ import type { About } from '../answers.ts'
 
 const POLL_MS = 1500
 /** A page waits so many times as long as its last request took, so that it never keeps a large cluster busy. */
-const REST_FACTOR = 10
-const MAX_POLL_MS = 10_000
+const REST_FACTOR = 20
+const MAX_POLL_MS = 20_000
 const UNAVAILABLE = 503
 
 export class ApiError extends Error {
@@ -67,6 +67,7 @@ export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T
   useEffect(() => {
     if (path === null) return
     let timer: number | undefined
+    let lastTookMs = 0
     let request = new AbortController()
     const end = () => {
       clearTimeout(timer)
@@ -86,7 +87,10 @@ export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T
         const error = cause as ApiError
         setState((last) => ({ ...(error.isOutage && last.path === path && last), path, error }))
       }
-      const restMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, REST_FACTOR * (Date.now() - startMs)))
+      // One slow answer, as during an election, does not make the page slow.
+      const tookMs = Date.now() - startMs
+      const restMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, REST_FACTOR * Math.min(tookMs, lastTookMs)))
+      lastTookMs = tookMs
       if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), restMs)
     }
     reloads.add(load)

@@ -1,12 +1,12 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { inflateRecords, readRecords } from '../../../protocol/records/record.ts'
-import type { Slices } from '../../base/slices.ts'
 import type { Client } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { type LedPartition, partitionKey } from '../../client/topic-partitions.ts'
 import type { Filter } from './filter.ts'
 import { type KeptRecord, kept } from './kept.ts'
+import type { Pace } from './pace.ts'
 import { type ReadBatch, readBatches } from './read.ts'
 
 /** Bytes that one step backward aims to read. */
@@ -20,8 +20,7 @@ export interface ScanOptions {
   readonly isBackward: boolean
   /** A step returns at most so many records. */
   readonly limit: number
-  readonly fetchBytes: number
-  readonly slices: Slices
+  readonly pace: Pace
 }
 
 /** Searches the offsets from `low` to before `high` in one partition, from one of the two ends, a step at a time. */
@@ -108,14 +107,14 @@ export class PartitionScan {
   }
 
   #read(offset: number): Promise<ReadBatch[]> {
-    return readBatches(this.#options.client, this.from, offset, this.#options.fetchBytes)
+    return readBatches(this.#options.client, this.from, offset, this.#options.pace.fetchBytes)
   }
 
   /** Returns copies of the matches in a batch that `choose` wants. */
   async #matches({ batch, transaction }: ReadBatch, choose: <T>(all: T[]) => T[]): Promise<KeptRecord[]> {
-    const { filter, slices } = this.#options
+    const { filter, pace } = this.#options
     if (batch.isControl || batch.baseOffset >= this.high) return []
-    if (slices.isOver) await slices.rest()
+    await pace.rest()
     const body = inflateRecords(batch)
     if (filter?.mayMatch(body) === false) return []
     const all = [...readRecords(batch, {}, body)].filter(

@@ -1,5 +1,4 @@
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
-import { Slices } from '../../base/slices.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { type LedPartition, partitionKey, partitionText } from '../../client/topic-partitions.ts'
@@ -10,6 +9,7 @@ import { knownOffsets } from '../partitions.ts'
 import { packed, unpacked } from './cursor.ts'
 import type { Filter } from './filter.ts'
 import { SHOWN_BYTES, shown } from './kept.ts'
+import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
 
@@ -18,10 +18,6 @@ const FILTERED_MS = 250
 /** Without a filter it takes longer, since the order of a page is right only if all partitions were read. */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
-
-/** Beside a broker, small steps keep its clients from waiting. Elsewhere, requests side by side hide the network. */
-const BESIDE_BROKER = { fetchBytes: 128 * 1024, readers: 1, sliceMs: 0.3 }
-const ELSEWHERE = { fetchBytes: 1024 * 1024, readers: 8, sliceMs: 10 }
 
 export interface Search {
   readonly from: 'newest' | 'oldest' | 'offset' | 'time'
@@ -45,9 +41,8 @@ export async function search(call: Call, partitions: readonly LedPartition[], wa
   const { client, registry } = call
   const { from, filter, limit, cursor } = wanted
   const { ranges, ends, problems } = cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor)
-  const { fetchBytes, readers, sliceMs } = call.isBesideBroker ? BESIDE_BROKER : ELSEWHERE
-  const slices = new Slices(client.system, sliceMs)
-  const options = { client, filter, limit, isBackward: from === 'newest', fetchBytes, slices }
+  const pace = paceOf(client.system, call.isBesideBroker)
+  const options = { client, filter, limit, isBackward: from === 'newest', pace }
   const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
   const scans = ranges.map(([partition, low, high]) => {
     const led = byIndex.get(partition!)
@@ -72,7 +67,7 @@ export async function search(call: Call, partitions: readonly LedPartition[], wa
       }
     }
   }
-  await Promise.all(Array.from({ length: readers }, read))
+  await Promise.all(Array.from({ length: pace.readers }, read))
   const records = page.finish()
   // Partitions that are still waiting for their turn are the first of the next request.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)

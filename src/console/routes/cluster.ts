@@ -6,7 +6,8 @@ import type { QuorumInfo, QuorumReplica } from '../../client/quorum-info.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { Cluster } from '../answers.ts'
-import { byName, type Call, endpoint } from '../endpoint.ts'
+import { byName, type Call, endpoint, optional } from '../endpoint.ts'
+import { isInternal } from '../internal-topics.ts'
 import { HEALTH_ORDER, judgeHealth, knownOffsets, type OfReplicas, replicaSizes } from '../partitions.ts'
 import { sum } from '../sum.ts'
 
@@ -18,14 +19,15 @@ export const CLUSTER = [
     method: 'GET',
     path: '/api/cluster',
     doc: 'Returns the nodes, the quorum, the partitions that lack replicas, and the reassignments.',
+    fields: { sizes: optional('string', 'With none, the answer is quicker and has no bytes.') },
     returns: Cluster,
-    run: async (call) => {
+    run: async (call, query) => {
       const { client } = call
       const { quorum, moves } = await call.controller()
       const topics = await client.topics(null)
-      const ownTopics = topics.filter(({ isInternal }) => !isInternal)
+      const ownTopics = topics.filter((topic) => !isInternal(topic))
       const partitions = ledPartitions(ownTopics)
-      const sizes = await replicaSizes(client, null)
+      const sizes: OfReplicas = query.sizes === 'none' ? new Map() : await replicaSizes(client, null)
       const { offsets } = await knownOffsets(client, partitions, OFFSET_OF.LATEST)
       const { clusterId, brokers } = await brokersOf(client, topics, sizes)
       const controllers = quorum === undefined ? [] : controllersOf(quorum)
@@ -98,13 +100,14 @@ function shownQuorum({
 
 async function unhealthy(call: Call, topics: readonly TopicMetadata[]): Promise<Cluster['unhealthy']> {
   const { healthOf } = await judgeHealth(call, topics)
-  const found = topics.flatMap(({ name: topic, isInternal, partitions }) =>
-    partitions.flatMap((each) => {
+  const found = topics.flatMap((metadata) =>
+    metadata.partitions.flatMap((each) => {
+      const topic = metadata.name
       const health = healthOf(topic, each)
       if (health === 'healthy') return []
       const { partitionIndex: partition, leaderId, replicaNodes: replicas, isrNodes: isr } = each
       const shown = { topic, partition, health, leader: leaderId === NO_LEADER ? null : leaderId, replicas, isr }
-      return { shown, rank: 2 * HEALTH_ORDER.indexOf(health) + Number(isInternal) }
+      return { shown, rank: 2 * HEALTH_ORDER.indexOf(health) + Number(isInternal(metadata)) }
     }),
   )
   return found

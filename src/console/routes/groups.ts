@@ -14,6 +14,8 @@ import { inParts, knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
 
 const ID = required('string', 'Id of the group.')
+/** Asking for all topics is cheaper than naming more than these. */
+const MANY_TOPICS = 500
 const NOT_OF_THIS_KIND: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION]
 
 interface Found extends Described {
@@ -30,10 +32,13 @@ async function groupsAt(client: Client, nodeId: number): Promise<Found[]> {
     const kind = GROUP_KINDS.get(type)
     for (const part of inParts(listed)) {
       const ids = part.map(({ groupId }) => groupId)
-      const described = new Map((await kind?.describe(broker, ids))?.map((group) => [group.id, group]))
+      const active = part.filter(({ groupState }) => groupState !== 'Empty').map(({ groupId }) => groupId)
+      const answers = active.length === 0 ? [] : await kind?.describe(broker, active)
+      const described = new Map(answers?.map((group) => [group.id, group]))
       const positions = await kind?.positions(broker, ids)
       for (const { groupId: id, groupState } of part) {
-        const group = described.get(id) ?? { id, errorCode: ErrorCode.UNSUPPORTED_VERSION, assignor: '', members: [] }
+        const errorCode = groupState === 'Empty' ? ErrorCode.NONE : ErrorCode.UNSUPPORTED_VERSION
+        const group = described.get(id) ?? { id, errorCode, assignor: '', members: [] }
         found.push({ ...group, state: groupState, type, positions: positions?.get(id) ?? [] })
       }
     }
@@ -66,7 +71,9 @@ async function withLeaders(client: Client, partitions: readonly CommittedOffset[
   const wanted = new Set(partitions.map(partitionKey))
   const topics = [...new Set(partitions.map(({ topic }) => topic))]
   // One topic that was deleted fails the request for some, but not that for all.
-  const found: TopicMetadata[] = await client.topics(topics).catch(() => client.topics(null))
+  const found: TopicMetadata[] = await client
+    .topics(topics.length > MANY_TOPICS ? null : topics)
+    .catch(() => client.topics(null))
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
 

@@ -7,6 +7,7 @@ import { ledPartitions, NO_LEADER, nestedInTopics, partitionKey, partitionText }
 import { HttpError } from '../../http/routes.ts'
 import { Config, Done, Topic, TopicSummary } from '../answers.ts'
 import { byName, type Call, endpoint, optional, required } from '../endpoint.ts'
+import { isInternal } from '../internal-topics.ts'
 import { HEALTH_ORDER, judgeHealth, knownOffsets, logEnds, replicaSizes } from '../partitions.ts'
 import { list } from '../shape.ts'
 import { sum } from '../sum.ts'
@@ -25,7 +26,7 @@ export const topicOf = async ({ client, topic }: Pick<Call, 'client' | 'topic'>)
 /** Like `topicOf`, for a change. */
 export async function ownTopic(call: Pick<Call, 'client' | 'topic'>): Promise<TopicMetadata> {
   const topic = await topicOf(call)
-  if (topic.isInternal)
+  if (isInternal(topic))
     throw new HttpError(400, `${topic.name} is an internal topic, which the console does not change.`)
   return topic
 }
@@ -42,13 +43,14 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
   const { starts, ends } = await rangesOf(call, topics)
   const sizes = await replicaSizes(call.client, null)
   const { healthOf } = await judgeHealth(call, topics)
-  return topics.map(({ name, isInternal, partitions }) => {
+  return topics.map((topic) => {
+    const { name, partitions } = topic
     const keys = partitions.map(({ partitionIndex: partition }) => partitionKey({ topic: name, partition }))
     const healths = partitions.map((partition) => healthOf(name, partition))
     const [start, end] = [starts, ends].map((offsets) => sum(keys.map((key) => offsets.get(key))))
     return {
       name,
-      isInternal,
+      isInternal: isInternal(topic),
       partitions: partitions.length,
       replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
       health: HEALTH_ORDER.find((health) => healths.includes(health)) ?? 'healthy',
@@ -60,7 +62,7 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
 
 async function details(call: Call): Promise<Topic> {
   const topic = await topicOf(call)
-  const { name, isInternal } = topic
+  const { name } = topic
   const { partitions: led, starts, ends } = await rangesOf(call, [topic])
   // After the high watermarks, which a log end is never below.
   const [replicaEnds, sizes] = await Promise.all([logEnds(call.client, topic), replicaSizes(call.client, led)])
@@ -83,7 +85,7 @@ async function details(call: Call): Promise<Topic> {
     }
   })
   partitions.sort((one, other) => one.partition - other.partition)
-  return { name, isInternal, minIsr: minIsrOf(name), partitions }
+  return { name, isInternal: isInternal(topic), minIsr: minIsrOf(name), partitions }
 }
 
 async function empty(call: Call): Promise<object> {

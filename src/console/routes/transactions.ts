@@ -14,17 +14,18 @@ import { list } from '../shape.ts'
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
 
 async function openAtCoordinators(client: Client) {
-  const responses = await client.everyBroker(async (broker) => {
+  await client.topics([])
+  // A broker that is down has no transactions for long: other brokers become their coordinators.
+  const brokers = await Promise.all([...client.brokers.keys()].map((id) => client.broker(id).catch(() => [])))
+  const answers = brokers.flat().map(async (broker) => {
     const listed = await broker.send(API_KEY.LIST_TRANSACTIONS, { stateFilters: OPEN_STATES, producerIdFilters: [] })
     const transactionalIds = listed.transactionStates.map(({ transactionalId }) => transactionalId)
     const described =
       transactionalIds.length > 0 && (await broker.send(API_KEY.DESCRIBE_TRANSACTIONS, { transactionalIds }))
-    return { errorCode: listed.errorCode, states: described ? described.transactionStates : [] }
+    check(listed.errorCode, 'Transactions')
+    return described ? described.transactionStates : []
   })
-  return [...responses].flatMap(([nodeId, { errorCode, states }]) => {
-    check(errorCode, `Transactions of broker ${nodeId}`)
-    return states.filter(({ transactionState }) => OPEN_STATES.includes(transactionState))
-  })
+  return (await Promise.all(answers)).flat().filter(({ transactionState }) => OPEN_STATES.includes(transactionState))
 }
 
 async function open({ client, clock }: Call): Promise<Transaction[]> {

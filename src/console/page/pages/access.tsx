@@ -74,17 +74,17 @@ function Acls() {
               { name: 'Principal', style: 'name', cell: ({ principal }) => principal },
               {
                 name: 'Permission',
+                style: 'wrap',
                 cell: ({ permission, operation }) => (
                   <Status tone={permission === 'ALLOW' ? 'good' : 'bad'}>{`${permission} ${operation}`}</Status>
                 ),
               },
-              { name: 'Resource', cell: ({ resourceType }) => resourceType },
               {
-                name: 'Name',
-                style: 'fill',
-                cell: ({ resourceName, patternType }) => (
+                name: 'Resource',
+                style: 'wrap',
+                cell: ({ resourceType, resourceName, patternType }) => (
                   <>
-                    {patternType === 'PREFIXED' && <span class="tag">prefix</span>}
+                    <span class="tag">{patternType === 'PREFIXED' ? `${resourceType} prefix` : resourceType}</span>
                     {resourceName}
                   </>
                 ),
@@ -119,7 +119,7 @@ function Users() {
             label="Users"
             rows={users}
             keyOf={({ name }) => name}
-            empty="The metadata has no users. Those of --sasl or of a JAAS configuration are not listed."
+            empty="There are no users, except for any of --sasl or of a JAAS configuration."
             columns={[
               { name: 'Name', style: 'name', cell: ({ name }) => name },
               { name: 'Mechanisms', style: 'fill', cell: ({ mechanisms }) => mechanisms.join(', ') },

@@ -21,7 +21,7 @@ const COLUMNS: readonly Column<Clients['clients'][number]>[] = [
   {
     name: 'Software',
     style: 'fill',
-    cell: ({ software }) => software.join(', ') || <span class="muted">not told</span>,
+    cell: ({ software }) => software.join(', ') || <span class="muted">not sent</span>,
   },
   { name: 'From', style: 'name minor muted', cell: ({ hosts }) => hosts.join(', ') },
   { name: 'User', style: 'name minor muted', cell: ({ users }) => users.join(', ') },

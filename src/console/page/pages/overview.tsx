@@ -13,7 +13,7 @@ const LAGGING_GROUPS = 5
 const FIRST_FINDINGS = 10
 
 export function OverviewPage() {
-  const cluster = useLoad<Cluster>('cluster')
+  const cluster = useLoad<Cluster>('cluster?sizes=none')
   const groups = useLoad<Groups>('groups')
   const findings = useLoad<Findings>('findings')
   const all = groups.data?.groups

@@ -34,8 +34,8 @@ export function TopicConfigs({ topic }: { topic: string }) {
             keyOf={({ name }) => name}
             empty="No key matches the filter."
             columns={[
-              { name: 'Key', style: 'mono', cell: ({ name }) => name },
-              { name: 'Value', style: 'fill', cell: (config) => <Value {...config} /> },
+              { name: 'Key', style: 'mono wrap', cell: ({ name }) => name },
+              { name: 'Value', style: 'wrap', cell: (config) => <Value {...config} /> },
               { name: 'Action', style: 'unnamed', cell: edit },
             ]}
           />
@@ -45,14 +45,16 @@ export function TopicConfigs({ topic }: { topic: string }) {
   )
 }
 
-function Value({ name, value, isOwn }: Config) {
-  const amount = Number(value)
-  const format = name.endsWith('.ms') ? duration : name.endsWith('.bytes') ? size : undefined
-  return (
-    <>
-      {isOwn && <span class="tag own">set here</span>}
-      <code>{value}</code>{' '}
-      <span class="muted">{amount >= 1000 && Number.isSafeInteger(amount) && format?.(amount)}</span>
-    </>
-  )
+/** Returns a large number of milliseconds or bytes in a larger unit. */
+function readable({ name, value }: Config): string | undefined {
+  if (value === '9223372036854775807') return 'no limit'
+  if (!(Number(value) >= 1000)) return undefined
+  return name.endsWith('.ms') ? duration(Number(value)) : name.endsWith('.bytes') ? size(Number(value)) : undefined
 }
+
+const Value = (config: Config) => (
+  <>
+    {config.isOwn && <span class="tag own">set here</span>}
+    <code>{config.value}</code> {readable(config) && <span class="muted">({readable(config)})</span>}
+  </>
+)

@@ -41,8 +41,8 @@ const HeldUp = ({ partitions }: Transaction) => (
       <li key={`${topic} ${partition}`}>
         <a href={topicLink(topic, { partition, ...(firstOffset !== null && { from: 'offset', at: firstOffset }) })}>
           {topic}-{partition}
-        </a>{' '}
-        {heldUp !== null && <span class="muted">{`${counted(heldUp, 'record')} from offset ${firstOffset}`}</span>}
+        </a>
+        {heldUp !== null && <span class="muted">{`: ${counted(heldUp, 'record')} from offset ${firstOffset}`}</span>}
       </li>
     ))}
   </ul>

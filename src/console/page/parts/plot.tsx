@@ -48,7 +48,8 @@ export function Plot({ id, label, atMs, value, isRate }: PlotProps) {
     const x = WIDTH * (1 - (last!.atMs - sample.atMs) / (spanMs || 1))
     return `${x},${HEIGHT - 1 - (sample.value / (peak || 1)) * (HEIGHT - 8)}`
   })
-  const summary = spanMs === 0 ? 'measuring…' : `peak ${count(peak)} in ${duration(spanMs)}`
+  const summary =
+    spanMs === 0 ? 'measuring…' : `peak ${count(peak)} · last ${duration(Math.round(spanMs / 1000) * 1000)}`
   return (
     <figure class="plot">
       <figcaption>

@@ -1,0 +1,29 @@
+import type { System } from '../../base/ports.ts'
+import { Slices } from '../../base/slices.ts'
+
+/** How a search reads. A broker in the same event loop must not keep its clients waiting. */
+export interface Pace {
+  /** Partitions that are read side by side, which hides the time of the network. */
+  readonly readers: number
+  readonly fetchBytes: number
+  /** Lets others work if the search has had its share. */
+  rest(): Promise<void>
+}
+
+export function paceOf(system: System, isBesideBroker: boolean): Pace {
+  const slices = new Slices(system, isBesideBroker ? 0.2 : 10)
+  let isBusy = false
+  return {
+    readers: isBesideBroker ? 1 : 8,
+    get fetchBytes() {
+      return 1024 * (!isBesideBroker ? 1024 : isBusy ? 32 : 256)
+    },
+    async rest() {
+      if (!slices.isOver) return
+      const startMs = system.clock.monotonicMs()
+      await slices.rest()
+      // Slices pauses only if there is other work.
+      isBusy = system.clock.monotonicMs() - startMs > 0.5
+    },
+  }
+}
