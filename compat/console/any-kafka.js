@@ -90,6 +90,9 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
 
   scenario('transactions: an open one is shown and aborted, and its record is marked', async () => {
     await (await shop.pay('payments-1', 'settled')).commit()
+    // The marker follows the answer to the commit.
+    const ends = async () => (await shop.admin.fetchTopicOffsets('payments')).map(({ high }) => high)
+    await eventually('the marker is written', async () => (await ends()).includes('2'))
     await shop.pay('payments-2', 'forgotten')
     await open('topic', { name: 'payments' })
     await sees('not yet stable', rows('Records').filter({ hasText: 'forgotten' }))

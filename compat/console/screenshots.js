@@ -1,5 +1,5 @@
 // Saves each page as FOLDER/NAME-light.png, -dark.png and -phone.png. Further arguments choose pages by name.
-// docs/console.png is overview-light.png.
+// docs/console.png is the upper part of overview-light.png.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DESKTOP, openTab, PHONE } from './browser.js'
@@ -40,6 +40,7 @@ setInterval(() => {
 const { page } = tab
 for (const [name, path, query] of PAGES.filter(([name]) => names.length === 0 || names.includes(name))) {
   await tab.open(cluster.url, path, query)
+  if (name === 'overview') await page.getByRole('article').first().waitFor()
   if ((await page.locator('.plot').count()) > 0) await sleep(PLOT_MS)
   for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
     await page.emulateMedia({ colorScheme })
