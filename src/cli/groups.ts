@@ -44,10 +44,18 @@ const describeOptions = (yargs: Argv) =>
   groupNames(yargs).option('json', { type: 'boolean', default: false, describe: 'print JSON' })
 
 async function list({ bootstrapServer }: BootstrapArguments): Promise<void> {
-  const { errorCode, groups } = await withClient(bootstrapServer, (client) => client.send(API_KEY.LIST_GROUPS, {}))
-  check(errorCode, 'Groups')
-  const rows = groups.map(({ groupId, groupState, protocolType }) => [groupId, groupState, protocolType || '-'])
-  process.stdout.write(table(['GROUP', 'STATE', 'PROTOCOL'], rows.sort()))
+  const responses = await withClient(bootstrapServer, (client) =>
+    client.everyBroker((broker) => broker.send(API_KEY.LIST_GROUPS, {})),
+  )
+  // Two brokers list a group while it moves between them.
+  const rows = new Map<string, string[]>()
+  for (const [nodeId, { errorCode, groups }] of responses) {
+    check(errorCode, `Groups of broker ${nodeId}`)
+    for (const { groupId, groupState, protocolType } of groups) {
+      rows.set(groupId, [groupId, groupState, protocolType || '-'])
+    }
+  }
+  process.stdout.write(table(['GROUP', 'STATE', 'PROTOCOL'], [...rows.values()].sort()))
 }
 
 async function describe({ bootstrapServer, groups, json }: DescribeArguments): Promise<void> {

@@ -1,6 +1,7 @@
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { startCluster } from '../../src/library/start-cluster.ts'
+import { runCommand } from '../cli/command.ts'
 import { clientOf, QUICK, valuesOf } from './setup.ts'
 
 t.test('the controls of a cluster', async (t) => {
@@ -26,6 +27,13 @@ t.test('the controls of a cluster', async (t) => {
     t.same([fault.hits, forClients.hits], [3, 0])
     forClients.remove()
     t.equal((await values()).length, 6)
+  })
+
+  await t.test('odradek groups list shows the groups of all brokers', async (t) => {
+    const groups = ['a', 'b', 'c', 'd', 'e', 'f']
+    const odradek = (...args: string[]) => runCommand(['groups', ...args, '-b', cluster.node(1).bootstrapServers])
+    await odradek('reset-offsets', ...groups, '--topic', 'orders', '--to-earliest', '--execute')
+    t.same((await odradek('list')).stdout.match(/^[a-f](?= +Empty)/gm), groups)
   })
 
   await t.test('a reset deletes groups and brings back the seed', async (t) => {
