@@ -11,6 +11,11 @@ import { removeShareMembers } from './share-groups.ts'
 // of groups.
 
 const RESET = 'the broker was reset'
+/**
+ * Errors of DeleteGroups in a reset. A group without offsets ends with its last member. A client that still runs may join
+ * again before its group is deleted; that group loses its offsets with the topics.
+ */
+const HARMLESS: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.NON_EMPTY_GROUP]
 
 export interface DescribedGroup extends GroupState {
   /** The topics that the members subscribe to. */
@@ -97,8 +102,7 @@ export async function deleteGroups(broker: BrokerPart): Promise<void> {
   await Promise.all(groupsNames.map((groupId) => removeMembers(broker, groupId)))
   const { results } = await broker.call(API_KEY.DELETE_GROUPS, { groupsNames })
   for (const { groupId, errorCode } of results) {
-    // A group without offsets ends with its last member.
-    if (errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) expectNone(errorCode, `group ${groupId} could not be deleted`)
+    if (!HARMLESS.includes(errorCode)) expectNone(errorCode, `group ${groupId} could not be deleted`)
   }
 }
 
