@@ -1,7 +1,7 @@
 import type { Partition } from '../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
-import { committedOffsets, findGroup, groupIdsOf } from './groups.ts'
+import { committedOffsets, type DescribedGroup, findGroup, groupIdsOf } from './groups.ts'
 import { committedBatches } from './messages.ts'
 import { isShareGroup, shareGroupDelay, shareOffsets } from './share-groups.ts'
 import { checkOptionNames } from './waits.ts'
@@ -16,9 +16,11 @@ export async function waitForGroup(view: ClusterView, groupId: string, options: 
   let last: GroupState = { groupId, state: 'Dead', members: [] }
   let cause: string | undefined
   const look = async () => {
-    const { state, members: joined } = (await findGroup(view, groupId)) ?? last
+    const group = await findGroup(view, groupId)
+    const { state, members: joined } = group ?? last
     last = { groupId, state, members: joined }
-    cause = state === 'Dead' ? await describeMissing(view, groupId) : await shareGroupDelay(view, groupId)
+    if (state === 'Dead') cause = await describeMissing(view, groupId)
+    else cause = missingInput(view, group) ?? (await shareGroupDelay(view, groupId))
     return state === 'Stable' && joined.length >= members && cause === undefined ? last : undefined
   }
   const state = () => `group ${groupId} is ${last.state} with ${last.members.length} of ${members} members`
@@ -28,6 +30,12 @@ export async function waitForGroup(view: ClusterView, groupId: string, options: 
 async function describeMissing(view: ClusterView, groupId: string): Promise<string> {
   const others = (await Promise.all(view.brokers.map(groupIdsOf))).flat().filter((id) => id !== groupId)
   return `no consumer has joined it${others.length === 0 ? '' : `; the groups are ${others.join(', ')}`}`
+}
+
+/** Names a topic that a streams group waits for. */
+function missingInput(view: ClusterView, group: DescribedGroup | undefined): string | undefined {
+  const missing = group?.state === 'NotReady' && group.topics.find((name) => view.findTopic(name) === undefined)
+  return missing ? view.describeMissing(missing) : undefined
 }
 
 /** Resolves with the offsets of a group when no committed record follows them in the topics of the group. */
@@ -55,7 +63,9 @@ async function offsetsOrLag(
   if (view.hasEndingTransaction) return 'a transaction has not ended'
   const [group, committed] = await Promise.all([findGroup(view, groupId), offsetsOf(view, groupId)])
   // Members name their topics only after the rebalance.
-  if (wanted === undefined && group?.members.length && group.state !== 'Stable') return `it is ${group.state}`
+  if (wanted === undefined && group?.members.length && group.state !== 'Stable') {
+    return missingInput(view, group) ?? `it is ${group.state}`
+  }
   const subscribed = (group?.topics ?? []).filter((name) => view.findTopic(name) !== undefined)
   const topics = new Set(wanted ?? (subscribed.length > 0 ? subscribed : committed.map(({ topic }) => topic)))
   if (topics.size === 0)

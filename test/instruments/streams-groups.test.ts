@@ -67,6 +67,11 @@ t.test('the controls, the commands and the metrics know a streams group', async 
     [{ errorCode: ErrorCode.NOT_COORDINATOR }, { errorCode: 0 }, 1],
   )
 
+  await wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, 1, { groupId: 'typo', ...joinOf(memberId, '0:order') })
+  const hint = { message: /there is no topic order; did you mean orders\?/ }
+  await t.rejects(broker.waitForGroup('typo', { timeoutMs: 20 }), hint)
+  await t.rejects(broker.waitForNoLag('typo', { timeoutMs: 20 }), hint)
+
   await broker.snapshot()
   await broker.reset()
   t.same((await wire.send(API_KEY.LIST_GROUPS, 5, { statesFilter: [], typesFilter: [] })).groups, [])
