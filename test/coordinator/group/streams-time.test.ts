@@ -70,6 +70,18 @@ t.test('a join that cannot be written leaves no group and no topology', async (t
   t.same((await beat(g, 'b', 0, {}, '0:payments')).activeTasks, tasksOf('0:0'))
 })
 
+t.test('a join that cannot be written does not shut down the members that join later', async (t) => {
+  const g = await Harness.start({ config })
+  await beat(g, 'a', 0)
+  await beat(g, 'a', -1)
+  const clientTags = Array.from({ length: 40 }, (_, i) => ({ key: `${i}`, value: 'x'.repeat(30_000) }))
+  const taskOffsets = [{ subtopologyId: '0', partition: 0, offset: 5n }]
+  const { errorCode } = await beat(g, 'b', 0, { clientTags, taskOffsets, shutdownApplication: true })
+  t.equal(errorCode, ErrorCode.UNKNOWN_SERVER_ERROR)
+  t.same((await beat(g, 'b', 0)).status, [])
+  t.same(described(g).members[0]!.taskOffsets, [])
+})
+
 t.test('a transaction commits offsets only for the tasks that its member has had since its epoch', async (t) => {
   const g = await Harness.start({ config })
   await beat(g, 'a', 0)

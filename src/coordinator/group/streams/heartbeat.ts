@@ -110,7 +110,12 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }
-  return { ...deadlines.decisionOf(shard, change), response: { response, missingTopics: layout.missingTopics } }
+  const decision = deadlines.decisionOf(shard, change)
+  const settled = (code: ErrorCode) => {
+    if (!group.members.has(memberId)) group.forget(memberId)
+    return decision.settled?.(code)
+  }
+  return { records: decision.records, settled, response: { response, missingTopics: layout.missingTopics } }
 }
 
 /** Handles the last heartbeat of a member. A static member with epoch -2 keeps its tasks for one session. */

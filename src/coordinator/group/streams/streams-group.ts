@@ -76,7 +76,12 @@ export class StreamsGroup extends ModernGroup<StreamsParts> implements Group {
 
   protected memberReplayed(old: Member | undefined, member: Member | undefined): void {
     this.#index?.replace(old, member)
-    if (old && !member) this.reportedOffsets.delete(old.memberId)
+    if (old && !member) this.forget(old.memberId)
+  }
+
+  /** Drops the state outside records of a member that has left, or whose join could not be written. */
+  forget(memberId: string): void {
+    this.reportedOffsets.delete(memberId)
     if (this.isUnused) this.shutdownRequester = undefined
   }
 
