@@ -9,6 +9,8 @@ import type { Services } from './services.ts'
 
 const CREATE_TOPICS_VERSION = 7
 const CREATION_TIMEOUT_MS = 30_000
+/** A failure is kept this long after its pause, for the next heartbeat of its group. */
+const KEEP_FAILURE_MS = 60_000
 const FRAME_SIZE_BYTES = 4
 
 interface Named {
@@ -72,7 +74,9 @@ export class StreamsTopics {
     const nowMs = clock.monotonicMs()
     const last = this.#attempts.get(groupId)
     if (!last || last.retryAtMs <= nowMs) {
-      for (const [id, { retryAtMs }] of this.#attempts) if (retryAtMs <= nowMs) this.#attempts.delete(id)
+      for (const [id, { retryAtMs }] of this.#attempts) {
+        if (retryAtMs + KEEP_FAILURE_MS <= nowMs) this.#attempts.delete(id)
+      }
       const attempt = { failures: last?.failures ?? [], retryAtMs: Number.POSITIVE_INFINITY }
       this.#attempts.set(groupId, attempt)
       void this.#send(topics, context).then((failures) => {

@@ -53,6 +53,19 @@ t.test('internal topics are created with their configs, and a failure is part of
   t.match(results[0]!.configs, [{ value: 'compact' }])
 })
 
+t.test('each of two groups keeps learning why its topic cannot be created', async (t) => {
+  const config = { 'group.streams.heartbeat.interval.ms': 1, 'group.streams.min.heartbeat.interval.ms': 1 }
+  const broker = await TestBroker.start(t, { topics: ['orders'], logLevel: 'error', config })
+  const hasReason = async (groupId: string) => {
+    const { status } = await join(broker, `0:orders,@${groupId}-log/3`, { groupId })
+    return status?.[0]?.statusDetail.includes('Creation failed')
+  }
+  while (!(await hasReason('g')) || !(await hasReason('h')));
+  const seen = []
+  for (let i = 0; i < 20; i++) seen.push(await hasReason('g'), await hasReason('h'))
+  t.ok(seen.every(Boolean))
+})
+
 t.test('a topology that cannot work or is too large is refused, and the group goes on', async (t) => {
   const broker = await TestBroker.start(t, { topics: ['orders'] })
   const { topology: valid } = joinOf('a', '0:orders!')
