@@ -26,9 +26,9 @@ import { StreamsGroup } from './streams/streams-group.ts'
 /**
  * State of the groups of one partition of `__consumer_offsets`.
  *
- * Offsets, consumer groups and stored classic groups change only when records are replayed. In addition the leader
- * keeps a ClassicGroup object for every stored classic group, and for those whose first record is not committed yet,
- * with state that is not in records: connected members and parked requests.
+ * Offsets and the groups of all four kinds change only when records are replayed; an id belongs to one kind at a time.
+ * In addition the leader keeps a ClassicGroup object for every stored classic group, and for those whose first record is
+ * not committed yet, with state that is not in records: connected members and parked requests.
  */
 export class GroupShard implements CoordinatorState<GroupRecord> {
   readonly env: GroupEnvironment
