@@ -25,7 +25,22 @@ export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArg
   const given = (schemaRegistry ?? (process.env.ODRADEK_SCHEMA_REGISTRY_URL || DEFAULT_URL)).trim()
   const url = /^\d+$/.test(given) ? `http://localhost:${given}` : given.includes('://') ? given : `http://${given}`
   // The message leaves out the URL, which may have a password.
-  if (!/^https?:/i.test(url) || !URL.canParse(url))
-    throw new CommandError(`--schema-registry must be a URL such as ${DEFAULT_URL}.`)
+  if (!isHttpUrl(url)) {
+    const hint = url.includes('@')
+      ? ' In a user or a password, write %25 for %, %2F for /, %23 for # and %3F for ?.'
+      : ''
+    throw new CommandError(`--schema-registry must be a URL such as ${DEFAULT_URL}.${hint}`)
+  }
   return new RegistryClient(url, { ca: schemaRegistryCa === undefined ? undefined : readTextFile(schemaRegistryCa) })
+}
+
+/** False also if a character of the login is not escaped: the rest of the login would then be taken for a path. */
+function isHttpUrl(text: string): boolean {
+  try {
+    const { protocol, username, password, pathname, search, hash } = new URL(text)
+    decodeURIComponent(`${username}:${password}`)
+    return /^https?:$/.test(protocol) && !(pathname + search + hash).includes('@')
+  } catch {
+    return false
+  }
 }

@@ -104,11 +104,19 @@ export class RecordCodec {
   async #encode(source: RegisteredSchema, text: string, message: string | undefined): Promise<Buffer> {
     const schema = await this.#parse(source)
     const encode = (value: Json) => frame(source.id, schema.encode(value, message))
+    const mayBeString = !/^\s*["[{]/.test(text)
+    let json: Json | undefined
     try {
-      return encode(parseJson(text, invalidValue))
+      json = parseJson(text, invalidValue)
+      return encode(json)
     } catch (error) {
-      if (!(error instanceof ValueError) || /^\s*["[{]/.test(text)) throw error
-      return encode(text)
+      if (!(error instanceof ValueError) || !mayBeString) throw error
+      try {
+        return encode(text)
+      } catch (errorOfString) {
+        // For text such as 7, the error of the number says more than that of the string.
+        throw json === undefined ? errorOfString : error
+      }
     }
   }
 

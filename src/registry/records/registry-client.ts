@@ -84,8 +84,11 @@ export class RegistryClient implements SchemaLookup {
     })
     const json = jsonOf(text)
     if (status < 300 && json !== undefined) return json as T
-    if (status === 401)
-      throw new RegistryClientError(`${where} needs a login: put user:password@ into its URL.`, status)
+    if (status === 401) {
+      const hasLogin = this.#options.authorization || this.#url.username
+      const problem = hasLogin ? 'refuses the user or the password' : 'needs a login: put user:password@ into its URL'
+      throw new RegistryClientError(`${where} ${problem}.`, status)
+    }
     const { error_code: code, message } = (json ?? {}) as Record<string, unknown>
     if (typeof code === 'number' && typeof message === 'string') throw new RegistryClientError(message, code)
     throw new RegistryClientError(`${where} answered with the HTTP status ${status}, and not as a registry does.`)
