@@ -299,7 +299,7 @@ class Loader {
     for (const [index, segment] of unflushed.entries()) {
       if (segment.baseOffset > this.#producers.endOffset && index > 0) this.#gapOffset ??= this.#producers.endOffset
       this.#producers.advanceTo(segment.baseOffset)
-      if (index > 0) this.#takeSnapshot()
+      if (index > 0) yield* this.#meetSnapshot(segment.baseOffset)
       const cut = yield* this.#recoverSegment(segment, this.#producers)
       if (cut === 0) continue
       this.#dropUnreachable(unflushed.slice(index + 1))
@@ -308,6 +308,16 @@ class Loader {
     this.#snapshots.removeWhere((offset) => offset > this.#producers.endOffset)
     this.#takeSnapshot()
     return true
+  }
+
+  /**
+   * Continues from the snapshot at the base of a segment, or writes it. The snapshot knows more than the segments before
+   * it: they may have been compacted since the checkpoint of the recovery point, and have lost markers.
+   */
+  *#meetSnapshot(baseOffset: number): FilesReading<void> {
+    if (this.#snapshots.latest(baseOffset) === baseOffset)
+      yield* this.#replayInto(this.#producers, this.#options.logStartOffset, baseOffset)
+    this.#takeSnapshot()
   }
 
   /** On a full disk there is no snapshot, and the next start reads more of the log. */

@@ -8,7 +8,7 @@ import { readRecords } from '../../../protocol/records/record.ts'
 import { LONG_MAX } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import type { CompactionResources } from '../../../src/log/cleaner/compaction.ts'
-import { LogWorld, NOW_MS } from '../world.ts'
+import { configWith, LogWorld, NOW_MS } from '../world.ts'
 
 const DAY_MS = 86_400_000
 const SEGMENT_FILE = /\d\.(log|index|timeindex)(\.\w+)?$/
@@ -235,6 +235,26 @@ t.test('the records of an aborted transaction go at once, its marker after delet
   await compact(w)
   t.same(markers(), [5, 7])
   t.equal(content(w), '0:a=1 4:b=2 6:c=1 8:d=1 9:e=1')
+})
+
+t.test('a transaction stays ended if recovery begins inside it and its marker is gone', async (t) => {
+  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+  const producer = { producerId: 7, producerEpoch: 0, isTransactional: true }
+  put(w, 'a=1', { ...producer, baseSequence: 0 })
+  await endSegment(w)
+  const marker = buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: w.time.wallMs() })
+  w.append(marker, { origin: 'coordinator' })
+  // So small that compaction joins no segments.
+  w.log.config = configWith({ ...w.config, 'segment.bytes': 100 })
+  for (const text of ['b=1', 'c=1', 'd=1', 'e=1']) {
+    put(w, text)
+    await compact(w)
+    await w.time.run(DAY_MS)
+    w.log.producers.removeExpired(w.time.wallMs() + DAY_MS)
+  }
+  t.notOk(stored(w).some((batch) => batch.isControl && batch.recordCount > 0))
+  const log = w.reopenUnclean({ recoveryPoint: 1 })
+  t.equal(log.lastStableOffset(log.logEndOffset), 6)
 })
 
 t.test('the segments around a gap stay apart, so that the next start finds it again', async (t) => {
