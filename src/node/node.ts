@@ -380,6 +380,7 @@ export class Node {
       config: voters ? { ...config, 'controller.quorum.voters': voters } : config,
       endpoints: (this.#controllerServer?.listeners ?? []).map(({ name, advertised }) => ({ name, ...advertised })),
       freshRecords: () => freshFeatureRecords(config['odradek.as.version']),
+      hasPartitions: !logs.all().next().done,
       peers: quorumPeers(this.#connectors!.toControllers, this.nodeId),
       onFailure: (cause) => this.#fatal(cause),
     })

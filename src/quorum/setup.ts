@@ -59,7 +59,7 @@ export function formatIfEmpty(
       })
     }
   }
-  return { files, mayHaveLostLog: isFresh && staticVoters.length > 1 }
+  return { files, mayHaveLostLog: (isFresh || options.hasPartitions === true) && staticVoters.length > 1 }
 }
 
 interface Node {

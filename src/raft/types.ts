@@ -130,8 +130,8 @@ export interface RaftOptions {
   /** Content of quorum-state; undefined if there is no file. */
   readonly stored: ElectionState | undefined
   /**
-   * True if the metadata directory was empty without having been formatted by a user: the disk may have been replaced,
-   * and this voter may have acknowledged records that it no longer has. Default false.
+   * True if the metadata log was empty, and its directory was not formatted by a user or the node has partitions: the
+   * disk may have been replaced, and this voter may have acknowledged records that it no longer has. Default false.
    */
   readonly mayHaveLostLog?: boolean
   readonly clock: Clock
