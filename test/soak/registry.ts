@@ -157,7 +157,7 @@ async function compact(nodes: Nodes, registries: Registries): Promise<void> {
     return nodes.all.filter(({ id }) => {
       const folder = join(nodes.dir, `node-${id}`, '_schemas-0')
       const segments = readdirSync(folder).filter((name) => name.endsWith('.log'))
-      return segments.some((name) => readFileSync(join(folder, name)).includes('"gone-'))
+      return segments.some((name) => readFileSync(join(folder, name)).includes('"keytype":"SCHEMA","subject":"gone-'))
     }).length
   }
   await until(WITHIN_MS, '_schemas was not compacted', remains, (count) => count === 0)
