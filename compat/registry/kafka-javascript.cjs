@@ -4,6 +4,7 @@ const kafkajs = require('kafkajs')
 
 class Kafka {
   #kafka
+  #consumers = 0
 
   constructor({ kafkaJS }) {
     this.#kafka = new kafkajs.Kafka({ ...kafkaJS, logLevel: kafkajs.logLevel.NOTHING })
@@ -14,7 +15,8 @@ class Kafka {
   }
 
   consumer({ kafkaJS: { groupId, fromBeginning } }) {
-    const consumer = this.#kafka.consumer({ groupId, maxWaitTimeInMs: 50 })
+    // The assignor of kafkajs cannot serve members with different topics, so each consumer has its own group.
+    const consumer = this.#kafka.consumer({ groupId: `${groupId}-${++this.#consumers}`, maxWaitTimeInMs: 50 })
     return { ...consumer, subscribe: (topics) => consumer.subscribe({ ...topics, fromBeginning }) }
   }
 }
