@@ -71,7 +71,6 @@ async function serve(args: ConsoleArguments): Promise<void> {
     },
     password,
     isReadOnly: readOnly,
-    isBesideBroker: false,
     registry: registryAt(args),
     controlled: undefined,
   })

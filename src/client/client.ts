@@ -48,6 +48,8 @@ export interface ClientOptions {
   readonly timeoutMs?: number | undefined
   /** Sentence that follows the error if the bootstrap server closes the connection instead of answering. */
   readonly closedHint?: string | undefined
+  /** Whether a broker shares the event loop with the client, which must then not keep it busy for long. */
+  readonly isBesideBroker?: boolean | undefined
 }
 
 export interface Coordinator {
@@ -66,7 +68,7 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 type Open = (nodeId: number, address: HostPort) => Promise<Transport>
-type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint'>
+type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint' | 'isBesideBroker'>
 
 /** A connection to one broker. */
 export class Connection {
@@ -112,6 +114,7 @@ export class Client {
   readonly system: System
   /** Time limit for a request, also sent to the broker as its `timeoutMs` field. */
   readonly timeoutMs: number
+  readonly isBesideBroker: boolean
   readonly #bootstrap: Connection
   readonly #options: Limits
   readonly #open: Open
@@ -121,6 +124,7 @@ export class Client {
   private constructor(system: System, bootstrap: Transport, open: Open, options: Limits) {
     this.system = system
     this.timeoutMs = options.timeoutMs ?? REQUEST_TIMEOUT_MS
+    this.isBesideBroker = options.isBesideBroker ?? false
     this.#options = options
     this.#open = open
     this.#bootstrap = new Connection(bootstrap, this.timeoutMs)

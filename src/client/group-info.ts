@@ -1,8 +1,11 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Connection, check } from './client.ts'
-import { partitionsOf } from './group-members.ts'
+import { assignedTo, partitionsOf } from './group-members.ts'
 import { describeStreamsGroup } from './streams-group.ts'
+
+/** OffsetFetch version for several groups that names topics. */
+const OFFSET_FETCH_VERSION = 8
 
 interface Member {
   readonly memberId: string
@@ -63,27 +66,31 @@ async function describeWith(
   return {
     state,
     isShareGroup: key === API_KEY.SHARE_GROUP_DESCRIBE,
-    members: members.map((member) => ({
-      ...member,
-      partitions: member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
-        partitions.map((partition) => ({ topic, partition })),
-      ),
-    })),
+    members: members.map((member) => ({ ...member, partitions: assignedTo(member) })),
   }
 }
 
-/** Returns the committed offsets of a group, without the partitions that have none. */
+/** Returns the committed offsets of groups that one broker coordinates, without the partitions that have none. */
+export async function offsetsOfGroups(
+  coordinator: Connection,
+  groupIds: readonly string[],
+): Promise<{ groupId: string; errorCode: number; offsets: CommittedOffset[] }[]> {
+  const request = { groups: groupIds.map((groupId) => ({ groupId, topics: null })) }
+  const { groups } = await coordinator.send(API_KEY.OFFSET_FETCH, request, { version: OFFSET_FETCH_VERSION })
+  return groups.map(({ groupId, errorCode, topics }) => ({
+    groupId,
+    errorCode,
+    offsets: topics.flatMap(({ name: topic, partitions }) =>
+      partitions
+        .filter(({ committedOffset }) => committedOffset >= 0)
+        .map(({ partitionIndex: partition, committedOffset: offset }) => ({ topic, partition, offset })),
+    ),
+  }))
+}
+
+/** Like `offsetsOfGroups`, for one group. Throws ClientError. */
 export async function committedOffsets(coordinator: Connection, groupId: string): Promise<CommittedOffset[]> {
-  const { groups } = await coordinator.send(
-    API_KEY.OFFSET_FETCH,
-    { groups: [{ groupId, topics: null }] },
-    { version: 8 },
-  )
-  const [group] = groups
+  const [group] = await offsetsOfGroups(coordinator, [groupId])
   check(group?.errorCode ?? ErrorCode.NONE, `Group ${groupId}`)
-  return (group?.topics ?? []).flatMap(({ name: topic, partitions }) =>
-    partitions
-      .filter(({ committedOffset }) => committedOffset >= 0)
-      .map(({ partitionIndex: partition, committedOffset: offset }) => ({ topic, partition, offset })),
-  )
+  return group?.offsets ?? []
 }

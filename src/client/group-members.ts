@@ -18,6 +18,14 @@ export function partitionsOf({
   }
 }
 
+/** Returns the partitions assigned to a member of a share group, or of a consumer group of KIP-848. */
+export const assignedTo = (member: {
+  assignment: { topicPartitions: readonly { topicName: string; partitions: readonly number[] }[] }
+}): { topic: string; partition: number }[] =>
+  member.assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  )
+
 /** Returns no topics during a rebalance, and for members that are no consumers. */
 export function subscriptionOf(metadata: Buffer): readonly string[] {
   if (metadata.length < 2) return []

@@ -3,6 +3,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { groupBy } from '../base/group-by.ts'
 import { type Client, errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
+import { inParts } from './in-parts.ts'
 import { type LedPartition, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
 
 /** Special timestamps of ListOffsets. */
@@ -45,7 +46,7 @@ export async function tryOffsetsAt(
   for (const partition of leaders.get(NO_LEADER) ?? [])
     failed.push(errorText(partitionText(partition), ErrorCode.LEADER_NOT_AVAILABLE))
   leaders.delete(NO_LEADER)
-  const ask = async ([leaderId, led]: [number, LedPartition[]]) => {
+  const ask = async (leaderId: number, led: LedPartition[]) => {
     const leader = await client.broker(leaderId)
     const { topics } = await leader.send(API_KEY.LIST_OFFSETS, {
       replicaId: -1,
@@ -60,6 +61,10 @@ export async function tryOffsetsAt(
       }
     }
   }
-  await Promise.all([...leaders].map(ask))
+  await Promise.all(
+    Array.from(leaders, async ([leaderId, led]) => {
+      for await (const part of inParts(client, led)) await ask(leaderId, part)
+    }),
+  )
   return { found, failed }
 }

@@ -1,5 +1,6 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import type { Client } from './client.ts'
+import { inParts } from './in-parts.ts'
 
 const TOPIC_RESOURCE = 2
 const DEFAULT_CONFIG = 5
@@ -17,14 +18,16 @@ export async function topicConfigs(
   topics: readonly string[],
   keys: readonly string[] | null = null,
 ): Promise<Map<string, TopicConfig[]>> {
-  if (topics.length === 0) return new Map()
-  const { results } = await client.send(API_KEY.DESCRIBE_CONFIGS, {
-    resources: topics.map((resourceName) => ({ resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: keys })),
-  })
-  return new Map(
-    results.map(({ resourceName, configs }) => [
-      resourceName,
-      configs.map(({ name, value, configSource }) => ({ name, value, isDefault: configSource === DEFAULT_CONFIG })),
-    ]),
-  )
+  const found = new Map<string, TopicConfig[]>()
+  for await (const part of inParts(client, topics)) {
+    const { results } = await client.send(API_KEY.DESCRIBE_CONFIGS, {
+      resources: part.map((resourceName) => ({ resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: keys })),
+    })
+    for (const { resourceName, configs } of results)
+      found.set(
+        resourceName,
+        configs.map(({ name, value, configSource }) => ({ name, value, isDefault: configSource === DEFAULT_CONFIG })),
+      )
+  }
+  return found
 }

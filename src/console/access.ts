@@ -3,7 +3,7 @@ import { allOf, basicLogin, type Login, localHost, loginOf, sameOrigin } from '.
 import { type Guard, HttpError, type HttpRequest } from '../http/routes.ts'
 import { ACL_CODES } from '../metadata/acls.ts'
 import { isSameSecret } from '../security/secrets.ts'
-import { isWrongLogin, keyOf, Sessions, type Target } from './sessions.ts'
+import { isOverloaded, isWrongLogin, keyOf, Sessions, type Target } from './sessions.ts'
 
 const REALM = 'Odradek console'
 const MAX_OPERATORS = 100
@@ -40,7 +40,7 @@ export class Access {
       return true
     } catch (error) {
       if (isWrongLogin(error)) this.#operators.delete(keyOf(login))
-      else if (!this.#operators.has(keyOf(login))) throw error
+      else if (isOverloaded(error) || !this.#operators.has(keyOf(login))) throw error
       return !isWrongLogin(error)
     }
   }
@@ -53,7 +53,10 @@ export class Access {
       .clientOf(login)
       .then((client) => client.send(API_KEY.DESCRIBE_CLUSTER, { includeClusterAuthorizedOperations: true }))
       .then(({ clusterAuthorizedOperations }) => clusterAuthorizedOperations)
-      .catch(() => undefined)
+      .catch((error) => {
+        if (isOverloaded(error) || isWrongLogin(error)) throw error
+        return undefined
+      })
     const key = keyOf(login)
     if (operations === undefined) return this.#operators.has(key)
     const mayAlter = (operations & (1 << ACL_CODES.OPERATION.ALTER)) !== 0

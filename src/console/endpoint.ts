@@ -26,8 +26,6 @@ export interface Call {
   /** The part `{topic}` of the path. */
   readonly topic: string
   readonly registry: Registry | undefined
-  /** Whether a broker shares the event loop with the console. */
-  readonly isBesideBroker: boolean
   /** The time of the brokers, which a test can set forward. */
   readonly clock: Pick<System['clock'], 'wallMs'>
   controller(): Promise<ControllerView>

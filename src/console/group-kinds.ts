@@ -2,8 +2,8 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type Client, type Connection, check } from '../client/client.ts'
-import type { CommittedOffset } from '../client/group-info.ts'
-import { partitionsOf } from '../client/group-members.ts'
+import { type CommittedOffset, offsetsOfGroups } from '../client/group-info.ts'
+import { assignedTo, partitionsOf } from '../client/group-members.ts'
 import { commitOffsets } from '../client/offset-reset.ts'
 import { nestedInTopics, partitionText } from '../client/topic-partitions.ts'
 import type { Group } from './answers.ts'
@@ -43,24 +43,11 @@ function described<M extends Member>(
 
 const pairs = (topic: string, partitions: readonly number[]) => partitions.map((partition) => ({ topic, partition }))
 
-const assigned = (member: { assignment: { topicPartitions: { topicName: string; partitions: number[] }[] } }) =>
-  member.assignment.topicPartitions.flatMap(({ topicName, partitions }) => pairs(topicName, partitions))
-
 const request = (groupIds: string[]) => ({ groupIds, includeAuthorizedOperations: false })
 
 const WITH_OFFSETS: Pick<GroupKind, 'positions' | 'commit'> = {
-  positions: async (coordinator, ids) => {
-    const wanted = { groups: ids.map((groupId) => ({ groupId, topics: null })) }
-    const { groups } = await coordinator.send(API_KEY.OFFSET_FETCH, wanted, { version: 8 })
-    return new Map(
-      groups.map(({ groupId, topics }) => [
-        groupId,
-        topics.flatMap(({ name: topic, partitions }) =>
-          partitions.map(({ partitionIndex: partition, committedOffset: offset }) => ({ topic, partition, offset })),
-        ),
-      ]),
-    )
-  },
+  positions: async (coordinator, ids) =>
+    new Map((await offsetsOfGroups(coordinator, ids)).map(({ groupId, offsets }) => [groupId, offsets])),
   commit: commitOffsets,
 }
 
@@ -78,7 +65,7 @@ const consumer: GroupKind = {
   describeKey: API_KEY.CONSUMER_GROUP_DESCRIBE,
   describe: async (coordinator, ids) =>
     (await coordinator.send(API_KEY.CONSUMER_GROUP_DESCRIBE, request(ids))).groups.map((group) =>
-      described(group, group.assignorName, assigned),
+      described(group, group.assignorName, assignedTo),
     ),
 }
 
@@ -103,7 +90,7 @@ const share: GroupKind = {
   describeKey: API_KEY.SHARE_GROUP_DESCRIBE,
   describe: async (coordinator, ids) =>
     (await coordinator.send(API_KEY.SHARE_GROUP_DESCRIBE, request(ids))).groups.map((group) =>
-      described(group, group.assignorName, assigned),
+      described(group, group.assignorName, assignedTo),
     ),
   positions: async (coordinator, ids) => {
     const wanted = { groups: ids.map((groupId) => ({ groupId, topics: null })) }

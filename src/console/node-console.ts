@@ -26,12 +26,17 @@ export async function openNodeConsole(
 ): Promise<OpenConsole> {
   const at = parseHttpAddress(config[KEY]!)!
   const nodes = running()
-  const target = targetOf(nodes)
+  const listener = listenerOf(nodes[0]!)
+  const target = targetOf(nodes, listener)
   const password = config['odradek.console.password'] || null
   const hasLogin = target.mechanisms.length > 0 || password !== null
   if (!hasLogin && !isLoopback(at.host))
     throw new ConfigError(
       `${KEY}: others reach the console at ${at.host}, so it needs a login. Set odradek.console.password, or give the broker a listener with SASL.`,
+    )
+  if (!hasLogin && givesMoreRights(config, nodes[0]!, listener))
+    throw new ConfigError(
+      `${KEY}: the console uses the broker's own certificate on listener ${listener}, so it needs a login. Set odradek.console.password.`,
     )
   return openConsole({
     at,
@@ -40,23 +45,34 @@ export async function openNodeConsole(
     target,
     password,
     isReadOnly: config['odradek.console.read.only'],
-    isBesideBroker: true,
     registry: nodes[0]!.registry && (() => localRegistry(running().find(({ components }) => components)?.registry)),
     // Without a login, the console would open to all what the token closes.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
   })
 }
 
+const mechanismsOf = ({ security }: Node, listener: string) =>
+  security.mechanismsOf(listener).filter(isPasswordMechanism)
+
 /** Prefers a listener on which users can log in, so that their ACLs hold. */
-function targetOf(nodes: readonly Node[]): Target {
-  const { listeners, security } = nodes[0]!
+function listenerOf(node: Node): string {
+  const { listeners } = node
   if (listeners.length === 0) throw new ConfigError(`${KEY} needs a broker. For a controller, use odradek console.`)
-  const mechanismsOf = (name: string) => security.mechanismsOf(name).filter(isPasswordMechanism)
   const chosen =
-    listeners.find(({ name }) => mechanismsOf(name).length > 0) ??
+    listeners.find(({ name }) => mechanismsOf(node, name).length > 0) ??
     listeners.find(({ securityProtocol }) => !usesSasl(securityProtocol))
   if (chosen === undefined) throw new ConfigError(`${KEY} needs a listener with PLAIN or SCRAM, or without SASL.`)
-  const own = nodes.map((node) => node.listeners.find(({ name }) => name === chosen.name)!)
+  return chosen.name
+}
+
+/** Whether the broker's certificate allows more on a listener than a client without a certificate may do. */
+function givesMoreRights(config: BrokerConfig, { security }: Node, listener: string): boolean {
+  const clientAuth = security.tls?.listener(listener)?.server.clientAuth
+  return clientAuth === 'required' || (clientAuth === 'requested' && Boolean(config['authorizer.class.name']))
+}
+
+function targetOf(nodes: readonly Node[], listener: string): Target {
+  const own = nodes.map((node) => node.listeners.find(({ name }) => name === listener)!)
   const bound = new Map(own.map(({ advertised, bound }) => [formatHostPort(advertised), reachable(bound[0]!)]))
   const system = createSystem()
   const network: Network = {
@@ -71,8 +87,9 @@ function targetOf(nodes: readonly Node[]): Target {
   return {
     system: { ...system, network },
     servers: own.map(({ advertised }) => advertised),
-    security: { tls: security.tls?.client(chosen.name) },
-    mechanisms: mechanismsOf(chosen.name),
+    security: { tls: nodes[0]!.security.tls?.client(listener) },
+    mechanisms: mechanismsOf(nodes[0]!, listener),
+    isBesideBroker: true,
   }
 }
 

@@ -10,26 +10,17 @@ import { type LedPartition, NO_LEADER, nestedInTopics, partitionKey } from '../c
 import type { Health } from './answers.ts'
 import type { Call } from './endpoint.ts'
 
-/** A request names at most so many partitions or groups, so that the broker serves its clients in between. */
-const PER_REQUEST = 100
 /** With this replica id, ListOffsets returns the log end of any replica. */
 const DEBUGGING_REPLICA = -2
-
-export const inParts = <T>(items: readonly T[]): T[][] =>
-  Array.from({ length: Math.ceil(items.length / PER_REQUEST) }, (_, part) =>
-    items.slice(part * PER_REQUEST, (part + 1) * PER_REQUEST),
-  )
 
 /** Returns offsets by partitionKey, and why others are missing. */
 export async function knownOffsets(client: Client, partitions: readonly LedPartition[], timestamp: number) {
   const offsets = new Map<string, number>()
   const problems: string[] = []
   const ask = async (led: readonly LedPartition[]) => {
-    for (const part of inParts(led)) {
-      const { found, failed } = await tryOffsetsAt(client, part, timestamp)
-      for (const [key, { offset }] of found) offsets.set(key, offset)
-      problems.push(...failed)
-    }
+    const { found, failed } = await tryOffsetsAt(client, led, timestamp)
+    for (const [key, { offset }] of found) offsets.set(key, offset)
+    for (const problem of failed) problems.push(problem)
   }
   const byLeader = [...groupBy(partitions, ({ leaderId }) => leaderId).values()]
   await Promise.all(byLeader.map((led) => ask(led).catch((error: Error) => problems.push(error.message))))

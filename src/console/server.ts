@@ -1,5 +1,5 @@
 // Loaded only for a console.
-import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { EncodeError, ErrorCode, errorName } from '../../protocol/errors.ts'
 import { ExpectedError } from '../../protocol/expected-error.ts'
 import { ClientError } from '../client/client-error.ts'
 import { type HttpAddress, httpUrl } from '../http/address.ts'
@@ -23,6 +23,8 @@ import { CONTROLS, consoleOpenApi, ENDPOINTS } from './routes/index.ts'
 import type { Target } from './sessions.ts'
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024
+/** For a search or a download, whose lists of offsets take long to parse. */
+const MAX_READING_BODY_BYTES = 1024 * 1024
 
 export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   readonly at: HttpAddress
@@ -30,7 +32,6 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   /** For a cluster without SASL logins; null for none. */
   readonly password: string | null
   readonly isReadOnly: boolean
-  readonly isBesideBroker: boolean
   /** Returns the registry for one request: its ids may mean other schemas after a reset. */
   readonly registry: (() => Registry) | undefined
   readonly controlled: Controlled | undefined
@@ -81,7 +82,7 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
 }
 
 function routeOf(endpoint: Endpoint, options: ConsoleOptions, access: Access): Route {
-  const { registry, isBesideBroker, controlled, target } = options
+  const { registry, controlled, target } = options
   const clock = controlled ? { wallMs: () => controlled.controls.clock.now.getTime() } : target.system.clock
   return {
     method: endpoint.method,
@@ -91,18 +92,17 @@ function routeOf(endpoint: Endpoint, options: ConsoleOptions, access: Access): R
       const login = access.loginOf(request)
       const client = await access.sessions.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
-      return answer(
-        await endpoint.run(
-          { client, topic, registry: registry?.(), isBesideBroker, clock, controller },
-          input as never,
-        ),
-      )
+      return answer(await endpoint.run({ client, topic, registry: registry?.(), clock, controller }, input as never))
     },
   }
 }
 
-async function inputOf({ method, fields = {} }: Endpoint, request: HttpRequest): Promise<Record<string, unknown>> {
-  if (method === 'POST') return checkedBody(fields, await jsonBody(request, MAX_BODY_BYTES))
+async function inputOf(
+  { method, fields = {}, onlyReads }: Endpoint,
+  request: HttpRequest,
+): Promise<Record<string, unknown>> {
+  const maxBytes = onlyReads ? MAX_READING_BODY_BYTES : MAX_BODY_BYTES
+  if (method === 'POST') return checkedBody(fields, await jsonBody(request, maxBytes))
   const texts = Object.entries(checkedQuery(fields, request.query))
   const typed = texts.map(([name, text]) => [name, fields[name]!.type === 'string' ? text : Number(text)])
   return checkedBody(fields, Object.fromEntries(typed))
@@ -122,7 +122,8 @@ function statusOf(error: Error, otherwise: number): number {
     if (UNAVAILABLE.includes(error.errorCode)) return 503
     if (errorName(error.errorCode).endsWith('_AUTHORIZATION_FAILED')) return 403
   }
-  return error instanceof ExpectedError ? 400 : otherwise
+  // The protocol cannot carry every input, such as a name of more than 32,767 bytes.
+  return error instanceof ExpectedError || error instanceof EncodeError ? 400 : otherwise
 }
 
 function failure(error: Error, otherwise: number): Reply {

@@ -26,11 +26,16 @@ export interface Target {
   /** The SASL mechanisms with which users log in, in the order to try. Empty if all users share one connection. */
   readonly mechanisms: readonly string[]
   readonly timeoutMs?: number | undefined
+  /** Whether a broker shares the event loop with the console. */
+  readonly isBesideBroker?: boolean
 }
 
 export const isPasswordMechanism = (mechanism: string): boolean => mechanism === 'PLAIN' || isScram(mechanism)
 
 export const isWrongLogin = (error: unknown): boolean => error instanceof HttpError && error.status === 401
+
+/** Whether the console has refused a login itself, which tells nothing about the brokers. */
+export const isOverloaded = (error: unknown): boolean => error instanceof HttpError && error.status === 429
 
 /** Identifies a login without keeping its password. */
 export const keyOf = (login: Login | undefined): string =>
@@ -55,7 +60,7 @@ export class Sessions {
     const key = purpose + keyOf(login)
     const known = this.#current.get(key)
     if (known !== undefined) return known
-    if (this.#current.size >= MAX_SESSIONS) throw new HttpError(503, 'The console has too many logins at a time.')
+    if (this.#current.size >= MAX_SESSIONS) throw new HttpError(429, 'The console has too many logins at a time.')
     const session = this.#connect(login)
     this.#current.set(key, session)
     const forget = () => this.#current.get(key) === session && this.#current.delete(key)
@@ -93,11 +98,16 @@ export class Sessions {
   }
 
   async #connect(login: Login | undefined): Promise<Client> {
-    const { system, security, mechanisms, timeoutMs = TIMEOUT_MS } = this.#target
+    const { system, security, mechanisms, isBesideBroker, timeoutMs = TIMEOUT_MS } = this.#target
     const all = [...this.#target.servers, ...this.#brokers]
     const servers = [...new Map(all.map((server) => [formatHostPort(server), server])).values()]
     const logins = login ? mechanisms.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
-    const options = { clientId: CONSOLE_CLIENT_ID, software: { name: 'odradek', version: VERSION }, timeoutMs }
+    const options = {
+      clientId: CONSOLE_CLIENT_ID,
+      software: { name: 'odradek', version: VERSION },
+      timeoutMs,
+      isBesideBroker,
+    }
     for (const each of login ? logins : [security.login]) {
       let isRefused = false
       // A failed TLS handshake is reported here too.

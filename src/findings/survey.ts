@@ -83,9 +83,9 @@ export class Survey {
   /** Returns the committed offsets of all groups. */
   offsets(): Promise<GroupOffset[]> {
     const coordinators = [...this.#coordinators.values()]
-    this.#offsets ??= Promise.all(coordinators.map(({ connection, groupIds }) => offsetsOf(connection, groupIds))).then(
-      (lists) => lists.flat(),
-    )
+    this.#offsets ??= Promise.all(
+      coordinators.map(({ connection, groupIds }) => offsetsOf(this.client, connection, groupIds)),
+    ).then((lists) => lists.flat())
     return this.#offsets
   }
 
@@ -119,7 +119,7 @@ export class Survey {
       this.unchecked.add(`Broker ${nodeId} with its partitions and groups: ${error.message}`)
     })
     if (connection === undefined) return
-    const groups = (await this.attempt(`Groups of broker ${nodeId}`, () => groupsOf(connection))) ?? []
+    const groups = (await this.attempt(`Groups of broker ${nodeId}`, () => groupsOf(this.client, connection))) ?? []
     for (const group of groups) this.groups.set(group.groupId, group)
     const groupIds = groups.map(({ groupId }) => groupId)
     this.#coordinators.set(nodeId, { connection, groupIds })

@@ -1,10 +1,17 @@
 // Needs the page in dist/program.
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { get } from 'node:http'
+import { promisify } from 'node:util'
 import t from 'tap'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { Access } from '../../src/console/access.ts'
 import type { About, TopicSummary } from '../../src/console/answers.ts'
+import type { HttpRequest } from '../../src/http/routes.ts'
 import { startBroker } from '../../src/library/start-broker.ts'
 import { loggedIn, routesAt } from './routes.ts'
+
+const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
 
 async function statusOf(url: string, headers: Record<string, string>): Promise<number> {
   const [response] = await once(get(url, { headers, agent: false }), 'response')
@@ -28,6 +35,20 @@ t.test('a broker has no console unless it is asked for, and ends its console wit
   await t.rejects(fetch(broker.consoleUrl!))
 })
 
+t.test('a start without a console loads none of it', async (t) => {
+  const script = `import { Session } from 'node:inspector'
+    const broker = await (await import('./dist/src/index.js')).startBroker()
+    const session = new Session()
+    session.connect()
+    session.on('Debugger.scriptParsed', ({ params }) => console.log(params.url))
+    session.post('Debugger.enable')
+    await broker.stop()`
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])
+  t.strictSame(stdout.match(/(?<=\/dist\/src\/)(console|findings)\/.*|.*\/node_modules\/preact\/.*/g), [
+    'console/open.js',
+  ])
+})
+
 t.test('other sites and foreign host names are refused', async (t) => {
   await using broker = await startBroker({ console: true })
   for (const path of ['/', '/api/topics', '/api/controls/faults']) {
@@ -49,6 +70,45 @@ t.test('a console that others reach needs a login', async (t) => {
   t.equal(await statusOf(url, { ...loggedIn('me:sésame'), host: 'kafka.example' }), 200)
 })
 
+t.test("a console needs a login where the broker's certificate has rights that others lack", async (t) => {
+  const refusal = /the broker's own certificate .* needs a login/
+  await t.rejects(startBroker({ console: true, tls: { clientAuth: 'required' } }), refusal)
+  await t.rejects(startBroker({ console: true, tls: true, config: AUTHORIZER }), refusal)
+  await using open = await startBroker({ console: true, tls: true })
+  t.same(await routesAt(open.consoleUrl).get('topics'), [])
+  const config = { 'odradek.console.password': 'secret' }
+  await using closed = await startBroker({ console: true, tls: { clientAuth: 'required' }, config })
+  t.same(await routesAt(closed.consoleUrl, loggedIn('me:secret')).get('topics'), [])
+})
+
+t.test('too many logins do not let an operator pass without the word of a broker', async (t) => {
+  await using broker = await startBroker({ sasl: { users: { admin: 'a' } } })
+  const real = createSystem()
+  let isSilent = false
+  const connect: typeof real.network.connect = (...args) =>
+    isSilent ? new Promise(() => {}) : real.network.connect(...args)
+  const system = { ...real, network: { ...real.network, connect } }
+  const servers = [{ host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }]
+  const access = new Access({ system, servers, security: {}, mechanisms: ['PLAIN'] }, null)
+  t.teardown(() => access.sessions.close())
+  const request = { method: 'GET', headers: loggedIn('admin:a') } as HttpRequest
+  t.ok(await access.mayControl(request))
+  const client = await access.sessions.clientOf({ user: 'admin', password: 'a' })
+  await Promise.all([new Promise<void>((resolve) => client.onClose(resolve)), client.close()])
+  isSilent = true
+  for (let at = 0; at < 200; at++) access.sessions.clientOf({ user: `user-${at}`, password: 'x' }).catch(() => {})
+  await t.rejects(async () => access.guard(request), /too many logins/)
+  await t.rejects(access.mayControl(request), /too many logins/)
+})
+
+t.test('input that is too long is refused, and the console goes on', async (t) => {
+  await using broker = await startBroker({ console: true, topics: ['a'] })
+  const routes = routesAt(broker.consoleUrl)
+  t.match(await routes.refusal('POST', 'topics', { name: 'x'.repeat(40_000) }), /^400/)
+  t.match(await routes.refusal('POST', 'topics/a/download', { places: '0:0,'.repeat(300_000) }), /^413/)
+  t.match(await routes.get('topics'), [{ name: 'a' }])
+})
+
 t.test('a console without a login has no controls that a token protects', async (t) => {
   await using broker = await startBroker({ console: true, controls: 0, config: { 'odradek.controls.token': 'secret' } })
   t.match(await routesAt(broker.consoleUrl).refusal('POST', 'controls/reset'), /^404/)
@@ -60,10 +120,7 @@ t.test('with SASL and TLS each user logs in, and its ACLs hold', async (t) => {
     tls: true,
     sasl: { users: { admin: 'a', reader: 'r' } },
     topics: ['open', 'secret'],
-    config: {
-      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-      'super.users': 'User:admin',
-    },
+    config: { ...AUTHORIZER, 'super.users': 'User:admin' },
   })
   await broker.produce('secret', ['hidden'])
   const as = (login: string) => routesAt(broker.consoleUrl, loggedIn(login))

@@ -41,7 +41,7 @@ export async function search(call: Call, partitions: readonly LedPartition[], wa
   const { client, registry } = call
   const { from, filter, limit, cursor } = wanted
   const { ranges, ends, problems } = cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor)
-  const pace = paceOf(client.system, call.isBesideBroker)
+  const pace = paceOf(client.system, client.isBesideBroker)
   const options = { client, filter, limit, isBackward: from === 'newest', pace }
   const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
   const scans = ranges.map(([partition, low, high]) => {

@@ -3,6 +3,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { type Client, check, type TopicMetadata } from '../../client/client.ts'
 import type { CommittedOffset } from '../../client/group-info.ts'
+import { inParts } from '../../client/in-parts.ts'
 import { newOffsets, type ResetTarget } from '../../client/offset-reset.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { byTopicAndPartition, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
@@ -10,12 +11,10 @@ import { HttpError } from '../../http/routes.ts'
 import { Done, Group, Groups, Reset } from '../answers.ts'
 import { byName, endpoint, oneOfTexts, optional, required } from '../endpoint.ts'
 import { type Described, GROUP_KINDS, type Position } from '../group-kinds.ts'
-import { inParts, knownOffsets } from '../partitions.ts'
+import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
 
 const ID = required('string', 'Id of the group.')
-/** Asking for all topics is cheaper than naming more than these. */
-const MANY_TOPICS = 500
 const NOT_OF_THIS_KIND: readonly number[] = [ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION]
 
 interface Found extends Described {
@@ -30,7 +29,7 @@ async function groupsAt(client: Client, nodeId: number): Promise<Found[]> {
   const found: Found[] = []
   for (const [type, listed] of groupBy(groups, ({ groupType }) => groupType.toLowerCase() || 'classic')) {
     const kind = GROUP_KINDS.get(type)
-    for (const part of inParts(listed)) {
+    for await (const part of inParts(client, listed)) {
       const ids = part.map(({ groupId }) => groupId)
       const active = part.filter(({ groupState }) => groupState !== 'Empty').map(({ groupId }) => groupId)
       const answers = active.length === 0 ? [] : await kind?.describe(broker, active)
@@ -70,10 +69,13 @@ function partitionsOf({ members, positions }: Found): Position[] {
 async function withLeaders(client: Client, partitions: readonly CommittedOffset[]) {
   const wanted = new Set(partitions.map(partitionKey))
   const topics = [...new Set(partitions.map(({ topic }) => topic))]
+  const named = async () => {
+    const found: TopicMetadata[] = []
+    for await (const part of inParts(client, topics)) found.push(...(await client.topics(part)))
+    return found
+  }
   // One topic that was deleted fails the request for some, but not that for all.
-  const found: TopicMetadata[] = await client
-    .topics(topics.length > MANY_TOPICS ? null : topics)
-    .catch(() => client.topics(null))
+  const found = await named().catch(() => client.topics(null))
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
 
