@@ -186,14 +186,11 @@ export class Consumer {
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    if (offset < endBefore && this.#isolationLevel === READ_COMMITTED && this.#options.onReset) {
-      // An open transaction whose first records were removed holds the last stable offset at the log start. As in
-      // Apache Kafka, a replica that has copied the log from there does not know that transaction.
-      const [code, start] = await this.#listOffset(leader, EARLIEST)
-      if (code !== ErrorCode.NONE || offset <= start) return code
-    }
+    // Retention also removes records of open transactions, on each replica at its own time. As in Apache Kafka, the last
+    // stable offset then depends on the replica's log start.
+    const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
-      offset >= endBefore,
+      offset >= endBefore || mayDecrease,
       'the end offset decreased',
       () =>
         `${this.topic}-${this.partition}: the end offset is ${offset} on ${address.host} (epoch ${epoch}), but was ${endBefore} before`,
