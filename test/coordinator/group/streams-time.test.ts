@@ -40,6 +40,19 @@ t.test('a new coordinator has the same group, and ends the session of a silent m
   t.equal(g.events.at(-1)?.reason, 'member b sent no heartbeat for 45000 ms')
 })
 
+t.test('a silent member is removed again if its removal is reverted seconds later', async (t) => {
+  const g = await Harness.start({ config })
+  await beat(g, 'a', 0)
+  g.log.isHeld = true
+  await g.time.run(47_000)
+  g.log.isHeld = false
+  g.log.rejectNext(ErrorCode.NOT_ENOUGH_REPLICAS)
+  await g.time.run(0)
+  t.same(memberIds(g), ['a'])
+  await g.time.run(1000)
+  t.same(memberIds(g), [])
+})
+
 t.test('a member that keeps a revoked task is removed after its rebalance timeout', async (t) => {
   const g = await Harness.start({ config })
   await beat(g, 'a', 0, { rebalanceTimeoutMs: 20_000 })

@@ -41,11 +41,19 @@ export class Deadlines<P extends Parts, G extends ModernGroup<P>> {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
+    // The state that spares the member may still be reverted, such as its earlier removal.
+    const spare = (): Decision => ({
+      ...NOTHING,
+      settled: (code) => {
+        if (code !== ErrorCode.NONE && !shard.env.timers.has(name)) shard.env.timers.schedule(name, RETRY_MS, expire)
+        return undefined
+      },
+    })
     const expire = (): Decision => {
       const group = this.#kind.groupOf(shard, groupId)
       const late = group?.members.get(memberId)
-      if (!group || !late || (deadline !== 'session' && late.current.epoch !== epoch)) return NOTHING
-      if (deadline === 'revocation' && late.current.state !== MEMBER_STATE.UNREVOKED) return NOTHING
+      if (!group || !late || (deadline !== 'session' && late.current.epoch !== epoch)) return spare()
+      if (deadline === 'revocation' && late.current.state !== MEMBER_STATE.UNREVOKED) return spare()
       shard.env.timers.schedule(name, RETRY_MS, expire)
       return this.#kind.remove(shard, group, late, `member ${memberId} ${DEADLINES[deadline]} ${timeoutMs} ms`)
     }
