@@ -44,9 +44,13 @@ export class CompactedLog {
   compare(replica: string, log: Log): void {
     if (log.highWatermark !== this.#end) return
     this.#comparedAt.set(log, this.#end)
-    const stable = Math.min(this.#end, ...[...this.#open.values()].map(([first]) => first!.offset))
+    const stableWithout = (ended: readonly number[]) =>
+      Math.min(this.#end, ...[...this.#open].flatMap(([id, [first]]) => (ended.includes(id) ? [] : first!.offset)))
+    const stable = stableWithout([])
+    // As in Apache Kafka, a snapshot of the producers does not tell that a marker is still above the high watermark.
+    const markers = [...batchesIn(log, this.#end, log.writtenEndOffset)].filter(({ isControl }) => isControl)
     must(
-      log.lastStableOffset() === stable,
+      log.lastStableOffset() >= stable && log.lastStableOffset() <= stableWithout(markers.map((one) => one.producerId)),
       'a replica has other open transactions',
       () => `${this.#name}: ${replica} is stable up to ${log.lastStableOffset()} instead of ${stable}`,
     )
