@@ -6,11 +6,11 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { batchOf, TestBroker, valuesOf, versionsOf } from './harness.ts'
 
 /** Belongs to the outer test, so that it is removed only after the broker has stopped. */
-const home = t.testdir()
+const home = join(t.testdir(), 'moved')
 
 t.test('AlterReplicaLogDirs', async (t) => {
   const dirs = ['one', 'two'].map((name) => join(home, name))
-  for (const dir of dirs) mkdirSync(dir)
+  for (const dir of dirs) mkdirSync(dir, { recursive: true })
   const broker = await TestBroker.start(t, {
     config: { 'log.dirs': dirs.join(','), 'replica.alter.log.dirs.io.max.bytes.per.second': '1000000' },
     topics: { t: { partitions: 2 } },

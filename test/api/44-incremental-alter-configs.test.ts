@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -259,7 +260,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
 })
 
 /** Belongs to the outer test, so that it is removed only after the brokers have stopped. */
-const dataDir = t.testdir()
+const dataDir = join(t.testdir(), 'configs')
 
 t.test('dynamic configs survive a restart (scenario F39)', async (t) => {
   const first = await TestBroker.start(t, { dataDir, topics: { t: {} } })

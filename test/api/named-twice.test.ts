@@ -54,6 +54,6 @@ t.test('an entry that a request names twice gets one response', async (t) => {
     const partitions = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: null }]
     await broker.send(API_KEY.OFFSET_COMMIT, 8, { groupId: 'g', memberId: '', topics: [{ name: 't', partitions }] })
     const { results } = await broker.send(API_KEY.DELETE_GROUPS, 2, { groupsNames: ['g', 'g'] })
-    t.same(results, [{ groupId: 'g', errorCode: ErrorCode.NONE }])
+    t.same(results, [{ groupId: 'g', errorCode: ErrorCode.NONE, errorMessage: null }])
   })
 })
