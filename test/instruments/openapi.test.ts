@@ -33,7 +33,7 @@ t.test('responses have the fields of their schemas', async (t) => {
   ]) {
     const json = await (await fetch(broker.controlsUrl + path.replace('{topic}', 'a'))).json()
     const { schema } = paths[path].get.responses[200].content['application/json']
-    const { $ref } = schema.items?.oneOf?.[0] ?? schema.items ?? schema
+    const { $ref } = schema.items?.anyOf?.[0] ?? schema.items ?? schema
     const { required } = components.schemas[$ref.split('/').at(-1)]
     t.same(Object.keys([json].flat()[0] as object).sort(), required.sort(), path)
   }

@@ -30,6 +30,6 @@ t.test('the bundle of the library uses nothing that test runners fake or lack', 
   // jose reads the clock only without `currentDate`, which the broker always gives.
   const bundle = readFileSync('dist/index.cjs', 'utf8').replace(/currentDate===\s*void 0\?\s*new Date/, '')
   t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
-  t.notOk(/[^.\w]import\(/.test(bundle), 'Jest has no import()')
+  t.notOk(/[^.\w#]import\(/.test(bundle), 'Jest has no import()')
   t.equal(bundle.match(/require\("(?:node:)?timers/g)?.length, 2, 'only real-time.ts imports timers')
 })

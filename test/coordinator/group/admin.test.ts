@@ -120,9 +120,9 @@ t.test('DeleteGroups deletes groups without members, and their offsets', async (
   await commitSimple(g, 'simple')
   g.newRecords()
   t.same((await g.now(g.delete('unknown', 'g', 'simple')))!.results, [
-    { groupId: 'unknown', errorCode: ErrorCode.GROUP_ID_NOT_FOUND },
-    { groupId: 'g', errorCode: ErrorCode.NON_EMPTY_GROUP },
-    { groupId: 'simple', errorCode: 0 },
+    { groupId: 'unknown', errorCode: ErrorCode.GROUP_ID_NOT_FOUND, errorMessage: null },
+    { groupId: 'g', errorCode: ErrorCode.NON_EMPTY_GROUP, errorMessage: null },
+    { groupId: 'simple', errorCode: 0, errorMessage: null },
   ])
   t.same(g.newRecords().map(summaryOf), ['offset simple orders-0 deleted', 'group simple deleted'])
   await g.now(g.leave(3, { members: [{ memberId: ids[0]! }] }))
