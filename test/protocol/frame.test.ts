@@ -15,7 +15,7 @@ t.test('flexible versions of an API have flexible headers', (t) => {
   t.equal(requestHeaderVersion(18, 99), 2)
   t.equal(responseHeaderVersion(18, 4), 0)
   t.equal(requestHeaderVersion(7, 0), undefined)
-  t.equal(responseHeaderVersion(93, 0), undefined)
+  t.equal(responseHeaderVersion(200, 0), undefined)
   t.end()
 })
 

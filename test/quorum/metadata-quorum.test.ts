@@ -100,7 +100,7 @@ function contents(quorum: MetadataQuorum) {
   )
 }
 
-t.test('an empty directory gets the same files as with Apache Kafka 4.3', async (t) => {
+t.test('an empty directory gets the same files as with Apache Kafka', async (t) => {
   const system = world()
   const quorum = open(system)
   t.strictSame(
@@ -129,7 +129,7 @@ t.test('an empty directory gets the same files as with Apache Kafka 4.3', async 
       epoch: 1,
       types: [
         'BeginTransactionRecord',
-        ...new Array(4).fill('FeatureLevelRecord'),
+        ...new Array(6).fill('FeatureLevelRecord'),
         'ConfigRecord',
         'EndTransactionRecord',
       ],
@@ -274,7 +274,7 @@ t.test('acknowledged records survive a crash at any step, and no epoch is used t
     }
     if (epochs.has(quorum.epoch)) t.fail(`stopped at step ${stopAt}: epoch ${quorum.epoch} is used twice`)
     await live(quorum, system)
-    if (quorum.loader.image.features.metadataVersion !== 30) t.fail(`stopped at step ${stopAt}: no features`)
+    if (quorum.loader.image.features.metadataVersion !== 33) t.fail(`stopped at step ${stopAt}: no features`)
   }
   t.ok(steps > 20 && steps < 1000, `${steps} steps`)
 })
@@ -327,7 +327,7 @@ t.test('a new controller aborts an open metadata transaction, which is not in th
   await controller.activate(again.bootstrapRecords, again.loader.transactionOpen)
   t.notOk(again.loader.transactionOpen)
   t.strictSame(namesOf(again), ['a'])
-  t.equal(again.loader.image.features.metadataVersion, 30, 'the features were still to be written')
+  t.equal(again.loader.image.features.metadataVersion, 33, 'the features were still to be written')
 })
 
 t.test('the epoch of the log counts if quorum-state is missing', async (t) => {
