@@ -43,7 +43,9 @@ class Broker(Controls):
 class Node:
     """A node of a cluster."""
 
-    def __init__(self, http: Http, node_id: int, bootstrap_servers: str, schema_registry_url: str | None = None) -> None:
+    def __init__(
+        self, http: Http, node_id: int, bootstrap_servers: str, schema_registry_url: str | None = None
+    ) -> None:
         self._http = http
         self.id = node_id
         self.bootstrap_servers = bootstrap_servers

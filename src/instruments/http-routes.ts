@@ -7,7 +7,7 @@ import { listOf, ref, type Schema } from './http-schemas.ts'
 import { DEFAULT_TIMEOUT_MS } from './waits.ts'
 
 /** A request for a route: parts of the path by name, query and decoded body. */
-export interface RouteRequest {
+interface RouteRequest {
   readonly path: Readonly<Record<string, string>>
   readonly query: Readonly<Record<string, string>>
   readonly body: Readonly<Record<string, unknown>>

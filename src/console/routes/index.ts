@@ -1,4 +1,4 @@
-import { ROUTES } from '../../instruments/http-routes.ts'
+import { ROUTES, type Route } from '../../instruments/http-routes.ts'
 import { describeRoutes } from '../../instruments/openapi.ts'
 import { About } from '../answers.ts'
 import type { Endpoint } from '../endpoint.ts'
@@ -23,10 +23,12 @@ export const ENDPOINTS: readonly Endpoint[] = [
 ].flat()
 
 /** The test controls that the page has switches for. */
-export const CONTROLS = ROUTES.filter(({ path }) => /^\/(faults|clock|reset|nodes)\b/.test(path)).map((route) => ({
-  ...route,
-  path: `/api/controls${route.path}`,
-}))
+export const CONTROLS: readonly Route[] = ROUTES.filter(({ path }) => /^\/(faults|clock|reset|nodes)\b/.test(path)).map(
+  (route) => ({
+    ...route,
+    path: `/api/controls${route.path}`,
+  }),
+)
 
 const ABOUT = { method: 'GET', path: '/api/about', doc: 'Returns what this console offers.', returns: About } as const
 

@@ -2,7 +2,7 @@
 import { checkSize, parseTexts, type SchemaTexts } from '../formats/parse.ts'
 import { describeIncompatibility, SchemaError, SchemaTooLargeError } from '../formats/schema.ts'
 
-export const JOBS = {
+const JOBS = {
   /** Returns the text to store. */
   print({ schema, normalize }: { schema: SchemaTexts; normalize: boolean }): string {
     const parsed = parseTexts(schema)

@@ -27,7 +27,7 @@ export interface DeadLetterTopics {
 }
 
 /** Counted since the start of this node. */
-export interface ShareCounters {
+interface ShareCounters {
   /** Acknowledged offsets, by the number of the ACKNOWLEDGE_TYPE. */
   readonly acknowledged: number[]
   expiredLocks: number

@@ -42,7 +42,7 @@ export function statePartitionsRecord(
   return shareRecord(groupId, { part: 'state', value })
 }
 
-export function union(one: Partitions, other: Partitions): Partitions {
+function union(one: Partitions, other: Partitions): Partitions {
   const both = new Map(one)
   for (const [topicId, numbers] of other)
     both.set(topicId, ascending(new Set([...(one.get(topicId) ?? []), ...numbers])))
