@@ -31,6 +31,9 @@ export function createProgram(args: readonly string[], addTools?: (program: Argv
       if (error instanceof Error && error.name !== 'YError') throw error
       throw usageError(message, currentCommand(program, usage))
     })
+  // Before a command runs, yargs lays out its help in case that it fails. `fail` above shows no help.
+  const usage = (program as unknown as ParsedProgram).getInternalMethods().getUsageInstance()
+  usage.cacheHelpMessage = () => {}
   return program
 }
 
@@ -40,6 +43,7 @@ interface Usage {
   getCommands(): [command: string, description: string][]
 }
 interface ParsedProgram {
+  getInternalMethods(): { getUsageInstance(): { cacheHelpMessage(): void } }
   getOptions(): { key: Readonly<Record<string, unknown>> }
   parsed: false | { argv: { _: (string | number)[] } }
 }
