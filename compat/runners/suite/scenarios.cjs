@@ -20,6 +20,8 @@ const EVERY_OPTION = [
     asVersion: '4.0',
     controls: 0,
     logLevel: 'error',
+    schemaRegistry: true,
+    console: true,
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')) },
   { sasl: { oauthbearer: () => 'alice' } },
@@ -39,8 +41,16 @@ async function serves({ WaitTimeout }, broker) {
   assert.equal(messages.map(({ value }) => value).join(), 'seeded,sent')
   assert.ok(messages[0].timestamp.getTime() > FAKE_NOW + 1e11, 'a seed has the real time')
   await assert.rejects(broker.waitForMessages('orders', 3, { timeoutMs: 20 }), WaitTimeout)
-  const get = 'fetch(process.argv[1]).then((response) => process.exit(response.ok ? 0 : 1))'
-  await Promise.all(['metrics', 'openapi.json'].map((path) => node(['-e', get, `${broker.controlsUrl}/${path}`])))
+  const get =
+    'Promise.all(process.argv.slice(1).map((url) => fetch(url))).then((all) => process.exit(+all.some((one) => !one.ok)))'
+  const { controlsUrl, schemaRegistryUrl, consoleUrl } = broker
+  const urls = [
+    `${controlsUrl}/metrics`,
+    `${controlsUrl}/openapi.json`,
+    `${schemaRegistryUrl}/subjects`,
+    `${consoleUrl}/api/topics`,
+  ]
+  await node(['-e', get, ...urls])
   await broker.reset()
   assert.equal((await broker.messages('orders')).length, 1)
 }
