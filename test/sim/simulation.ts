@@ -15,6 +15,8 @@ import { World } from './world.ts'
 
 /** Time limit for a cluster without faults to become healthy, see `findUnhealthy`. */
 const PROGRESS_WITHIN_MS = 60_000
+/** Share consumers may still have thousands of records to acknowledge. */
+const VERIFIED_WITHIN_MS = 300_000
 const LOOK_EVERY_MS = 250
 
 export interface SimulationOptions {
@@ -126,7 +128,7 @@ async function runPhases(
   if (workload.transactions) await finishTransactions(world, workload.transactions)
   if (world.violation) return
   await until(world, 'groups', () => workload.groups?.unsettled() ?? [])
-  await finished(world, 'verification', workload.verify())
+  await finished(world, 'verification', workload.verify(), VERIFIED_WITHIN_MS)
 }
 
 /** Waits until all transactions have ended, the last ones by their time-outs. */
@@ -135,13 +137,18 @@ async function finishTransactions(world: World, transactions: TransactionWorkloa
   await until(world, 'transactions', () => findOpenTransactions(world))
 }
 
-/** Runs the simulation until `missing` returns nothing. Reports a violation after PROGRESS_WITHIN_MS. */
-async function until(world: World, what: string, missing: () => string[]): Promise<void> {
-  const limitMs = world.time.monotonicMs() + PROGRESS_WITHIN_MS
+/** Runs the simulation until `missing` returns nothing. Reports a violation after `withinMs`. */
+async function until(
+  world: World,
+  what: string,
+  missing: () => string[],
+  withinMs = PROGRESS_WITHIN_MS,
+): Promise<void> {
+  const limitMs = world.time.monotonicMs() + withinMs
   for (let left = missing(); left.length > 0; left = missing()) {
     if (world.violation !== undefined) return
     if (world.time.monotonicMs() > limitMs) {
-      world.fail(new Violation('no progress', `${what}: not done after ${PROGRESS_WITHIN_MS} ms: ${left.join('; ')}`))
+      world.fail(new Violation('no progress', `${what}: not done after ${withinMs} ms: ${left.join('; ')}`))
       return
     }
     await world.run(LOOK_EVERY_MS)
@@ -150,7 +157,7 @@ async function until(world: World, what: string, missing: () => string[]): Promi
 }
 
 /** Runs the simulation until `work` is done. Returns false after a violation. */
-async function finished(world: World, what: string, work: Promise<void>): Promise<boolean> {
+async function finished(world: World, what: string, work: Promise<void>, withinMs?: number): Promise<boolean> {
   let isDone = false
   work.then(
     () => {
@@ -158,6 +165,6 @@ async function finished(world: World, what: string, work: Promise<void>): Promis
     },
     (error) => world.fail(error),
   )
-  await until(world, what, () => (isDone ? [] : [what]))
+  await until(world, what, () => (isDone ? [] : [what]), withinMs)
   return world.violation === undefined
 }
