@@ -1,3 +1,5 @@
+// Node's own HTTP server keeps the timer functions that it finds when it is loaded (docs/testing.md).
+import 'node:http'
 import { mock, test } from 'node:test'
 import scenarios from './scenarios.cjs'
 
