@@ -1,5 +1,5 @@
 import { type ChildProcess, fork, spawn } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -134,10 +134,18 @@ function answerOf<Result>(child: ChildProcess): Promise<Result> {
 }
 
 /** Returns the CPU time of a process so far, in seconds; null without /proc or for an unknown process. */
-export function cpuSeconds(pid: number | null, { mainThread = false } = {}): number | null {
-  const fields = procFile(pid, mainThread ? `task/${pid}/stat` : 'stat')
-    ?.replace(/^.*\) /s, '')
-    .split(' ')
+export const cpuSeconds = (pid: number | null, { mainThread = false } = {}): number | null =>
+  secondsIn(procFile(pid, mainThread ? `task/${pid}/stat` : 'stat'))
+
+/** Returns the CPU time of the compiler threads of a JVM so far; 0 for another program. */
+export function jitSeconds(pid: number): number | null {
+  if (!existsSync(`/proc/${pid}/task`)) return null
+  const stats = readdirSync(`/proc/${pid}/task`).map((thread) => procFile(pid, `task/${thread}/stat`) ?? '')
+  return stats.filter((stat) => /\(C[12] Compiler/.test(stat)).reduce((sum, stat) => sum + secondsIn(stat)!, 0)
+}
+
+function secondsIn(stat: string | null): number | null {
+  const fields = stat?.replace(/^.*\) /s, '').split(' ')
   // utime and stime are fields 14 and 15 of stat(5), in clock ticks of 1/100 s. The regular expression removes two.
   return fields ? (Number(fields[11]) + Number(fields[12])) / 100 : null
 }

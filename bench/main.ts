@@ -38,7 +38,7 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|reg
   --pid N              process id of that broker, to measure its CPU time and memory
 
 cores needs taskset. transactions and compare need a JDK and Maven, which downloads Apache Kafka;
-compare needs Go for kfake.
+compare needs kcat, and Go for kfake.
 `
 
 export interface Settings {

@@ -2,9 +2,14 @@
 //   java -cp JARS Load.java
 // Reads commands from its input, with tabs between their words, and answers each with a line: the seconds it took, and
 // the 50th and 99th percentile of the time from a send to its answer in ms.
-//   produce  BOOTSTRAP TOPIC PARTITIONS PRODUCERS RECORDS BYTES PER_SECOND [KEY=VALUE ...]   PER_SECOND 0: no limit
-//   consume  BOOTSTRAP TOPIC PARTITIONS CONSUMERS RECORDS [KEY=VALUE ...]                    RECORDS: of each consumer
-//   share    BOOTSTRAP TOPIC CONSUMERS RECORDS                                               RECORDS: of all together
+//   produce  BOOTSTRAP TOPIC PARTITIONS PRODUCERS RECORDS BYTES PER_SECOND values=FILE [KEY=VALUE ...]
+//            PER_SECOND 0: no limit. FILE has values of BYTES, one after the other.
+//   consume  BOOTSTRAP TOPIC CONSUMERS RECORDS [KEY=VALUE ...]    RECORDS: of each consumer
+//   share    BOOTSTRAP TOPIC CONSUMERS RECORDS                    RECORDS: of all together
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,7 +17,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Scanner;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -25,13 +29,13 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 public class Load {
-    static final int VALUES = 1000;
     static final int NEAR_END = 10_000;
+    /** By the path of their file. */
+    static final Map<String, byte[][]> VALUES = new HashMap<>();
 
     /** When a share consumer got the first record. The time before, in which the group forms, does not count. */
     static final AtomicLong firstRecord = new AtomicLong(Long.MIN_VALUE);
@@ -73,13 +77,7 @@ public class Load {
     static Result produce(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
         int partitions = numbers[0], producers = numbers[1], records = numbers[2] / producers, perSecond = numbers[4];
         var config = configOf(bootstrap, pairs);
-        byte[][] values = new byte[VALUES][numbers[3]];
-        var random = new Random(1);
-        // Half of each value is zeros, so that compression has an effect.
-        for (byte[] value : values) {
-            random.nextBytes(value);
-            Arrays.fill(value, value.length / 2, value.length, (byte) 0);
-        }
+        byte[][] values = valuesOf((String) config.remove("values"), numbers[3]);
         var parts = inParallel(producers, () -> {
             double[] latencies = new double[records];
             try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
@@ -88,7 +86,7 @@ public class Load {
                     if (perSecond > 0) waitUntil(start + i * 1_000_000_000L / perSecond * producers);
                     int at = i;
                     long sent = System.nanoTime();
-                    producer.send(new ProducerRecord<>(topic, i % partitions, null, values[i % VALUES]), (done, error) -> {
+                    producer.send(new ProducerRecord<>(topic, i % partitions, null, values[i % values.length]), (done, error) -> {
                         if (error != null) fail(error);
                         latencies[at] = (System.nanoTime() - sent) / 1e6;
                     });
@@ -97,6 +95,18 @@ public class Load {
             return latencies;
         });
         return new Result(System.nanoTime(), parts.stream().flatMapToDouble(Arrays::stream).toArray());
+    }
+
+    static byte[][] valuesOf(String file, int bytes) {
+        return VALUES.computeIfAbsent(file, path -> {
+            try {
+                byte[] all = Files.readAllBytes(Path.of(path));
+                return IntStream.range(0, all.length / bytes)
+                    .mapToObj(at -> Arrays.copyOfRange(all, at * bytes, (at + 1) * bytes)).toArray(byte[][]::new);
+            } catch (IOException error) {
+                throw new UncheckedIOException(error);
+            }
+        });
     }
 
     // The producer would only log an exception of a callback.
@@ -111,13 +121,14 @@ public class Load {
 
     // Ends with the last record: closing a consumer waits for its pending Fetch, which takes fetch.max.wait.ms.
     static Result consume(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
-        var partitions = IntStream.range(0, numbers[0]).mapToObj(index -> new TopicPartition(topic, index)).toList();
-        var config = configOf(bootstrap, pairs);
-        var ends = inParallel(numbers[1], () -> {
+        var groups = new AtomicInteger();
+        var ends = inParallel(numbers[0], () -> {
+            var config = configOf(bootstrap, pairs);
+            config.put("group.id", topic + "-" + groups.getAndIncrement());
+            config.put("auto.offset.reset", "earliest");
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-                consumer.assign(partitions);
-                consumer.seekToBeginning(partitions);
-                for (int read = 0; read < numbers[2]; ) read += consumer.poll(Duration.ofSeconds(1)).count();
+                consumer.subscribe(List.of(topic));
+                for (int read = 0; read < numbers[1]; ) read += consumer.poll(Duration.ofSeconds(1)).count();
                 return System.nanoTime();
             }
         });

@@ -1,20 +1,15 @@
 import { withBoth } from '../both-brokers.ts'
 import type { Settings } from '../main.ts'
-import { type Contender, type Figures, inTurns, memoryOf } from './contender.ts'
+import { COLD_STARTS } from './cold-starts.ts'
+import { type Contender, type Figures, inTurns, memoryOf, warmUp } from './contender.ts'
 import { JavaLoad } from './java-load.ts'
 import { withKfake } from './kfake.ts'
 import { type Summary, summarize, tableRows, writeTable } from './report.ts'
 import { createPartitions, RESTARTS, restart } from './restart.ts'
-import {
-  BESIDE_KFAKE,
-  CONFIG,
-  ONE_NODE,
-  runWorkload,
-  THREE_NODES,
-  TLS_CONFIG,
-  WITH_TLS,
-  type Workloads,
-} from './workloads.ts'
+import { BESIDE_KFAKE, CONFIG, ONE_NODE, THREE_NODES, WITH_TLS, type Workloads } from './rows.ts'
+import { TLS_CONFIG } from './tls.ts'
+import { ValueFiles } from './values.ts'
+import { runWorkload } from './workload.ts'
 
 /**
  * Runs each workload on this broker and on another one in turn, with the same load generators, and prints each row when
@@ -22,7 +17,7 @@ import {
  * docs/performance.md.
  */
 export async function compare(settings: Settings): Promise<object> {
-  const names = Object.keys({ ...ONE_NODE, ...WITH_TLS, ...THREE_NODES, ...RESTARTS, ...BESIDE_KFAKE })
+  const names = Object.keys({ ...ONE_NODE, ...WITH_TLS, ...THREE_NODES, ...RESTARTS, ...BESIDE_KFAKE, ...COLD_STARTS })
   const unknown = settings.workloads.find((part) => !names.some((name) => name.includes(part)))
   if (unknown !== undefined) throw new Error(`no workload has "${unknown}" in its name: ${names.join('; ')}`)
   const comparison = new Comparison(settings)
@@ -35,6 +30,7 @@ class Comparison {
   readonly rows: Record<string, Summary> = {}
   readonly #settings: Settings
   readonly #java = new JavaLoad()
+  readonly #files = new ValueFiles()
 
   constructor(settings: Settings) {
     this.#settings = settings
@@ -48,8 +44,10 @@ class Comparison {
       for (const [name, partitions] of this.#chosen(RESTARTS)) await this.#restarts(name, partitions)
       const args = Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])
       if (this.#chosen(BESIDE_KFAKE).length > 0) await withKfake(args, (both) => this.#measure(both, BESIDE_KFAKE))
+      for (const [name, rounds] of this.#chosen(COLD_STARTS)) this.#add(name, await rounds(this.#settings))
     } finally {
       await this.#java.end()
+      this.#files.remove()
     }
   }
 
@@ -63,11 +61,11 @@ class Comparison {
   }
 
   async #measure(both: readonly Contender[], workloads: Workloads): Promise<void> {
-    const settings = this.#settings
+    const run = { java: this.#java, files: this.#files, settings: this.#settings }
     for (const [name, workload] of this.#chosen(workloads)) {
-      const measure = (contender: Contender) => runWorkload(workload, { contender, java: this.#java, settings })
-      const [_warmUp, ...rounds] = await inTurns(both, settings.rounds + 1, measure)
-      this.#add(name, rounds)
+      const measure = (contender: Contender) => runWorkload(workload, { ...run, contender })
+      for (const contender of both) await warmUp(contender, () => measure(contender))
+      this.#add(name, await inTurns(both, this.#settings.rounds, measure))
     }
   }
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cpuSeconds, residentMiB } from '../child.ts'
+import { cpuSeconds, jitSeconds, residentMiB } from '../child.ts'
 
 /** A running broker or cluster of one of the programs that are compared. */
 export interface Contender {
@@ -15,6 +15,8 @@ export type Figures = Readonly<Record<string, number>>
 const QUIET_MS = 200
 const QUIET_CPU_SECONDS = 0.03
 const MAX_SETTLING_MS = 20_000
+const MAX_WARM_UP_RUNS = 8
+const WARM_JIT_SHARE = 0.1
 
 const sum = ({ all }: Contender, figure: (pid: number) => number | null): number =>
   all.reduce((total, { pid }) => total + (figure(pid) ?? Number.NaN), 0)
@@ -32,6 +34,18 @@ export async function rated(
   const before = cpuSecondsOf(contender)
   const { seconds } = await work()
   return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (cpuSecondsOf(contender) - before) / (bytes / 1e9) }
+}
+
+/**
+ * Repeats `work` until a JVM is warm: its compiler threads have had less than a tenth of its CPU time in one run. Other
+ * programs get one run.
+ */
+export async function warmUp(contender: Contender, work: () => Promise<unknown>): Promise<void> {
+  for (let runs = 0; runs < MAX_WARM_UP_RUNS; runs++) {
+    const [cpu, jit] = [cpuSecondsOf(contender), sum(contender, jitSeconds)]
+    await work()
+    if (!(sum(contender, jitSeconds) - jit > WARM_JIT_SHARE * (cpuSecondsOf(contender) - cpu))) return
+  }
 }
 
 /** Waits until work in the background has ended, so that it does not count for the next measurement. */

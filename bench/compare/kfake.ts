@@ -4,19 +4,31 @@ import { Program, ROOT } from '../../test/node/broker-process.ts'
 import { withBroker } from '../child.ts'
 import type { Contender } from './contender.ts'
 
-/** Runs `work` with this broker and with kfake, in this order. Go downloads and builds kfake. */
+/** Returns the path of kfake's program. Go downloads and builds it. */
+export function buildKfake(): string {
+  const binary = join(ROOT, 'dist/kfake')
+  execFileSync('go', ['build', '-o', binary], { cwd: join(ROOT, 'bench/compare/kfake'), stdio: 'inherit' })
+  return binary
+}
+
+export async function startKfake(binary: string): Promise<{ address: string; pid: number; stop(): Promise<unknown> }> {
+  const program = new Program({ command: [binary] })
+  const address = await program.waitFor('it listened', ({ stdout }) => /^(\S+)\n/.exec(stdout)?.[1])
+  return { address, pid: program.child.pid!, stop: () => program.kill() }
+}
+
+/** Runs `work` with this broker and with kfake, in this order. */
 export async function withKfake(
   args: readonly string[],
   work: (contenders: readonly Contender[]) => Promise<void>,
 ): Promise<void> {
-  const binary = join(ROOT, 'dist/kfake')
-  execFileSync('go', ['build', '-o', binary], { cwd: join(ROOT, 'bench/compare/kfake'), stdio: 'inherit' })
-  const program = new Program({ command: [binary] })
+  const kfake = await startKfake(buildKfake())
   try {
-    const listening = await program.waitFor('it listened', ({ stdout }) => /^(\S+)\n/.exec(stdout)?.[1])
-    const kfake = { bootstrap: [listening], all: [{ pid: program.child.pid! }] }
-    await withBroker(({ address, pid }) => work([{ bootstrap: [address], all: [{ pid: pid! }] }, kfake]), args)
+    await withBroker(
+      (ours) => work([ours, kfake].map(({ address, pid }) => ({ bootstrap: [address], all: [{ pid: pid! }] }))),
+      args,
+    )
   } finally {
-    await program.kill()
+    await kfake.stop()
   }
 }

@@ -6,11 +6,16 @@ import { type NodeProgram, ODRADEK } from './nodes.ts'
 
 const CLUSTER_ID = 'bWl4ZWQtY2x1c3Rlci0wMQ'
 
-/** Returns the directory APACHE_KAFKA_JARS, or else that of compat/apache, to which Maven downloads them if need be. */
+/** Returns the directory APACHE_KAFKA_JARS, or else that of compat/apache. */
 export function apacheKafkaJars(): string {
-  if (process.env.APACHE_KAFKA_JARS !== undefined) return process.env.APACHE_KAFKA_JARS
-  const cwd = join(ROOT, 'compat/apache')
-  execFileSync('bash', ['-ec', 'source ../lib/jars.sh; download_jars target/jars >&2'], { cwd, stdio: 'inherit' })
+  return process.env.APACHE_KAFKA_JARS ?? jarsOf('compat/apache')
+}
+
+/** Returns the directory with the dependencies of the pom.xml in a folder. Maven downloads them if need be. */
+export function jarsOf(folder: string): string {
+  const cwd = join(ROOT, folder)
+  const script = 'source "$0"; download_jars target/jars >&2'
+  execFileSync('bash', ['-ec', script, join(ROOT, 'compat/lib/jars.sh')], { cwd, stdio: 'inherit' })
   return join(cwd, 'target/jars')
 }
 

@@ -1,0 +1,55 @@
+// What a test sees: a broker that has just started.
+import { execFileSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { withBroker } from '../child.ts'
+import { Connection } from '../connection.ts'
+import type { Settings } from '../main.ts'
+import { batchOf, createTopic, produceRequest } from '../workload.ts'
+import { type Figures, inTurns } from './contender.ts'
+import { buildKfake, startKfake } from './kfake.ts'
+import { RECORD_BYTES } from './values.ts'
+
+const FIRST_REQUESTS = 1000
+/** These rounds are short, so more of them are affordable. */
+const ROUNDS_FACTOR = 3
+
+/** Measures Produce requests of one record, each sent when the last one has its response. */
+async function firstRequests(address: string): Promise<Figures> {
+  await createTopic(address, 'first', 1)
+  const request = produceRequest('first', 1, batchOf(RECORD_BYTES, RECORD_BYTES))
+  const connection = await Connection.open(address)
+  const startMs = performance.now()
+  await new Promise<void>((resolve, reject) => {
+    let answers = 0
+    connection.listen(() => (++answers === FIRST_REQUESTS ? resolve() : connection.write(request)), reject)
+    connection.write(request)
+  })
+  const ms = performance.now() - startMs
+  connection.close()
+  return { ms }
+}
+
+async function firstRequestsInTurns({ rounds }: Settings): Promise<Figures[][]> {
+  const binary = buildKfake()
+  const ours = () => withBroker(({ address }) => firstRequests(address))
+  const theirs = async () => {
+    const kfake = await startKfake(binary)
+    return firstRequests(kfake.address).finally(kfake.stop)
+  }
+  // The first round warms the client up.
+  const [_, ...measured] = await inTurns([ours, theirs], 1 + ROUNDS_FACTOR * rounds, (measure) => measure())
+  return measured
+}
+
+function smallTestInTurns({ rounds }: Settings): Promise<Figures[][]> {
+  const program = fileURLToPath(new URL('small-test.js', import.meta.url))
+  return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) =>
+    JSON.parse(execFileSync(process.execPath, [program, ...args], { encoding: 'utf8' })),
+  )
+}
+
+/** Each returns the figures of this broker and of kfake, by round. */
+export const COLD_STARTS: Readonly<Record<string, (settings: Settings) => Promise<Figures[][]>>> = {
+  'Beside kfake: the first 1,000 requests': firstRequestsInTurns,
+  'Beside kfake: a whole small test': smallTestInTurns,
+}

@@ -1,0 +1,95 @@
+// Workloads of Apache Kafka's Java clients, which run in Load.java.
+import { API_KEY } from '../../protocol/api/index.ts'
+import { RESOURCE } from '../../src/metadata/image.ts'
+import { Connection } from '../connection.ts'
+import { rated } from './contender.ts'
+import { JavaLoad } from './java-load.ts'
+import { securityAt } from './tls.ts'
+import { type Data, RECORD_BYTES } from './values.ts'
+import { fill, type Workload } from './workload.ts'
+
+const LATENCY_SECONDS = 10
+
+interface JavaProducer {
+  readonly partitions?: number
+  readonly producers?: number
+  readonly recordBytes?: number
+  readonly data?: Data
+  readonly share?: number
+  readonly config?: readonly string[]
+}
+
+/** Returns a workload of Java producers, by default one that writes JSON with the default configuration. */
+export function javaProduce(producer: JavaProducer = {}): Workload {
+  const { partitions = 1, producers = 1, recordBytes = RECORD_BYTES, data = 'JSON', share = 1, config = [] } = producer
+  return {
+    partitions,
+    share,
+    measure({ contender, java, files, topic, bytes }) {
+      const records = Math.ceil(bytes / recordBytes / producers) * producers
+      const values = `values=${files.packed(data, recordBytes)}`
+      const words = [topic, partitions, producers, records, recordBytes, 0, values, ...config, ...securityAt(contender)]
+      return rated(contender, records * recordBytes, () => java.run('produce', contender.bootstrap.join(), ...words))
+    },
+  }
+}
+
+/** Returns a workload of Java consumers that each read a topic from its beginning, each in a group of its own. */
+export const javaConsume = (consumers: number, share: number): Workload => ({
+  partitions: 1,
+  share,
+  async measure(run) {
+    const { contender, java, topic } = run
+    const records = await fill(run, 1)
+    return rated(contender, records * RECORD_BYTES * consumers, () =>
+      java.run('consume', contender.bootstrap.join(), topic, consumers, records, ...securityAt(contender)),
+    )
+  },
+})
+
+/** Returns a workload of Java share consumers that together read and accept all records of a topic. */
+export const javaShare = (consumers: number, share: number): Workload => ({
+  partitions: 1,
+  share,
+  async measure(run) {
+    const { contender, java, topic } = run
+    await startFromEarliest(contender.bootstrap[0]!, topic)
+    const records = await fill(run, 1)
+    const work = () => java.run('share', contender.bootstrap.join(), topic, consumers, records)
+    return rated(contender, records * RECORD_BYTES, work)
+  },
+})
+
+async function startFromEarliest(address: string, groupId: string): Promise<void> {
+  const connection = await Connection.open(address)
+  const configs = [{ name: 'share.auto.offset.reset', value: 'earliest' }]
+  const resources = [{ resourceType: RESOURCE.GROUP, resourceName: groupId, configs }]
+  await connection.call(API_KEY.ALTER_CONFIGS, 2, { resources, validateOnly: false })
+  connection.close()
+}
+
+/** Returns a workload of one Java producer at a steady rate. By default a record waits for up to 5 ms in the client. */
+export const javaLatency = (...config: string[]): Workload => ({
+  partitions: 1,
+  share: 0.01,
+  async measure({ contender, java, files, topic }) {
+    const perSecond = 1000
+    const values = `values=${files.packed('JSON', RECORD_BYTES)}`
+    const words = [1, 1, perSecond * LATENCY_SECONDS, RECORD_BYTES, perSecond, values, ...config]
+    const { p50, p99 } = await java.run('produce', contender.bootstrap.join(), topic, ...words)
+    return { 'p50 ms': p50, 'p99 ms': p99 }
+  },
+})
+
+/** Returns a workload whose clients run in a JVM that has just started, as with kafka-producer-perf-test. */
+export const inNewJvm = (workload: Workload): Workload => ({
+  ...workload,
+  async measure(run) {
+    const java = new JavaLoad()
+    try {
+      return await workload.measure({ ...run, java })
+    } finally {
+      await java.end()
+    }
+  },
+})

@@ -1,0 +1,24 @@
+import { makeCertificate } from '../../src/security/tls/local-ca.ts'
+import type { Contender } from './contender.ts'
+
+const ca = makeCertificate({ name: 'bench', isCa: true })
+const { key, cert } = makeCertificate({ name: 'broker', hosts: ['127.0.0.1'] }, ca)
+const inOneLine = (pem: string) => pem.replaceAll('\n', ' ')
+
+export const TLS_CONFIG = {
+  'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL',
+  'ssl.keystore.type': 'PEM',
+  'ssl.keystore.key': inOneLine(key),
+  'ssl.keystore.certificate.chain': inOneLine(cert),
+}
+
+/** Returns the settings that move a Java client to the listener with TLS, if there is one. */
+export const securityAt = ({ tlsBootstrap }: Contender): string[] =>
+  tlsBootstrap === undefined
+    ? []
+    : [
+        `bootstrap.servers=${tlsBootstrap}`,
+        'security.protocol=SSL',
+        'ssl.truststore.type=PEM',
+        `ssl.truststore.certificates=${inOneLine(ca.cert)}`,
+      ]

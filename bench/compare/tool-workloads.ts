@@ -1,0 +1,100 @@
+// Workloads of the tools that users have, each in a process that starts for the measurement, with its default settings.
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { jarsOf } from '../../test/soak/apache-kafka.ts'
+import { rated, settle } from './contender.ts'
+import { RECORD_BYTES } from './values.ts'
+import { fill, type Run, type Workload } from './workload.ts'
+
+const PARTITIONS = 6
+
+const recordsOf = ({ bytes }: Run): number => Math.ceil(bytes / RECORD_BYTES)
+
+async function outputOf(command: string, args: readonly (string | number)[]): Promise<string> {
+  return (await promisify(execFile)(command, args.map(String))).stdout
+}
+
+/** Runs kcat, whose output is dropped, and returns the time from its start to its end. */
+async function kcat({ contender }: Run, args: readonly string[]): Promise<{ seconds: number }> {
+  const startMs = performance.now()
+  const child = spawn('kcat', ['-q', '-b', contender.bootstrap.join(), ...args], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+  const [code] = await once(child, 'exit')
+  if (code !== 0) throw new Error(`kcat ${args.join(' ')} exited with ${code}`)
+  return { seconds: (performance.now() - startMs) / 1000 }
+}
+
+/** Returns a workload that writes a file with lines of JSON. */
+export const kcatProduce = (...flags: string[]): Workload => ({
+  partitions: PARTITIONS,
+  share: 0.5,
+  measure(run) {
+    const args = ['-P', '-t', run.topic, ...flags, '-l', run.files.lines(recordsOf(run))]
+    return rated(run.contender, run.bytes, () => kcat(run, args))
+  },
+})
+
+/** Returns a workload that reads what `kcatProduce` has written. */
+export const kcatConsume = (argsFor: (topic: string) => string[]): Workload => ({
+  ...kcatProduce(),
+  async measure(run) {
+    await kcatProduce().measure(run)
+    await settle(run.contender)
+    return rated(run.contender, run.bytes, () => kcat(run, ['-c', String(recordsOf(run)), ...argsFor(run.topic)]))
+  },
+})
+
+/** Runs one of Apache Kafka's tools with the JVM flags of its script. */
+function perfTest(tool: string, { contender, topic }: Run, args: readonly (string | number)[]): Promise<string> {
+  const flags = ['-Xmx512M', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20']
+  const classPath = ['-cp', join(jarsOf('bench/compare/tools'), '*')]
+  const target = ['--bootstrap-server', contender.bootstrap.join(), '--topic', topic]
+  return outputOf('java', [...flags, ...classPath, `org.apache.kafka.tools.${tool}`, ...target, ...args])
+}
+
+function numberIn(output: string, pattern: RegExp): number {
+  const found = pattern.exec(output)
+  if (found === null) throw new Error(`unexpected output of a tool:\n${output}`)
+  return Number(found[1])
+}
+
+/** The rate is the one that the tool prints. The tool makes its own values: random letters. */
+export const producerPerfTest: Workload = {
+  partitions: PARTITIONS,
+  share: 0.5,
+  measure: (run) =>
+    rated(run.contender, run.bytes, async () => {
+      const records = recordsOf(run)
+      const amount = ['--num-records', records, '--record-size', RECORD_BYTES, '--throughput', -1]
+      const output = await perfTest('ProducerPerformance', run, [...amount, '--command-property', 'acks=1'])
+      return { seconds: records / numberIn(output, /([\d.]+) records\/sec.* 99\.9th/) }
+    }),
+}
+
+/** The rate is the one that the tool prints, which includes the time to join the group. */
+export const consumerPerfTest: Workload = {
+  partitions: PARTITIONS,
+  share: 1,
+  async measure(run) {
+    const records = await fill(run, PARTITIONS)
+    return rated(run.contender, records * RECORD_BYTES, async () => {
+      const output = await perfTest('ConsumerPerformance', run, ['--num-records', records])
+      return { seconds: records / numberIn(output, new RegExp(`, ${records}, ([\\d.]+),`)) }
+    })
+  },
+}
+
+export const kafkajsSends: Workload = {
+  partitions: PARTITIONS,
+  share: 0.02,
+  measure(run) {
+    const { contender, topic, files, bytes } = run
+    const program = fileURLToPath(new URL('kafkajs-sends.js', import.meta.url))
+    const args = [program, contender.bootstrap.join(), topic, files.lines(recordsOf(run))]
+    return rated(contender, bytes, async () => ({ seconds: Number(await outputOf(process.execPath, args)) }))
+  },
+}

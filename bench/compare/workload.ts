@@ -1,0 +1,62 @@
+import { runLoad } from '../child.ts'
+import type { LoadOptions } from '../load.ts'
+import type { Settings } from '../main.ts'
+import { touchPageCache } from '../throughput.ts'
+import { batchOf, createTopic, deleteTopic, PRODUCE_VERSION, produceRequest } from '../workload.ts'
+import { type Contender, type Figures, settle } from './contender.ts'
+import type { JavaLoad } from './java-load.ts'
+import { RECORD_BYTES, type ValueFiles } from './values.ts'
+
+/** Default of batch.size. */
+const JAVA_BATCH_BYTES = 16 * 1024
+
+export interface Run {
+  readonly contender: Contender
+  readonly java: JavaLoad
+  readonly files: ValueFiles
+  readonly settings: Settings
+  /** A new topic with a replica on each node. */
+  readonly topic: string
+  /** The workload's share of the megabytes of a round. */
+  readonly bytes: number
+}
+
+export interface Workload {
+  readonly partitions: number
+  /** Part of the megabytes of a round that the workload writes. */
+  readonly share: number
+  measure(run: Run): Promise<Figures>
+}
+
+let topics = 0
+
+/** Runs a workload on a topic of its own. That is deleted afterwards, so that its pages need not be written to disk. */
+export async function runWorkload(workload: Workload, run: Omit<Run, 'topic' | 'bytes'>): Promise<Figures> {
+  const { contender, settings } = run
+  const topic = `load-${topics++}`
+  const bytes = settings.megabytes * 1e6 * workload.share
+  await createTopic(contender.bootstrap[0]!, topic, workload.partitions, contender.all.length)
+  await settle(contender)
+  touchPageCache(1.5 * bytes * contender.all.length)
+  const figures = await workload.measure({ ...run, topic, bytes })
+  await deleteTopic(contender.bootstrap[0]!, topic)
+  await settle(contender)
+  return figures
+}
+
+/** Writes at least the bytes of a run in batches as a Java producer makes them. Returns the number of records. */
+export async function fill({ contender, topic, bytes }: Run, partitions: number): Promise<number> {
+  const requestRecords = partitions * Math.floor(JAVA_BATCH_BYTES / RECORD_BYTES)
+  const requests = Math.ceil(bytes / RECORD_BYTES / requestRecords)
+  await runLoad({
+    address: contender.bootstrap[0]!,
+    request: produceRequest(topic, partitions, batchOf(JAVA_BATCH_BYTES, RECORD_BYTES)).toString('base64'),
+    requests: requests - 1,
+    warmUpRequests: 1,
+    connections: 1,
+    inFlight: 32,
+    check: { apiKey: 0, version: PRODUCE_VERSION },
+  } satisfies LoadOptions)
+  await settle(contender)
+  return requests * requestRecords
+}
