@@ -1,5 +1,8 @@
+import { Codec } from '../protocol/compression/index.ts'
+import { buildBatch } from '../protocol/records/build.ts'
 import { type Target, withBroker } from './child.ts'
 import { buildCommit } from './commit.ts'
+import { valuesOf } from './compare/values.ts'
 import type { Settings } from './main.ts'
 import { median, round } from './numbers.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row, runFetch, runProduce } from './throughput.ts'
@@ -10,6 +13,8 @@ const TOPIC = 'guard'
 const SMALL_RECORD_BYTES = 1024
 /** A small request costs about as much as 100 KB of a large one. */
 const SMALL_SHARE = 0.01
+/** A request of a Java producer has up to 1 MiB, in batches of 16 KiB. */
+const JAVA = { batchBytes: 16 * 1024, batches: 50 }
 
 type Workload = (broker: Target, settings: Settings) => Promise<Row>
 
@@ -22,6 +27,10 @@ const WORKLOADS: Readonly<Record<string, Workload>> = {
       1,
       batchOf(SMALL_RECORD_BYTES, SMALL_RECORD_BYTES - 100),
     ),
+  produceLz4: (broker, settings) => produceJson(broker, settings, Codec.LZ4),
+  produceSnappy: (broker, settings) => produceJson(broker, settings, Codec.SNAPPY),
+  produceTo100: (broker, settings) => produceToMany(broker, settings, 100),
+  produceTo2000: (broker, settings) => produceToMany(broker, settings, 2000),
   fetchTail: async (broker, settings) => {
     const { tailRequest, answerBytes } = await filled(broker)
     return runFetch(broker, settings, tailRequest, answerBytes)
@@ -35,6 +44,20 @@ const WORKLOADS: Readonly<Record<string, Workload>> = {
 async function produce(broker: Target, settings: Settings, partitions: number, batch: Buffer): Promise<Row> {
   await createTopic(broker.address, TOPIC, partitions)
   return runProduce(broker, settings, produceRequest(TOPIC, partitions, batch))
+}
+
+/** The megabytes of a round count after the compression. */
+function produceJson(broker: Target, settings: Settings, codec: Codec): Promise<Row> {
+  const values = valuesOf('JSON').slice(0, 100)
+  const batch = buildBatch({ codec, records: values.map((value) => ({ timestamp: Date.now(), key: null, value })) })
+  return produce(broker, { ...settings, megabytes: settings.megabytes / 2 }, PARTITIONS, batch)
+}
+
+async function produceToMany(broker: Target, settings: Settings, partitions: number): Promise<Row> {
+  await createTopic(broker.address, TOPIC, partitions)
+  const batch = batchOf(JAVA.batchBytes)
+  const request = (_: unknown, at: number) => produceRequest(TOPIC, JAVA.batches, batch, at * JAVA.batches)
+  return runProduce(broker, settings, ...Array.from({ length: partitions / JAVA.batches }, request))
 }
 
 async function filled(broker: Target): ReturnType<typeof fillForFetch> {

@@ -10,8 +10,8 @@ import { Connection } from './connection.ts'
  */
 export interface LoadOptions {
   address: string
-  /** The encoded request with its size field, in base64. */
-  request: string
+  /** The encoded request with its size field, in base64. Several requests are sent in turns. */
+  request: string | readonly string[]
   requests: number
   warmUpRequests: number
   connections: number
@@ -35,7 +35,9 @@ export interface LoadResult {
 }
 
 const options = await new Promise<LoadOptions>((resolve) => process.once('message', resolve))
-const request = Buffer.from(options.request, 'base64')
+const requests = [options.request].flat().map((text) => Buffer.from(text, 'base64'))
+let written = 0
+const nextRequest = (): Buffer => requests[written++ % requests.length]!
 
 function checkAnswer(frame: Buffer): void {
   if (!options.check) return
@@ -68,7 +70,7 @@ function flood(count: number): Promise<{ seconds: number; answerBytes: number }>
       const send = () => {
         if (sent >= count) return
         sent += 1
-        connection.write(request)
+        connection.write(nextRequest())
       }
       connection.listen((frame) => {
         checkAnswer(frame)
@@ -110,7 +112,7 @@ function steady(count: number, perSecond: number): Promise<{ latenciesMs: number
         if (plannedAt > now) break
         lateMs = Math.max(lateMs, now - plannedAt)
         sentAt.push(performance.now())
-        connection.write(request)
+        connection.write(nextRequest())
       }
       if (sentAt.length < count) setTimeout(tick, 1)
     }

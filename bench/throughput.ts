@@ -46,13 +46,12 @@ async function run(target: Measured, load: Omit<LoadOptions, 'address'>, bytesPe
   }
 }
 
-export function runProduce(broker: Measured, settings: Settings, request: Buffer): Promise<Row> {
+/** @param requests of the same size, which are sent in turns */
+export function runProduce(broker: Measured, settings: Settings, ...requests: Buffer[]): Promise<Row> {
   const check = { apiKey: 0, version: PRODUCE_VERSION } as const
-  return run(
-    broker,
-    { ...loadOf(settings, request.length), request: request.toString('base64'), check },
-    request.length,
-  )
+  const bytes = requests[0]!.length
+  const request = requests.map((each) => each.toString('base64'))
+  return run(broker, { ...loadOf(settings, bytes), request, check }, bytes)
 }
 
 export function runFetch(broker: Measured, settings: Settings, request: Buffer, answerBytes: number): Promise<Row> {

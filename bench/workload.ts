@@ -71,15 +71,14 @@ export function batchOf(bytes: number, recordBytes = RECORD_BYTES): Buffer {
   return buildBatch({ records })
 }
 
-/** Encodes a Produce request with acks=1 and one batch per partition. */
-export function produceRequest(topic: string, partitions: number, batch: Buffer): Buffer {
+/** Encodes a Produce request with acks=1 and one batch per partition, from the partition `first` on. */
+export function produceRequest(topic: string, partitions: number, batch: Buffer, first = 0): Buffer {
+  const partitionData = Array.from({ length: partitions }, (_, at) => ({ index: first + at, records: batch }))
   return Buffer.concat(
     encodeRequest(apiByKey(0), PRODUCE_VERSION, 1, 'bench', {
       acks: 1,
       timeoutMs: TIMEOUT_MS,
-      topicData: [
-        { name: topic, partitionData: Array.from({ length: partitions }, (_, index) => ({ index, records: batch })) },
-      ],
+      topicData: [{ name: topic, partitionData }],
     }),
   )
 }

@@ -3,6 +3,7 @@ import { COMPRESSION_LEVELS, Codec, codecName, type Magic } from './codec.ts'
 import { MAX_DECOMPRESSED_BYTES, tooLarge, unsupported } from './failures.ts'
 import { GzipEncoder, gzipPieces } from './gzip.ts'
 import { Lz4Encoder, lz4Blocks } from './lz4.ts'
+import { Scratch } from './scratch.ts'
 import { SnappyEncoder, snappyBlocks } from './snappy.ts'
 import { zstdPieces } from './zstd-decoder.ts'
 import { compressZstd } from './zstd-encoder.ts'
@@ -67,16 +68,19 @@ export function compress(codec: Codec, data: Buffer, options?: CompressOptions):
  * @throws ProtocolError UNKNOWN_SERVER_ERROR: codec ids 5 to 7, or malformed data; UNSUPPORTED_COMPRESSION_TYPE: the
  *   codec's package is missing, or zstd below magic 2; MESSAGE_TOO_LARGE: a snappy block above MAX_DECOMPRESSED_BYTES
  */
-export function decompressInPieces(codec: number, data: Buffer, magic: Magic = 2): IterableIterator<Buffer> {
+export const decompressInPieces = (codec: number, data: Buffer, magic: Magic = 2): IterableIterator<Buffer> =>
+  piecesOf(codec, data, magic, undefined)
+
+function piecesOf(codec: number, data: Buffer, magic: Magic, scratch: Scratch | undefined): IterableIterator<Buffer> {
   switch (codec) {
     case Codec.NONE:
       return [data].values()
     case Codec.GZIP:
       return gzipPieces(data)
     case Codec.SNAPPY:
-      return snappyBlocks(data)
+      return snappyBlocks(data, scratch)
     case Codec.LZ4:
-      return lz4Blocks(data, magic)
+      return lz4Blocks(data, magic, scratch)
     case Codec.ZSTD:
       checkZstdMagic(magic)
       return zstdPieces(data)
@@ -101,9 +105,8 @@ export function decompress(codec: number, data: Buffer, options: DecompressOptio
   return copies.length === 1 ? copies[0]! : Buffer.concat(copies)
 }
 
-const SCRATCH_BYTES = 8 * 1024 * 1024
 const MAX_SCRATCH_PIECES = 512
-let scratch: Buffer | undefined
+let scratch: Scratch | undefined
 
 /**
  * Decompresses the records of a v2 batch into memory that the next call overwrites. Returns undefined if they have more
@@ -111,15 +114,13 @@ let scratch: Buffer | undefined
  * @throws as `decompressInPieces`
  */
 export function decompressToScratch(codec: number, data: Buffer): Buffer | undefined {
-  scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES)
-  let bytes = 0
+  scratch ??= new Scratch()
+  scratch.clear()
   let pieces = 0
-  for (const piece of decompressInPieces(codec, data)) {
-    if (bytes + piece.length > SCRATCH_BYTES || ++pieces > MAX_SCRATCH_PIECES) return undefined
-    scratch.set(piece, bytes)
-    bytes += piece.length
+  for (const piece of piecesOf(codec, data, 2, scratch)) {
+    if (++pieces > MAX_SCRATCH_PIECES || !scratch.add(piece)) return undefined
   }
-  return scratch.subarray(0, bytes)
+  return scratch.bytes
 }
 
 function checkZstdMagic(magic: Magic): void {

@@ -1,6 +1,7 @@
 import type { Magic } from './codec.ts'
 import { reasonOf, undecodable } from './failures.ts'
 import { asBuffer, loadPackage } from './packages.ts'
+import type { Scratch } from './scratch.ts'
 import { xxhash32 } from './xxhash32.ts'
 
 /**
@@ -112,7 +113,7 @@ function headerChecksum(buffer: Buffer, start: number, end: number): number {
 }
 
 /** Reads one frame. Ignores any bytes after its end mark, and the content checksum. */
-export function* lz4Blocks(data: Buffer, magic: Magic): Generator<Buffer, void, void> {
+export function* lz4Blocks(data: Buffer, magic: Magic, scratch?: Scratch): Generator<Buffer, void, void> {
   const frame = readFrameHeader(data, magic)
   let at = frame.blocksAt
   for (;;) {
@@ -123,7 +124,9 @@ export function* lz4Blocks(data: Buffer, magic: Magic): Generator<Buffer, void, 
     const stored = word >= STORED_BLOCK
     const length = stored ? word - STORED_BLOCK : word
     const next = checkedBlockEnd(frame, data, at, length)
-    yield stored ? data.subarray(at, at + length) : decompressBlock(data, at, length, frame.maxBlockBytes)
+    const block = data.subarray(at, at + length)
+    if (stored) yield block
+    else yield scratch?.decode('lz4', block, frame.maxBlockBytes) ?? decompressBlock(block, frame.maxBlockBytes)
     at = next
   }
 }
@@ -161,7 +164,7 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   if (sizeId < 4) throw undecodable('lz4', `unknown block size id ${sizeId}`)
   const descriptorEnd = (flags & FLAG_CONTENT_SIZE) === 0 ? 6 : 14
   if (data.length <= descriptorEnd) throw undecodable('lz4', 'truncated frame header')
-  // Not checked for magic 0: clients write the correct or the wrong checksum, see compressLz4.
+  // Not checked for magic 0: clients write the correct or the wrong checksum, see Lz4Encoder.
   if (magic !== 0 && data[descriptorEnd] !== headerChecksum(data, 4, descriptorEnd)) {
     throw undecodable('lz4', 'wrong header checksum')
   }
@@ -172,10 +175,10 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   }
 }
 
-function decompressBlock(data: Buffer, at: number, length: number, maxBytes: number): Buffer {
-  const prefixed = Buffer.allocUnsafe(SIZE_PREFIX_BYTES + length)
-  prefixed.writeUInt32LE(Math.min(maxBytes, length * MAX_EXPANSION + EXPANSION_SLACK))
-  data.copy(prefixed, SIZE_PREFIX_BYTES, at, at + length)
+function decompressBlock(block: Buffer, maxBytes: number): Buffer {
+  const prefixed = Buffer.allocUnsafe(SIZE_PREFIX_BYTES + block.length)
+  prefixed.writeUInt32LE(Math.min(maxBytes, block.length * MAX_EXPANSION + EXPANSION_SLACK))
+  block.copy(prefixed, SIZE_PREFIX_BYTES)
   const { uncompressSync } = lz4Package()
   try {
     return uncompressSync(prefixed)

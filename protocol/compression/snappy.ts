@@ -1,5 +1,6 @@
 import { MAX_DECOMPRESSED_BYTES, reasonOf, tooLarge, undecodable } from './failures.ts'
 import { asBuffer, loadPackage } from './packages.ts'
+import type { Scratch } from './scratch.ts'
 
 interface SnappyPackage {
   compressSync(data: Buffer, options: { copyOutputData: boolean }): Buffer
@@ -55,16 +56,16 @@ function xerialHeader(): Buffer {
 }
 
 /** Reads xerial framing, and a single raw block, which some clients send. */
-export function* snappyBlocks(data: Buffer): Generator<Buffer, void, void> {
-  if (isXerial(data)) yield* xerialBlocks(data)
-  else yield decompressBlock(data)
+export function* snappyBlocks(data: Buffer, scratch?: Scratch): Generator<Buffer, void, void> {
+  if (isXerial(data)) yield* xerialBlocks(data, scratch)
+  else yield decompressBlock(data, scratch)
 }
 
 function isXerial(data: Buffer): boolean {
   return data.length >= XERIAL_HEADER_BYTES && data.compare(XERIAL_MAGIC, 0, 8, 0, 8) === 0
 }
 
-function* xerialBlocks(data: Buffer): Generator<Buffer, void, void> {
+function* xerialBlocks(data: Buffer, scratch: Scratch | undefined): Generator<Buffer, void, void> {
   const compatibleVersion = data.readInt32BE(12)
   if (compatibleVersion < XERIAL_VERSION)
     throw undecodable('snappy', `unsupported framing version ${compatibleVersion}`)
@@ -79,15 +80,17 @@ function* xerialBlocks(data: Buffer): Generator<Buffer, void, void> {
     const length = data.readInt32BE(at)
     at += 4
     if (length < 0 || length > data.length - at) throw undecodable('snappy', `truncated block of ${length} bytes`)
-    yield decompressBlock(data.subarray(at, at + length))
+    yield decompressBlock(data.subarray(at, at + length), scratch)
     at += length
   }
 }
 
-function decompressBlock(block: Buffer): Buffer {
-  const length = declaredLength(block)
+function decompressBlock(block: Buffer, scratch: Scratch | undefined): Buffer {
+  const { length, elementsAt } = readPreamble(block)
   if (length > MAX_DECOMPRESSED_BYTES) throw tooLarge('snappy', MAX_DECOMPRESSED_BYTES)
   if (length > block.length * MAX_EXPANSION) throw undecodable('snappy', `impossible decompressed length ${length}`)
+  const decoded = scratch?.decode('snappy', block.subarray(elementsAt), length)
+  if (decoded?.length === length) return decoded
   const { uncompressSync } = snappyPackage()
   try {
     return uncompressSync(block, COPY)
@@ -97,13 +100,13 @@ function decompressBlock(block: Buffer): Buffer {
 }
 
 /** A raw block begins with its decompressed length: an unsigned varint of at most 32 bits. */
-function declaredLength(block: Buffer): number {
+function readPreamble(block: Buffer): { length: number; elementsAt: number } {
   let length = 0
   for (let index = 0; index < 5; index++) {
     const byte = block[index]
     if (byte === undefined) break
     length += (byte & 0x7f) * 2 ** (7 * index)
-    if (byte < 0x80) return length
+    if (byte < 0x80) return { length, elementsAt: index + 1 }
   }
   throw undecodable('snappy', 'invalid decompressed length')
 }

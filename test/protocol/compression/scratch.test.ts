@@ -1,0 +1,114 @@
+import { execFileSync } from 'node:child_process'
+import fc from 'fast-check'
+import { uncompressSync as lz4Uncompress } from 'lz4-napi'
+import t from 'tap'
+import { Codec, compress, decompress, decompressToScratch } from '../../../protocol/compression/index.ts'
+import { withPackageLoader } from '../../../protocol/compression/packages.ts'
+import { Scratch } from '../../../protocol/compression/scratch.ts'
+
+const CODECS = [Codec.LZ4, Codec.SNAPPY]
+const MIB = 1024 * 1024
+
+/** Literals and repetitions of every kind of length and distance. */
+const data = fc
+  .array(fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 300, size: 'max' }), fc.nat(40), fc.nat(700)), {
+    maxLength: 12,
+  })
+  .map((parts) =>
+    Buffer.concat(parts.flatMap(([bytes, period, run]) => [bytes, Buffer.alloc(run, bytes.subarray(0, period + 1))])),
+  )
+
+/** Edits of a block: a position and its new byte. */
+const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(0, 0x0f, 0xf0, 0xfc, 0xff))), {
+  minLength: 1,
+  maxLength: 3,
+})
+
+function outcomeOf(work: () => Buffer | undefined): string | undefined {
+  try {
+    return work()?.toString('hex')
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+/** Fails if a codec's package is needed. */
+function withoutPackages<T>(work: () => T): T {
+  const putBack = withPackageLoader(() => {
+    throw new Error('not to be used')
+  })
+  try {
+    return work()
+  } finally {
+    putBack()
+  }
+}
+
+t.test('the block decoders read what the packages write', async (t) => {
+  fc.assert(
+    fc.property(fc.constantFrom(...CODECS), data, fc.constantFrom(1, 1, 40), (codec, part, times) => {
+      const plain = Buffer.concat(Array(times).fill(part))
+      const compressed = compress(codec, plain)
+      return withoutPackages(() => decompressToScratch(codec, compressed)!.equals(plain))
+    }),
+    { numRuns: 1000 },
+  )
+  t.pass()
+})
+
+t.test('a damaged or cut frame has the same result or error as with the packages alone', async (t) => {
+  fc.assert(
+    fc.property(fc.constantFrom(...CODECS), data, edits, fc.nat(3), (codec, plain, changes, cut) => {
+      const whole = Buffer.from(compress(codec, plain))
+      for (const [at, byte] of changes) whole[at % whole.length] = byte
+      const frame = whole.subarray(0, whole.length - cut)
+      return outcomeOf(() => decompressToScratch(codec, frame)) === outcomeOf(() => decompress(codec, frame))
+    }),
+    { numRuns: 5000 },
+  )
+  t.pass()
+})
+
+t.test('any bytes as a block leave earlier pieces unchanged, and give no more than the limit', async (t) => {
+  const scratch = new Scratch()
+  const earlier = Buffer.alloc(100, 7)
+  const block = fc.array(fc.oneof(fc.nat(255), fc.nat(20), fc.constant(255)), { maxLength: 40 }).map(Buffer.from)
+  let decodable = 0
+  fc.assert(
+    fc.property(fc.constantFrom('lz4', 'snappy'), block, fc.nat(400), (codec, bytes, maxBytes) => {
+      scratch.clear()
+      scratch.add(earlier)
+      const decoded = scratch.decode(codec, bytes, maxBytes)
+      if (decoded === undefined) return scratch.bytes.equals(earlier)
+      decodable++
+      const prefixed = Buffer.concat([Buffer.of(0, 2, 0, 0), bytes])
+      const agrees = codec !== 'lz4' || decoded.equals(lz4Uncompress(prefixed))
+      return agrees && decoded.length <= maxBytes && scratch.bytes.equals(earlier)
+    }),
+    { numRuns: 20_000 },
+  )
+  t.ok(decodable > 100)
+})
+
+t.test('snappy: lengths and distances of 4 bytes, which its package never writes', async (t) => {
+  const block = Buffer.from('0d' + 'fc02000000616263' + '2703000000', 'hex')
+  t.equal(withoutPackages(() => decompressToScratch(Codec.SNAPPY, block))?.toString(), 'abcabcabcabca')
+  t.throws(() => decompressToScratch(Codec.SNAPPY, Buffer.from('01fcffffffff61', 'hex')), /snappy/)
+})
+
+t.test('the scratch takes 8 MiB, and no byte more', async (t) => {
+  for (const codec of [...CODECS, Codec.GZIP, Codec.ZSTD]) {
+    const plain = Buffer.alloc(8 * MIB + 1, 'odradek')
+    t.ok(decompressToScratch(codec, compress(codec, plain.subarray(1)))?.equals(plain.subarray(1)))
+    t.equal(decompressToScratch(codec, compress(codec, plain)), undefined)
+  }
+})
+
+t.test('without WebAssembly the packages fill the scratch', async (t) => {
+  const code = `
+    delete globalThis.WebAssembly
+    const { compress, decompressToScratch } = await import('${new URL('../../../protocol/compression/index.js', import.meta.url)}')
+    console.log([${CODECS}].map((codec) => decompressToScratch(codec, compress(codec, Buffer.alloc(40, 'ab')))).join())`
+  const output = execFileSync(process.execPath, ['--input-type=module', '-e', code], { encoding: 'utf8' })
+  t.equal(output.trim(), ['ab'.repeat(20), 'ab'.repeat(20)].join())
+})
