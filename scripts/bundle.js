@@ -2,6 +2,7 @@
 import { isAscii } from 'node:buffer'
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { build } from 'esbuild'
 import { bundlePage } from './bundle-page.js'
 import { isFresh } from './freshness.js'
@@ -39,6 +40,11 @@ export async function bundle() {
   await bundleLibrary()
 }
 
+function ensureAscii(bundle) {
+  if (!isAscii(readFileSync(bundle)))
+    throw new Error(`${bundle} is read as ASCII: escape the other characters in regular expressions`)
+}
+
 async function bundleProgram() {
   rmSync('dist/program', { recursive: true, force: true })
   // One function, which bin/load-program.js compiles and calls.
@@ -52,8 +58,7 @@ async function bundleProgram() {
     entryPoints: ['dist/src/cli/main.js'],
     outfile: 'dist/program/main.js',
   })
-  if (!isAscii(readFileSync('dist/program/main.js')))
-    throw new Error('dist/program/main.js is read as ASCII: escape the other characters in regular expressions')
+  ensureAscii('dist/program/main.js')
   // The environment is left out: its KAFKA_* variables could name a real data directory or cluster.
   const { TMPDIR, TEMP, SystemRoot } = process.env
   const cached = spawnSync(process.execPath, ['scripts/compile-cache.js', 'start', '--port=0', '--topic=first:1'], {
@@ -84,7 +89,12 @@ async function bundleLibrary() {
     inject: ['dist/src/base/system/real-time.js'],
     external: shared.external.filter((name) => name !== 'prom-client'),
     entryPoints: ['dist/src/index.js'],
-    outfile: 'dist/index.cjs',
+    outfile: 'dist/library.cjs',
   })
+  ensureAscii('dist/library.cjs')
+  const names = Object.keys(createRequire(import.meta.url)('../dist/library.cjs')).join(', ')
+  // The second line never runs: it tells Node the names, for a program that imports this file.
+  const load = "module.exports = require('../bin/load-library.js').loadLibrary()"
+  writeFileSync('dist/index.cjs', `${load}\n0 && (module.exports = { ${names} })\n`)
   writeFileSync('dist/index.mjs', "export * from './index.cjs'\n")
 }

@@ -11,7 +11,7 @@ const FILES_PER_PROCESS = 20
 const LONG = '.long.test.ts'
 const GROUPS = 'dist/groups'
 /** What a test or its helpers must name to get the bundles. */
-const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index)/
+const NAMES_BUNDLE = /odradek\.js|load-program|dist\/(?:program|index|library)/
 
 const args = process.argv.slice(2)
 const long = args[0] === '--long'

@@ -4,7 +4,8 @@ import t, { type Test } from 'tap'
 import { ROOT, run, startBrokerProcess } from '../node/broker-process.ts'
 import { withoutSignals } from '../platform.ts'
 
-const SHOW = "process.exit = () => {}; console.error(require('./bin/load-program.js').loadProgram().cachedDataRejected)"
+const SHOW =
+  "process.exit = () => {}; console.error(require('./bin/load-program.js').loadProgram().script.cachedDataRejected)"
 const version = (...flags: string[]) =>
   run(['-e', SHOW, 'odradek', '--version'], { command: [process.execPath, ...flags] })
 
@@ -26,7 +27,7 @@ function copyOfProgram(t: Test) {
     t.equal(code, 0)
     return stderr === 'false\n'
   }
-  const cache = join(folder, `${process.version}-${process.platform}-${process.arch}.cache`)
+  const cache = join(folder, `main-${process.version}-${process.platform}-${process.arch}.cache`)
   return { cwd, bundle: join(folder, 'main.js'), cache, usesCache }
 }
 

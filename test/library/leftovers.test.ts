@@ -28,7 +28,7 @@ t.test('a healthy cluster stops without a line in the log', async (t) => {
 
 t.test('the bundle of the library uses nothing that test runners fake or lack', async (t) => {
   // jose reads the clock only without `currentDate`, which the broker always gives.
-  const bundle = readFileSync('dist/index.cjs', 'utf8').replace(/currentDate===\s*void 0\?\s*new Date/, '')
+  const bundle = readFileSync('dist/library.cjs', 'utf8').replace(/currentDate===\s*void 0\?\s*new Date/, '')
   t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
   t.notOk(/[^.\w#]import\(/.test(bundle), 'Jest has no import()')
   t.equal(bundle.match(/require\("(?:node:)?timers/g)?.length, 2, 'only real-time.ts imports timers')
