@@ -6,8 +6,10 @@ import { takeLock } from './lock.ts'
 import { removeDirectory, removeFile } from './removal.ts'
 import { retryWhileShared } from './sharing.ts'
 import { afterRead, isShared, stepBytes } from './steps.ts'
+import { isTemporary } from './temporary-directory.ts'
+import { loopTurn } from './time.ts'
 
-/** Returns the disk port for the file systems of this machine. */
+/** Returns the disk port for the file systems of this machine. It syncs nothing in a temporary directory. */
 export function createSystemDisk(): Disk {
   keepSpareDescriptors()
   return new SystemDisk()
@@ -86,7 +88,7 @@ class SystemDisk implements Disk {
       const fd = fs.openSync(temporary, 'w')
       try {
         fs.writeFileSync(fd, data)
-        if (options?.sync) fs.fsyncSync(fd)
+        if (options?.sync && !isTemporary(file)) fs.fsyncSync(fd)
       } finally {
         fs.closeSync(fd)
       }
@@ -97,7 +99,7 @@ class SystemDisk implements Disk {
 
   syncDir(dir: string): void {
     // Windows cannot open a directory for fsync; NTFS journals the entries itself.
-    if (process.platform === 'win32') return
+    if (process.platform === 'win32' || isTemporary(dir)) return
     attempt('sync directory', dir, () => {
       const fd = fs.openSync(dir, 'r')
       try {
@@ -109,7 +111,7 @@ class SystemDisk implements Disk {
   }
 
   async syncDirAsync(dir: string): Promise<void> {
-    if (process.platform === 'win32') return
+    if (process.platform === 'win32' || isTemporary(dir)) return
     const fd = attempt('sync directory', dir, () => fs.openSync(dir, 'r'))
     try {
       await new Promise<void>((resolve, reject) => {
@@ -215,10 +217,11 @@ class SystemFile implements DiskFile {
   }
 
   sync(): void {
-    attempt('sync', this.path, () => fs.fdatasyncSync(this.#fd))
+    if (!isTemporary(this.path)) attempt('sync', this.path, () => fs.fdatasyncSync(this.#fd))
   }
 
   syncAsync(): Promise<void> {
+    if (isTemporary(this.path)) return loopTurn()
     return new Promise((resolve, reject) => {
       fs.fdatasync(this.#fd, (error) => (error ? reject(diskError('sync', this.path, error)) : resolve()))
     })

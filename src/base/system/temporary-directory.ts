@@ -1,7 +1,7 @@
-import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, realpathSync, rmdirSync, rmSync, unlinkSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { takeLock } from './lock.ts'
 
 const PREFIX = 'odradek-'
@@ -27,10 +27,30 @@ export function makeTemporaryDirectory(): string {
   return dir
 }
 
+/** Returns whether a path is in a temporary directory of this process, whose content nothing reads after a crash. */
+export function isTemporary(path: string): boolean {
+  for (const dir of locks.keys()) if (path === dir || path.startsWith(dir + sep)) return true
+  return false
+}
+
 export async function removeTemporaryDirectory(dir: string): Promise<void> {
   locks.get(dir)?.release()
   locks.delete(dir)
-  await rm(dir, REMOVAL)
+  try {
+    removeAtOnce(dir)
+  } catch {
+    await rm(dir, REMOVAL)
+  }
+}
+
+/** Several times as fast as `rm`, which asks for the type of each file, and waits for a thread in each step. */
+function removeAtOnce(dir: string): void {
+  for (const entry of readdirSync(dir, { withFileTypes: true })) {
+    const path = dir + sep + entry.name
+    if (entry.isDirectory()) removeAtOnce(path)
+    else unlinkSync(path)
+  }
+  rmdirSync(dir)
 }
 
 function removeAll(): void {
