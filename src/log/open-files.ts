@@ -1,7 +1,7 @@
 import type { Disk, DiskFile } from '../base/disk.ts'
 
 /** Limit of open segment files over all logs. The least recently used one is closed first. */
-const MAX_OPEN_FILES = 1000
+const MAX_OPEN_FILES = 10_000
 
 interface OpenFile {
   file: DiskFile

@@ -10,6 +10,8 @@ export const MAX_TAIL_BYTES = 64 * 1024 * 1024
  * soon are still in the processor's cache.
  */
 const SHORT_TAIL_BYTES = 256 * 1024
+/** Many logs share this limit instead. Chunks that are kept longer reach the old generation of the garbage collector. */
+const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
 /** Chunks neither written nor read for this time are released, so that an idle node uses little memory. */
 export const TAIL_IDLE_MS = 10_000
 
@@ -54,6 +56,8 @@ export class TailMemory {
   #pinnedBytes = 0
   #oldest: Chunk | undefined
   #newest: Chunk | undefined
+  /** Number of tails that have a chunk. */
+  tails = 0
 
   /** @param nowMs the monotonic clock */
   constructor(limitBytes = MAX_TAIL_BYTES, nowMs: () => number = () => 0) {
@@ -63,6 +67,10 @@ export class TailMemory {
 
   get pinnedBytes(): number {
     return this.#pinnedBytes
+  }
+
+  get shortTailBytes(): number {
+    return Math.min(SHORT_TAIL_BYTES, ALL_SHORT_TAILS_BYTES / this.tails)
   }
 
   add(chunk: Chunk): void {
@@ -155,8 +163,9 @@ export class Tail {
       buffer: copy ? Buffer.from(new ArrayBuffer(this.#arenaFor(batch.length))) : batch,
       used: 0,
       firstOffset,
-      starts: [],
-      lasts: [],
+      // The first `push` to an empty array would allocate room for 17 elements.
+      starts: [0],
+      lasts: [lastOffset],
       touchedMs: nowMs,
       older: undefined,
       newer: undefined,
@@ -164,13 +173,14 @@ export class Tail {
     const start = chunk.used
     if (copy) batch.copy(chunk.buffer, start)
     chunk.used += batch.length
-    chunk.starts.push(start)
-    chunk.lasts.push(lastOffset)
     chunk.touchedMs = nowMs
     this.#bytes += batch.length
     if (isNew) {
-      this.#chunks.push(chunk)
+      if (this.#chunks.push(chunk) === 1) this.#memory.tails++
       this.#memory.add(chunk)
+    } else {
+      chunk.starts.push(start)
+      chunk.lasts.push(lastOffset)
     }
     while (this.#isTooLong()) this.evictOldest()
     return { chunk, start, end: chunk.used }
@@ -178,7 +188,7 @@ export class Tail {
 
   #isTooLong(): boolean {
     if (this.#bytes > this.#limit) return true
-    return !this.#hasLateReader && this.#bytes > SHORT_TAIL_BYTES && this.#chunks.length > 1
+    return !this.#hasLateReader && this.#chunks.length > 1 && this.#bytes > this.#memory.shortTailBytes
   }
 
   /** Returns the size of a new buffer for copies: small at first, larger while the log is busy. */
@@ -194,6 +204,7 @@ export class Tail {
     this.#memory.remove(chunk)
     this.#bytes -= chunk.used
     if (this.#chunks.length > 0) return
+    this.#memory.tails--
     this.#arenaBytes = MIN_ARENA_BYTES
     this.#hasLateReader = false
   }

@@ -4,6 +4,9 @@ import fs from 'node:fs'
 /** Shares of the descriptor limit; the rest is for everything else, such as checkpoints. */
 const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
 
+/** Limit of the C runtime on Windows, in which sockets do not count. */
+const WINDOWS_FILES = 8192
+
 /** Number of descriptors kept in reserve, for when the process or the machine runs out of them. */
 const SPARES = 16
 const REFILL_AFTER_MS = 1000
@@ -49,7 +52,10 @@ export const descriptorLimitText = (): string =>
   `the limit of this process is ${descriptorLimit()} open files (ulimit -n)`
 
 /** Returns how many segment files may stay open. */
-export const maxSegmentFiles = (): number => Math.floor(descriptorLimit() * SHARES.segmentFiles)
+export function maxSegmentFiles(): number {
+  const files = process.platform === 'win32' ? WINDOWS_FILES : descriptorLimit()
+  return Math.floor(files * SHARES.segmentFiles)
+}
 
 const spares: number[] = []
 let refill: NodeJS.Timeout | undefined
