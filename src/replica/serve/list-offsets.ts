@@ -52,7 +52,8 @@ export async function listOffsets(
     const count = unanswered.get(key)
     if (count === undefined) continue
     unanswered.delete(key)
-    results.push(count > 1 ? refusal(entry, ErrorCode.INVALID_REQUEST) : await listOne(manager, request, entry))
+    const result = count > 1 ? refusal(entry, ErrorCode.INVALID_REQUEST) : listOne(manager, request, entry)
+    results.push(result instanceof Promise ? await result : result)
   }
   return results
 }
@@ -65,16 +66,27 @@ function countByPartition(entries: readonly ListOffsetsEntry[]): Map<string, num
   return counts
 }
 
-function refusal(entry: ListOffsetsEntry, errorCode: ErrorCode): ListOffsetsResult {
-  const { topic, partition } = entry
-  return { topic, partition, errorCode, timestamp: -1, offset: -1, leaderEpoch: -1, oldStyleOffsets: [] }
+function resultOf(entry: ListOffsetsEntry, errorCode: ErrorCode, found: Found): ListOffsetsResult {
+  const { timestamp, offset, leaderEpoch } = found
+  return {
+    topic: entry.topic,
+    partition: entry.partition,
+    errorCode,
+    timestamp,
+    offset,
+    leaderEpoch,
+    oldStyleOffsets: [],
+  }
 }
 
-async function listOne(
+const refusal = (entry: ListOffsetsEntry, code: ErrorCode): ListOffsetsResult => resultOf(entry, code, NOTHING)
+
+/** Returns a promise only for a search in the records. */
+function listOne(
   manager: ReplicaManager,
   request: ListOffsetsRequest,
   entry: ListOffsetsEntry,
-): Promise<ListOffsetsResult> {
+): ListOffsetsResult | Promise<ListOffsetsResult> {
   const { timestamp } = entry
   if (timestamp < 0 && !(request.apiVersion >= (KNOWN_SINCE[Number(timestamp)] ?? Number.POSITIVE_INFINITY))) {
     return refusal(entry, ErrorCode.UNSUPPORTED_VERSION)
@@ -83,13 +95,18 @@ async function listOne(
   if (typeof partition === 'number') return refusal(entry, partition)
   const code = partition.check(entry.currentLeaderEpoch, request.replicaId !== DEBUGGING_REPLICA)
   if (code !== ErrorCode.NONE) return refusal(entry, code)
-  try {
-    if (request.apiVersion === 0) return oldStyle(manager, request, entry, partition)
-    return { ...refusal(entry, ErrorCode.NONE), ...(await lookUp(request, entry, partition)) }
-  } catch (error) {
+  const answer = (found: Found) => resultOf(entry, ErrorCode.NONE, found)
+  const failed = (error: unknown) => {
     const code = errorCodeOf(error)
     const now = partition.check(-1, false)
     return refusal(entry, now === ErrorCode.NONE ? code : now)
+  }
+  try {
+    if (request.apiVersion === 0) return oldStyle(manager, request, entry, partition)
+    const found = lookUp(request, entry, partition)
+    return found instanceof Promise ? found.then(answer, failed) : answer(found)
+  } catch (error) {
+    return failed(error)
   }
 }
 
@@ -101,7 +118,7 @@ function readableEnd(request: ListOffsetsRequest, partition: Partition): Offset 
   return request.isolationLevel === READ_COMMITTED ? partition.lastStableOffset : partition.highWatermark
 }
 
-async function lookUp(request: ListOffsetsRequest, entry: ListOffsetsEntry, partition: Partition): Promise<Found> {
+function lookUp(request: ListOffsetsRequest, entry: ListOffsetsEntry, partition: Partition): Found | Promise<Found> {
   const { log } = partition
   switch (entry.timestamp) {
     case SPECIAL_TIMESTAMP.LATEST:
@@ -114,7 +131,13 @@ async function lookUp(request: ListOffsetsRequest, entry: ListOffsetsEntry, part
     case SPECIAL_TIMESTAMP.LATEST_TIERED:
     case SPECIAL_TIMESTAMP.EARLIEST_PENDING_UPLOAD:
       return NOTHING
+    default:
+      return search(request, entry, partition)
   }
+}
+
+async function search(request: ListOffsetsRequest, entry: ListOffsetsEntry, partition: Partition): Promise<Found> {
+  const { log } = partition
   const found =
     entry.timestamp === SPECIAL_TIMESTAMP.MAX_TIMESTAMP
       ? await log.maxTimestamp()
