@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../protocol/api/index.ts'
 import { buildBatch } from '../protocol/records/build.ts'
 import type { Found } from '../src/console/answers.ts'
+import { restMs } from '../src/console/page/rest.ts'
 import { startPart, withBroker } from './child.ts'
 import { Connection } from './connection.ts'
 import { percentilesOf } from './latency.ts'
@@ -16,8 +17,6 @@ const RECORDS = 1_000_000
 const BATCH_RECORDS = 100
 const TOPICS = 2000
 const WARM_UP_REQUESTS = 10_000
-/** How a page rests between two loads, as in src/console/page/api.ts. */
-const [POLL_MS, REST_FACTOR] = [1500, 20]
 
 /** The routes that each page loads, side by side. */
 const PAGES = {
@@ -52,6 +51,8 @@ export function consoleBench({ rounds, perSecond, seconds }: Settings): Promise<
         while (times.length < rounds) times.push(await work())
         return times
       }
+      // The page asks this before any other route. The first fetch of a process also loads Node's HTTP client.
+      await call('about')
       const pageMs: Record<string, object> = {}
       for (const [name, routes] of Object.entries(PAGES)) {
         const times = await timesOf(() => loadPage(routes))
@@ -64,9 +65,11 @@ export function consoleBench({ rounds, perSecond, seconds }: Settings): Promise<
         address,
         { rounds, perSecond, seconds },
         {
-          idle: () => sleep(100),
-          searching: () => search({ text: 'absent' }),
-          overviewOpen: async () => sleep(Math.max(POLL_MS, REST_FACTOR * (await loadPage(PAGES.overview)))),
+          idle: (endMs) => sleep(endMs - performance.now()),
+          searching: async (endMs) => {
+            while (performance.now() < endMs) await search({ text: 'absent' })
+          },
+          overviewOpen: (endMs) => keepOpen(PAGES.overview, call, endMs),
         },
       )
       return { records: RECORDS, topics: TOPICS, groups: TOPICS, pageMs, searchedPerSecond, producer }
@@ -90,11 +93,32 @@ async function timeOf(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs
 }
 
-/** Repeats each kind of work for some seconds in each round, and returns the producer's latencies over all rounds. */
+/**
+ * Opens a page, whose routes load and rest each by its own time. Closes it when each route has ended a rest after
+ * `endMs`, so that the loads have the share of the time that they have in a browser.
+ */
+async function keepOpen(routes: readonly string[], load: (route: string) => Promise<unknown>, endMs: number) {
+  const unfinished = new Set(routes)
+  const page = new AbortController()
+  const { signal } = page
+  const poll = async (route: string) => {
+    for (let lastTookMs = 0; !signal.aborted; ) {
+      const tookMs = await timeOf(() => load(route))
+      // Rejects when the page closes.
+      await sleep(restMs(tookMs, lastTookMs), undefined, { signal }).catch(() => {})
+      lastTookMs = tookMs
+      if (performance.now() >= endMs) unfinished.delete(route)
+      if (unfinished.size === 0) page.abort()
+    }
+  }
+  await Promise.all(routes.map(poll))
+}
+
+/** Does each kind of work for at least some seconds in each round, and returns the producer's latencies over all rounds. */
 async function besideProducer(
   address: string,
   { rounds, perSecond, seconds }: Pick<Settings, 'rounds' | 'perSecond' | 'seconds'>,
-  works: Readonly<Record<string, () => Promise<unknown>>>,
+  works: Readonly<Record<string, (endMs: number) => Promise<unknown>>>,
 ): Promise<object> {
   await createTopic(address, 'latency', 1)
   const load = startPart<Lap>('load', {
@@ -112,7 +136,7 @@ async function besideProducer(
   for (let done = 0; done < rounds; done++) {
     for (const [name, work] of Object.entries(works)) {
       await load.ask('lap')
-      for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs; ) await work()
+      await work(performance.now() + seconds * 1000)
       latencies.set(name, [...latencies.get(name)!, ...(await load.ask('lap')).latenciesMs])
     }
   }

@@ -1,11 +1,8 @@
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import type { About } from '../answers.ts'
+import { restMs } from './rest.ts'
 
-const POLL_MS = 1500
-/** A page waits so many times as long as its last request took, so that it never keeps a large cluster busy. */
-const REST_FACTOR = 20
-const MAX_POLL_MS = 20_000
 const UNAVAILABLE = 503
 
 export class ApiError extends Error {
@@ -87,11 +84,9 @@ export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T
         const error = cause as ApiError
         setState((last) => ({ ...(error.isOutage && last.path === path && last), path, error }))
       }
-      // One slow answer, as during an election, does not make the page slow.
       const tookMs = Date.now() - startMs
-      const restMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, REST_FACTOR * Math.min(tookMs, lastTookMs)))
+      if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), restMs(tookMs, lastTookMs))
       lastTookMs = tookMs
-      if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), restMs)
     }
     reloads.add(load)
     void load()

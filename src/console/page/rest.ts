@@ -1,0 +1,8 @@
+const POLL_MS = 1500
+/** A page waits so many times as long as its last request took, so that it never keeps a large cluster busy. */
+const REST_FACTOR = 20
+const MAX_POLL_MS = 20_000
+
+/** Returns the time until a route loads again. One slow answer, as during an election, does not make the page slow. */
+export const restMs = (tookMs: number, tookBeforeMs: number): number =>
+  Math.min(MAX_POLL_MS, Math.max(POLL_MS, REST_FACTOR * Math.min(tookMs, tookBeforeMs)))
