@@ -65,11 +65,14 @@ const shown = ({ atMs, header, bytes, tookMs, failure }: Entry): SeenRequest => 
 /** Returns the first error code in a response; 0 if there is none. */
 export function errorIn(response: unknown): number {
   if (typeof response !== 'object' || response === null || ArrayBuffer.isView(response)) return 0
-  const { errorCode } = response as { readonly errorCode?: number }
-  if (errorCode) return errorCode
-  for (const field of Object.values(response)) {
-    const code = typeof field === 'object' ? errorIn(field) : 0
-    if (code !== 0) return code
+  let code = 0
+  // Not Object.values, which is slow for the thousands of elements of a large response.
+  if (Array.isArray(response)) {
+    for (const element of response) code ||= errorIn(element)
+    return code
   }
-  return 0
+  const fields = response as { readonly errorCode?: number; readonly [name: string]: unknown }
+  code = fields.errorCode ?? 0
+  for (const name in fields) code ||= errorIn(fields[name])
+  return code
 }
