@@ -2,15 +2,15 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { allOf, basicLogin, type Login, localHost, loginOf, sameOrigin } from '../http/guards.ts'
 import { type Guard, HttpError, type HttpRequest } from '../http/routes.ts'
 import { ACL_CODES } from '../metadata/acls.ts'
-import { isSameSecret } from '../security/secrets.ts'
+import { passwordGuard } from './password-guard.ts'
 import { isOverloaded, isWrongLogin, keyOf, Sessions, type Target } from './sessions.ts'
 
 const REALM = 'Odradek console'
 const MAX_OPERATORS = 100
 
 /**
- * Decides who may use the console, and as whom. With SASL each user logs in to the cluster. Otherwise all users share
- * one connection, behind a password or on loopback.
+ * Authenticates the requests to the console, and authorizes the controls. With SASL each user logs in to the cluster.
+ * Otherwise all users share one connection, behind a password or on loopback.
  */
 export class Access {
   readonly sessions: Sessions
@@ -25,7 +25,7 @@ export class Access {
     const others =
       password === null
         ? localHost('A console without a login answers only to localhost.')
-        : basicLogin(REALM, (login) => isSameSecret(login.password, password))
+        : passwordGuard(REALM, password, target.system.clock)
     this.guard = allOf(sameOrigin, this.#hasUsers ? basicLogin(REALM, (login) => this.#isValid(login)) : others)
   }
 
