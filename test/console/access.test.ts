@@ -2,6 +2,8 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { get } from 'node:http'
+import { get as getHttps } from 'node:https'
+import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { createSystem } from '../../src/base/system/create-system.ts'
@@ -68,6 +70,20 @@ t.test('a console that others reach needs a login', async (t) => {
   t.equal(await statusOf(url, {}), 401)
   t.equal(await statusOf(url, loggedIn('me:sesame')), 401)
   t.equal(await statusOf(url, { ...loggedIn('me:sésame'), host: 'kafka.example' }), 200)
+})
+
+t.test('a console at an https address serves its page and its routes with TLS', async (t) => {
+  const config = { 'odradek.console.listener': 'https://127.0.0.1:0', 'odradek.console.password': 'secret' }
+  await using broker = await startBroker({ tls: true, topics: ['orders'], config })
+  t.match(broker.consoleUrl, /^https:\/\/127\.0\.0\.1:\d+$/)
+  const bodyOf = async (path: string, auth: string) => {
+    const options = { ca: broker.tls!.ca, auth, headers: { origin: broker.consoleUrl! }, agent: false }
+    return text((await once(getHttps(broker.consoleUrl + path, options), 'response'))[0])
+  }
+  t.match(await bodyOf('/', 'me:secret'), /<title>Odradek/)
+  t.match(await bodyOf('/api/topics', 'me:secret'), '"name":"orders"')
+  t.match(await bodyOf('/api/topics', 'me:wrong'), /password is wrong/)
+  await t.rejects(startBroker({ config }), /Listener HTTPS: .*ssl\.keystore/)
 })
 
 t.test("a console needs a login where the broker's certificate has rights that others lack", async (t) => {

@@ -3,8 +3,10 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import type { Cluster, Found } from '../../src/console/answers.ts'
 import { machineNodes } from '../../src/node/config/machine-nodes.ts'
 import { Wire } from '../api/harness.ts'
+import { routesAt } from '../console/routes.ts'
 import { Program, ready, run } from '../node/broker-process.ts'
 
 const CONTROLLER = '127.0.0.1:21293'
@@ -49,6 +51,23 @@ t.test('start --processes runs brokers on one rack that end together and keep th
   t.same(stdout.trim().split('\n').sort(), ['0', '1', '2'])
   last.program.signal('SIGTERM')
   t.equal((await last.program.exited).code, 0)
+})
+
+t.test('with --console the first process serves the console of all', async (t) => {
+  const args = ['start', '-d', t.testdir(), ...FLAGS, '--processes', '2', '--topic', 'spread:2', '--console', '0']
+  const { program } = await ready(new Program({ args }))
+  const urls = program.stdout.match(/(?<=^console: )\S+/gm)!
+  t.equal(urls.length, 1)
+  const routes = routesAt(urls[0])
+  for (const partition of [0, 1]) await routes.post('topics/spread/records', { record: { value: 'x', partition } })
+  t.match(await routes.get<Cluster>('cluster'), {
+    written: 2,
+    nodes: [1, 1001].map((id) => ({ id, isLive: true, leaders: 1 })),
+  })
+  t.equal((await routes.post<Found>('topics/spread/search')).records.length, 2)
+  t.same(await routes.get('findings'), { findings: [], unchecked: [] })
+  program.signal('SIGTERM')
+  t.equal((await program.exited).code, 0)
 })
 
 t.test('if a further process cannot start, all end', async (t) => {
