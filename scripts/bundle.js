@@ -36,7 +36,8 @@ export async function bundle() {
   if (isFresh('dist/index.mjs')) return
   await bundleProgram()
   await bundlePage()
-  await bundleSchemaThread()
+  await bundleThread('dist/src/node/registry/schema-thread-main.js', 'dist/program/schema-thread.cjs')
+  await bundleThread('dist/src/console/thread/main.js', 'dist/program/console-thread.cjs')
   await bundleLibrary()
 }
 
@@ -70,13 +71,8 @@ async function bundleProgram() {
 }
 
 /** Both the program and the library start this file as a thread. */
-async function bundleSchemaThread() {
-  await build({
-    ...shared,
-    banner: { js: bundleUrl },
-    entryPoints: ['dist/src/node/registry/schema-thread-main.js'],
-    outfile: 'dist/program/schema-thread.cjs',
-  })
+async function bundleThread(entryPoint, outfile) {
+  await build({ ...shared, banner: { js: bundleUrl }, entryPoints: [entryPoint], outfile })
 }
 
 async function bundleLibrary() {

@@ -48,8 +48,10 @@ export interface ClientOptions {
   readonly timeoutMs?: number | undefined
   /** Sentence that follows the error if the bootstrap server closes the connection instead of answering. */
   readonly closedHint?: string | undefined
-  /** Whether a broker shares the event loop with the client, which must then not keep it busy for long. */
+  /** Whether a broker shares the process with the client, which must then not keep its event loop busy for long. */
   readonly isBesideBroker?: boolean | undefined
+  /** Changes whenever a broker may answer Metadata differently. Until then the client keeps the list of all topics. */
+  readonly metadataVersion?: (() => number) | undefined
 }
 
 export interface Coordinator {
@@ -68,7 +70,7 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 type Open = (nodeId: number, address: HostPort) => Promise<Transport>
-type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint' | 'isBesideBroker'>
+type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint' | 'isBesideBroker' | 'metadataVersion'>
 
 /** A connection to one broker. */
 export class Connection {
@@ -120,6 +122,7 @@ export class Client {
   readonly #open: Open
   readonly #connections = new Map<number, Promise<Connection>>()
   #brokers = new Map<number, HostPort>()
+  #allTopics: { readonly version: number; readonly topics: Promise<TopicMetadata[]> } | undefined
 
   private constructor(system: System, bootstrap: Transport, open: Open, options: Limits) {
     this.system = system
@@ -163,6 +166,18 @@ export class Client {
 
   /** Returns the metadata of the named topics, or of all. Throws ClientError if one does not exist. */
   async topics(names: readonly string[] | null, { create = false } = {}): Promise<TopicMetadata[]> {
+    const version = names === null ? this.#options.metadataVersion?.() : undefined
+    if (version === undefined) return this.#askForTopics(names, create)
+    if (this.#allTopics?.version !== version) {
+      this.#allTopics = { version, topics: this.#askForTopics(null, false) }
+      this.#allTopics.topics.catch(() => {
+        this.#allTopics = undefined
+      })
+    }
+    return [...(await this.#allTopics.topics)]
+  }
+
+  async #askForTopics(names: readonly string[] | null, create: boolean): Promise<TopicMetadata[]> {
     const response = await this.send(API_KEY.METADATA, {
       topics: names?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: create,

@@ -40,6 +40,11 @@ export interface Endpoint<F extends JsonFields = JsonFields, Answer = unknown> {
   readonly fields?: F
   /** A POST that changes nothing, and so is allowed in a read-only console. */
   readonly onlyReads?: boolean
+  /**
+   * A GET that looks at all topics or all groups. Beside a broker it runs in thread/main.ts, where its call has no
+   * topic, no registry, and the real time.
+   */
+  readonly readsAll?: boolean
   readonly returns: Shape<Answer>
   run(call: Call, input: Input<F>): Promise<NoInfer<Answer>>
 }

@@ -1,17 +1,18 @@
 // Loaded only for odradek.console.listener. The console is a client of its own node, and lives outside of it.
 import { isLoopback, loopbackHost } from '../base/loopback.ts'
-import type { HostPort, Network } from '../base/network.ts'
-import { createSystem } from '../base/system/create-system.ts'
+import type { HostPort } from '../base/network.ts'
 import { parseHttpAddress } from '../http/address.ts'
 import type { Controlled } from '../instruments/http-controls.ts'
-import { formatHostPort, isWildcard, usesSasl } from '../net/listener.ts'
+import { isWildcard, usesSasl } from '../net/listener.ts'
 import { type BrokerConfig, ConfigError } from '../node/config/config.ts'
 import type { Node } from '../node/node.ts'
-
+import { metadataVersion } from './metadata-version.ts'
 import type { OpenConsole } from './open.ts'
+import { type OwnListener, ownTarget } from './own-target.ts'
 import { localRegistry } from './registry.ts'
 import { openConsole } from './server.ts'
-import { isPasswordMechanism, type Target } from './sessions.ts'
+import { isPasswordMechanism } from './sessions.ts'
+import { RouteThread } from './thread/route-thread.ts'
 
 const KEY = 'odradek.console.listener'
 
@@ -27,7 +28,8 @@ export async function openNodeConsole(
   const at = parseHttpAddress(config[KEY]!)!
   const nodes = running()
   const listener = listenerOf(nodes[0]!)
-  const target = targetOf(nodes, listener)
+  const own = ownListener(nodes, listener)
+  const target = ownTarget(own, nodes[0]!.security.tls?.client(listener))
   const password = config['odradek.console.password'] || null
   const hasLogin = target.mechanisms.length > 0 || password !== null
   if (!hasLogin && !isLoopback(at.host))
@@ -38,6 +40,11 @@ export async function openNodeConsole(
     throw new ConfigError(
       `${KEY}: the console uses the broker's own certificate on listener ${listener}, so it needs a login. Set odradek.console.password.`,
     )
+  const thread = new RouteThread({
+    listener: own,
+    tls: target.security.tls,
+    metadataVersion: metadataVersion(() => running().flatMap(({ components }) => components?.loader.image ?? [])),
+  })
   return openConsole({
     at,
     key: KEY,
@@ -48,6 +55,10 @@ export async function openNodeConsole(
     registry: nodes[0]!.registry && (() => localRegistry(running().find(({ components }) => components)?.registry)),
     // Without a login, the console would open to all what the token closes.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
+    thread,
+  }).catch(async (error) => {
+    await thread.close()
+    throw error
   })
 }
 
@@ -71,25 +82,11 @@ function givesMoreRights(config: BrokerConfig, { security }: Node, listener: str
   return clientAuth === 'required' || (clientAuth === 'requested' && Boolean(config['authorizer.class.name']))
 }
 
-function targetOf(nodes: readonly Node[], listener: string): Target {
+function ownListener(nodes: readonly Node[], listener: string): OwnListener {
   const own = nodes.map((node) => node.listeners.find(({ name }) => name === listener)!)
-  const bound = new Map(own.map(({ advertised, bound }) => [formatHostPort(advertised), reachable(bound[0]!)]))
-  const system = createSystem()
-  const network: Network = {
-    listen: (...args) => system.network.listen(...args),
-    // The advertised address of a node is meant for other machines, and may not work from its own.
-    connect: (address, options) => {
-      const local = bound.get(formatHostPort(address))
-      const tls = local && options.tls ? { ...options.tls, checksHostName: false } : options.tls
-      return system.network.connect(local ?? address, { ...options, tls })
-    },
-  }
   return {
-    system: { ...system, network },
-    servers: own.map(({ advertised }) => advertised),
-    security: { tls: nodes[0]!.security.tls?.client(listener) },
+    nodes: own.map(({ advertised, bound }) => ({ advertised, local: reachable(bound[0]!) })),
     mechanisms: mechanismsOf(nodes[0]!, listener),
-    isBesideBroker: true,
   }
 }
 

@@ -1,16 +1,12 @@
 // Loaded only for a console.
-import { EncodeError, ErrorCode, errorName } from '../../protocol/errors.ts'
-import { ExpectedError } from '../../protocol/expected-error.ts'
-import { ClientError } from '../client/client-error.ts'
 import { type HttpAddress, httpUrl } from '../http/address.ts'
 import { jsonBody } from '../http/body.ts'
 import { checkedBody, checkedQuery } from '../http/fields.ts'
 import { allOf } from '../http/guards.ts'
-import { HttpError, type HttpRequest, jsonReply, type Reply, type Route, type RouteTable } from '../http/routes.ts'
+import { HttpError, type HttpRequest, jsonReply, type Route, type RouteTable } from '../http/routes.ts'
 import { type HttpServerOptions, openHttpServer } from '../http/server.ts'
 import { type Controlled, controlRoute } from '../instruments/http-controls.ts'
 import { formatHostPort } from '../net/listener.ts'
-import { PeerError } from '../net/peer.ts'
 import { VERSION } from '../node/version.ts'
 import { Access } from './access.ts'
 import type { About } from './answers.ts'
@@ -19,8 +15,10 @@ import type { Endpoint } from './endpoint.ts'
 import { fileRoutes } from './files.ts'
 import type { OpenConsole } from './open.ts'
 import type { Registry } from './registry.ts'
+import { answer, failure } from './replies.ts'
 import { CONTROLS, consoleOpenApi, ENDPOINTS } from './routes/index.ts'
 import type { Target } from './sessions.ts'
+import type { RouteThread } from './thread/route-thread.ts'
 
 const MAX_BODY_BYTES = 16 * 1024 * 1024
 /** For a search or a download, whose lists of offsets take long to parse. */
@@ -35,6 +33,8 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   /** Returns the registry for one request: its ids may mean other schemas after a reset. */
   readonly registry: (() => Registry) | undefined
   readonly controlled: Controlled | undefined
+  /** For a console beside a broker. An open console closes it. */
+  readonly thread?: RouteThread
 }
 
 /** @throws NetworkError if it cannot listen at the address, or ConfigError */
@@ -60,7 +60,11 @@ export async function openConsole(options: ConsoleOptions): Promise<OpenConsole>
     failure: (error) => failure(error, 500),
   }
   const server = await openHttpServer({ at, key, tls, tables: [controls, pages] })
-  return { url: httpUrl(server.address), close: () => server.close().then(() => access.sessions.close()) }
+  const close = async () => {
+    await server.close()
+    await Promise.all([access.sessions.close(), options.thread?.close()])
+  }
+  return { url: httpUrl(server.address), close }
 }
 
 function refuseChange(): never {
@@ -82,7 +86,7 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
 }
 
 function routeOf(endpoint: Endpoint, options: ConsoleOptions, access: Access): Route {
-  const { registry, controlled, target } = options
+  const { registry, controlled, target, thread } = options
   const clock = controlled ? { wallMs: () => controlled.controls.clock.now.getTime() } : target.system.clock
   return {
     method: endpoint.method,
@@ -90,6 +94,7 @@ function routeOf(endpoint: Endpoint, options: ConsoleOptions, access: Access): R
     run: async (request, { topic = '' }) => {
       const input = await inputOf(endpoint, request)
       const login = access.loginOf(request)
+      if (thread && endpoint.readsAll) return thread.run({ path: endpoint.path, input, login })
       const client = await access.sessions.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
       return answer(await endpoint.run({ client, topic, registry: registry?.(), clock, controller }, input as never))
@@ -106,27 +111,4 @@ async function inputOf(
   const texts = Object.entries(checkedQuery(fields, request.query))
   const typed = texts.map(([name, text]) => [name, fields[name]!.type === 'string' ? text : Number(text)])
   return checkedBody(fields, Object.fromEntries(typed))
-}
-
-/** Records may be confidential: a browser must not keep them on its disk. */
-const answer = (json: unknown): Reply => ({ ...jsonReply(json), headers: { 'cache-control': 'no-store' } })
-
-const NOT_FOUND: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.GROUP_ID_NOT_FOUND]
-const UNAVAILABLE: readonly number[] = [ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS]
-
-function statusOf(error: Error, otherwise: number): number {
-  if (error instanceof HttpError) return error.status
-  if (error instanceof PeerError) return error.code === 'EVERSION' ? 501 : 503
-  if (error instanceof ClientError && error.errorCode !== undefined) {
-    if (NOT_FOUND.includes(error.errorCode)) return 404
-    if (UNAVAILABLE.includes(error.errorCode)) return 503
-    if (errorName(error.errorCode).endsWith('_AUTHORIZATION_FAILED')) return 403
-  }
-  // The protocol cannot carry every input, such as a name of more than 32,767 bytes.
-  return error instanceof ExpectedError || error instanceof EncodeError ? 400 : otherwise
-}
-
-function failure(error: Error, otherwise: number): Reply {
-  const sentence = error.message.replace(/[^.?]$/, '$&.')
-  return jsonReply({ error: sentence }, statusOf(error, otherwise))
 }

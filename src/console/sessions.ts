@@ -3,7 +3,7 @@ import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { CONSOLE_CLIENT_ID } from '../base/request.ts'
 import type { Timer } from '../base/time.ts'
-import { Client } from '../client/client.ts'
+import { Client, type ClientOptions } from '../client/client.ts'
 import type { Login } from '../http/guards.ts'
 import { HttpError } from '../http/routes.ts'
 import { isScram } from '../metadata/scram.ts'
@@ -26,8 +26,9 @@ export interface Target {
   /** The SASL mechanisms with which users log in, in the order to try. Empty if all users share one connection. */
   readonly mechanisms: readonly string[]
   readonly timeoutMs?: number | undefined
-  /** Whether a broker shares the event loop with the console. */
+  /** Whether a broker shares the process with the console. */
   readonly isBesideBroker?: boolean
+  readonly metadataVersion?: ClientOptions['metadataVersion']
 }
 
 export const isPasswordMechanism = (mechanism: string): boolean => mechanism === 'PLAIN' || isScram(mechanism)
@@ -98,7 +99,7 @@ export class Sessions {
   }
 
   async #connect(login: Login | undefined): Promise<Client> {
-    const { system, security, mechanisms, isBesideBroker, timeoutMs = TIMEOUT_MS } = this.#target
+    const { system, security, mechanisms, isBesideBroker, metadataVersion, timeoutMs = TIMEOUT_MS } = this.#target
     const all = [...this.#target.servers, ...this.#brokers]
     const servers = [...new Map(all.map((server) => [formatHostPort(server), server])).values()]
     const logins = login ? mechanisms.map((mechanism) => saslClient({ mechanism, ...login }, system.random)) : []
@@ -107,6 +108,7 @@ export class Sessions {
       software: { name: 'odradek', version: VERSION },
       timeoutMs,
       isBesideBroker,
+      metadataVersion,
     }
     for (const each of login ? logins : [security.login]) {
       let isRefused = false

@@ -2,28 +2,49 @@ import t from 'tap'
 import type { Client } from '../../src/client/client.ts'
 import { inParts } from '../../src/client/in-parts.ts'
 
-/** Asks for lists of these lengths side by side, and returns the parts and pauses in their order. */
+/** Returns a client whose timers fire only when the test calls them. */
+function clientOf(isBesideBroker: boolean) {
+  const timeouts: (() => void)[] = []
+  const after = (_: number, task: () => void) => {
+    timeouts.push(task)
+    return { cancel: () => {} }
+  }
+  return { client: { isBesideBroker, system: { timers: { after } } } as unknown as Client, timeouts }
+}
+
+/** Asks for lists of these lengths side by side, and returns the parts and their answers in their order. */
 async function stepsOf(isBesideBroker: boolean, ...lengths: number[]): Promise<string> {
   const steps: string[] = []
-  const pause = async (_: number) => {
-    await new Promise(setImmediate)
-    steps.push('pause')
-  }
-  const client = { isBesideBroker, pause } as Client
+  const { client } = clientOf(isBesideBroker)
   const ask = async (length: number) => {
     const items = Array.from({ length }, (_, at) => at)
-    for await (const part of inParts(client, items)) steps.push(`${part[0]}-${part.at(-1)}`)
+    for await (const part of inParts(client, items)) {
+      steps.push(`${part[0]}-${part.at(-1)}`)
+      await new Promise(setImmediate)
+      steps.push('answer')
+    }
   }
   await Promise.all(lengths.map(ask))
   return steps.join(' ')
 }
 
-t.test('a client beside a broker pauses before each of several parts, also for work side by side', async (t) => {
+t.test('a client beside a broker has one of several parts under way, also for work side by side', async (t) => {
   t.equal(await stepsOf(true, 0), '')
-  t.equal(await stepsOf(true, 50), '0-49')
-  t.equal(await stepsOf(true, 51, 100), 'pause 0-49 pause 0-49 pause 50-50 pause 50-99')
+  t.equal(await stepsOf(true, 50, 1), '0-49 0-0 answer answer')
+  t.equal(await stepsOf(true, 51, 100), '0-49 answer 0-49 answer 50-50 answer 50-99 answer')
 })
 
-t.test('another client asks in large parts, without pauses', async (t) => {
-  t.equal(await stepsOf(false, 2001), '0-1999 2000-2000')
+t.test('another client asks in large parts, side by side', async (t) => {
+  t.match(await stepsOf(false, 2001, 2001), /^0-1999 0-1999 answer/)
+})
+
+t.test('a turn ends when its part fails, or has had no answer in time', async (t) => {
+  const { client, timeouts } = clientOf(true)
+  await t.rejects(async () => {
+    for await (const _ of inParts(client, Array(51))) throw new Error('refused')
+  })
+  await inParts(client, Array(51)).next()
+  const next = inParts(client, Array(51)).next()
+  timeouts.at(-1)!()
+  await t.resolves(next)
 })

@@ -20,6 +20,7 @@ export const CLUSTER = [
     path: '/api/cluster',
     doc: 'Returns the nodes, the quorum, the partitions that lack replicas, and the reassignments.',
     fields: { sizes: optional('string', 'With none, the answer is quicker and has no bytes.') },
+    readsAll: true,
     returns: Cluster,
     run: async (call, query) => {
       const { client } = call

@@ -1,9 +1,9 @@
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { groupBy } from '../../base/group-by.ts'
-import { type Client, check, type TopicMetadata } from '../../client/client.ts'
+import { type Client, check } from '../../client/client.ts'
 import type { CommittedOffset } from '../../client/group-info.ts'
-import { inParts } from '../../client/in-parts.ts'
+import { inParts, partSize } from '../../client/in-parts.ts'
 import { newOffsets, type ResetTarget } from '../../client/offset-reset.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { byTopicAndPartition, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
@@ -69,13 +69,9 @@ function partitionsOf({ members, positions }: Found): Position[] {
 async function withLeaders(client: Client, partitions: readonly CommittedOffset[]) {
   const wanted = new Set(partitions.map(partitionKey))
   const topics = [...new Set(partitions.map(({ topic }) => topic))]
-  const named = async () => {
-    const found: TopicMetadata[] = []
-    for await (const part of inParts(client, topics)) found.push(...(await client.topics(part)))
-    return found
-  }
+  const all = () => client.topics(null)
   // One topic that was deleted fails the request for some, but not that for all.
-  const found = await named().catch(() => client.topics(null))
+  const found = await (topics.length > partSize(client) ? all() : client.topics(topics).catch(all))
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
 
@@ -118,6 +114,7 @@ export const GROUPS = [
     method: 'GET',
     path: '/api/groups',
     doc: 'Lists the groups of all kinds with their lag.',
+    readsAll: true,
     returns: Groups,
     run: async ({ client }) => {
       await client.topics([])

@@ -19,6 +19,7 @@ export const OBSERVATIONS = [
     method: 'GET',
     path: '/api/findings',
     doc: 'Returns what the brokers see going wrong, with the evidence and what to change.',
+    readsAll: true,
     returns: Findings,
     run: async ({ client }) => {
       const { findings, unchecked } = await examine(client)

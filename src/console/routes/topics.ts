@@ -119,6 +119,7 @@ export const TOPICS = [
     method: 'GET',
     path: '/api/topics',
     doc: 'Lists the topics.',
+    readsAll: true,
     returns: list(TopicSummary),
     run: summaries,
   }),

@@ -1,0 +1,32 @@
+import type { HostPort, Network, TlsClient } from '../base/network.ts'
+import { createSystem } from '../base/system/create-system.ts'
+import { formatHostPort } from '../net/listener.ts'
+import type { Target } from './sessions.ts'
+
+/** A listener of the nodes in this process, as plain data. */
+export interface OwnListener {
+  /** The advertised address of a node is meant for other machines, and may not work from its own. */
+  readonly nodes: readonly { readonly advertised: HostPort; readonly local: HostPort }[]
+  readonly mechanisms: readonly string[]
+}
+
+/** Returns how the console reaches the nodes in this process. */
+export function ownTarget({ nodes, mechanisms }: OwnListener, tls: TlsClient | undefined): Target {
+  const locals = new Map(nodes.map(({ advertised, local }) => [formatHostPort(advertised), local]))
+  const system = createSystem()
+  const network: Network = {
+    listen: (...args) => system.network.listen(...args),
+    connect: (address, options) => {
+      const local = locals.get(formatHostPort(address))
+      const tls = local && options.tls ? { ...options.tls, checksHostName: false } : options.tls
+      return system.network.connect(local ?? address, { ...options, tls })
+    },
+  }
+  return {
+    system: { ...system, network },
+    servers: nodes.map(({ advertised }) => advertised),
+    security: { tls },
+    mechanisms,
+    isBesideBroker: true,
+  }
+}

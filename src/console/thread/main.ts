@@ -1,0 +1,53 @@
+// The program of the thread that runs the routes with `readsAll`. It is a Kafka client with connections of its own.
+import { constants, getPriority, setPriority } from 'node:os'
+import { parentPort, workerData } from 'node:worker_threads'
+import type { TlsClient } from '../../base/network.ts'
+import type { Reply } from '../../http/routes.ts'
+import { controllerView } from '../controller-view.ts'
+import { ownTarget } from '../own-target.ts'
+import { answer, failure } from '../replies.ts'
+import { CLUSTER } from '../routes/cluster.ts'
+import { GROUPS } from '../routes/groups.ts'
+import { OBSERVATIONS } from '../routes/observations.ts'
+import { TOPICS } from '../routes/topics.ts'
+import { Sessions } from '../sessions.ts'
+import type { FromThread, RouteRequest, ThreadData, ToThread } from './messages.ts'
+
+const ENDPOINTS = [CLUSTER, TOPICS, GROUPS, OBSERVATIONS].flat().filter(({ readsAll }) => readsAll)
+
+/** Lets the broker have a core first. Only Linux has a priority for each thread: elsewhere it is that of the process. */
+function lowerPriority(): void {
+  if (process.platform !== 'linux') return
+  try {
+    setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+  } catch {
+    // A sandbox may forbid the call, and the routes work at any priority.
+  }
+}
+
+/** The newest message, which the thread has before it opens a connection. */
+let last: ToThread
+const tlsClient: TlsClient = {
+  context: () => last.tls!.context,
+  get checksHostName() {
+    return last.tls!.checksHostName
+  },
+}
+
+const { listener, hasTls } = workerData as ThreadData
+const target = ownTarget(listener, hasTls ? tlsClient : undefined)
+const sessions = new Sessions({ ...target, metadataVersion: () => last.metadataVersion })
+
+async function run({ path, input, login }: RouteRequest): Promise<Reply> {
+  const client = await sessions.clientOf(login)
+  const controller = () => sessions.clientOf(login, 'controller').then(controllerView)
+  const call = { client, topic: '', registry: undefined, clock: target.system.clock, controller }
+  return answer(await ENDPOINTS.find((each) => each.path === path)!.run(call, input as never))
+}
+
+lowerPriority()
+parentPort!.on('message', async (message: ToThread) => {
+  last = message
+  const reply = await run(message).catch((error: Error) => failure(error, 500))
+  parentPort!.postMessage({ id: message.id, reply } satisfies FromThread)
+})

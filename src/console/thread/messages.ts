@@ -1,0 +1,28 @@
+import type { TlsContext } from '../../base/network.ts'
+import type { Login } from '../../http/guards.ts'
+import type { Reply } from '../../http/routes.ts'
+import type { OwnListener } from '../own-target.ts'
+
+export interface ThreadData {
+  readonly listener: OwnListener
+  readonly hasTls: boolean
+}
+
+/** A GET request that has passed the guards, and whose input is checked. */
+export interface RouteRequest {
+  readonly path: string
+  readonly input: Readonly<Record<string, unknown>>
+  readonly login: Login | undefined
+}
+
+export interface ToThread extends RouteRequest {
+  readonly id: number
+  /** In each message, since a node may replace its stores. */
+  readonly tls: { readonly context: TlsContext; readonly checksHostName: boolean } | undefined
+  readonly metadataVersion: number
+}
+
+export interface FromThread {
+  readonly id: number
+  readonly reply: Reply
+}
