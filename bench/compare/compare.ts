@@ -64,8 +64,8 @@ class Comparison {
     const run = { java: this.#java, files: this.#files, settings: this.#settings }
     for (const [name, workload] of this.#chosen(workloads)) {
       const measure = (contender: Contender) => runWorkload(workload, { ...run, contender })
-      for (const contender of both) await warmUp(contender, () => measure(contender))
-      this.#add(name, await inTurns(both, this.#settings.rounds, measure))
+      const isWarm = await warmUp(both, measure)
+      this.#add(isWarm ? name : `${name} †`, await inTurns(both, this.#settings.rounds, measure))
     }
   }
 

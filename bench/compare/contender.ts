@@ -15,7 +15,7 @@ export type Figures = Readonly<Record<string, number>>
 const QUIET_MS = 200
 const QUIET_CPU_SECONDS = 0.03
 const MAX_SETTLING_MS = 20_000
-const MAX_WARM_UP_RUNS = 8
+const MAX_WARM_UP_ROUNDS = 6
 const WARM_JIT_SHARE = 0.1
 
 const sum = ({ all }: Contender, figure: (pid: number) => number | null): number =>
@@ -37,15 +37,23 @@ export async function rated(
 }
 
 /**
- * Repeats `work` until a JVM is warm: its compiler threads have had less than a tenth of its CPU time in one run. Other
- * programs get one run.
+ * Runs `work` on each contender until no JVM is compiling much: its compiler threads have had at most a tenth of its CPU
+ * time in one round. Returns false if the rounds ran out before.
  */
-export async function warmUp(contender: Contender, work: () => Promise<unknown>): Promise<void> {
-  for (let runs = 0; runs < MAX_WARM_UP_RUNS; runs++) {
-    const [cpu, jit] = [cpuSecondsOf(contender), sum(contender, jitSeconds)]
-    await work()
-    if (!(sum(contender, jitSeconds) - jit > WARM_JIT_SHARE * (cpuSecondsOf(contender) - cpu))) return
+export async function warmUp(
+  contenders: readonly Contender[],
+  work: (contender: Contender) => Promise<unknown>,
+): Promise<boolean> {
+  for (let round = 0; round < MAX_WARM_UP_ROUNDS; round++) {
+    let isWarm = true
+    for (const contender of contenders) {
+      const [cpu, jit] = [cpuSecondsOf(contender), sum(contender, jitSeconds)]
+      await work(contender)
+      if (sum(contender, jitSeconds) - jit > WARM_JIT_SHARE * (cpuSecondsOf(contender) - cpu)) isWarm = false
+    }
+    if (isWarm) return true
   }
+  return false
 }
 
 /** Waits until work in the background has ended, so that it does not count for the next measurement. */

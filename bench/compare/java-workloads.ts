@@ -21,7 +21,14 @@ interface JavaProducer {
 
 /** Returns a workload of Java producers, by default one that writes JSON with the default configuration. */
 export function javaProduce(producer: JavaProducer = {}): Workload {
-  const { partitions = 1, producers = 1, recordBytes = RECORD_BYTES, data = 'JSON', share = 1, config = [] } = producer
+  const {
+    partitions = 1,
+    producers = 1,
+    recordBytes = RECORD_BYTES,
+    data = 'JSON',
+    share = 0.3,
+    config = [],
+  } = producer
   return {
     partitions,
     share,

@@ -66,27 +66,26 @@ export const ONE_NODE: Workloads = {
   'kafkajs, one record a send': kafkajsSends,
   'Produce, 1 MiB requests': largeProduce,
   'Fetch at the tail, 1 MiB answers': tailFetch,
-  'Java producer, defaults': javaProduce(),
+  'Java producer, defaults': javaProduce({ share: 0.5 }),
   'Java producer, acks=1': javaProduce({ config: ['acks=1'] }),
-  'Java producer, 100-byte records': javaProduce({ recordBytes: 100, share: 0.3 }),
-  'Java producer, lz4': javaProduce({ share: 0.3, config: ['compression.type=lz4'] }),
+  'Java producer, 100-byte records': javaProduce({ recordBytes: 100, share: 0.1 }),
+  'Java producer, lz4': javaProduce({ config: ['compression.type=lz4'] }),
   'Java producer, lz4, random bytes': javaProduce({
-    share: 0.3,
     data: 'random bytes',
     config: ['compression.type=lz4'],
   }),
-  'Java producer, snappy': javaProduce({ share: 0.3, config: ['compression.type=snappy'] }),
-  'Java producer, zstd': javaProduce({ share: 0.3, config: ['compression.type=zstd'] }),
+  'Java producer, snappy': javaProduce({ config: ['compression.type=snappy'] }),
+  'Java producer, zstd': javaProduce({ config: ['compression.type=zstd'] }),
   'Java producer, gzip': javaProduce({ share: 0.1, config: ['compression.type=gzip'] }),
-  'Java producer, 100 partitions': javaProduce({ partitions: 100, share: 0.5 }),
-  'Java producer, 1,000 partitions': javaProduce({ partitions: 1000, share: 0.3 }),
-  'Java producer beside 1,000 idle connections': besideIdleConnections(1000, javaProduce({ share: 0.5 })),
+  'Java producer, 100 partitions': javaProduce({ partitions: 100 }),
+  'Java producer, 1,000 partitions': javaProduce({ partitions: 1000 }),
+  'Java producer beside 1,000 idle connections': besideIdleConnections(1000, javaProduce()),
   '50 Java producers, one record a request': javaProduce({
     producers: 50,
     share: 0.05,
     config: ['batch.size=0', 'linger.ms=0'],
   }),
-  'Java consumer, old records': javaConsume(1, 1),
+  'Java consumer, old records': javaConsume(1, 0.5),
   '10 Java consumers, old records': javaConsume(10, 0.2),
   '10 Java share consumers, one partition': javaShare(10, 0.2),
   'Rebalance of 100 members': {
@@ -102,7 +101,7 @@ export const ONE_NODE: Workloads = {
 }
 
 export const WITH_TLS: Workloads = {
-  'TLS, Java producer': javaProduce({ share: 0.5 }),
+  'TLS, Java producer': javaProduce(),
   'TLS, Java consumer, old records': javaConsume(1, 0.5),
 }
 

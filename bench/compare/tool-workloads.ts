@@ -90,7 +90,7 @@ export const consumerPerfTest: Workload = {
 
 export const kafkajsSends: Workload = {
   partitions: PARTITIONS,
-  share: 0.02,
+  share: 0.01,
   measure(run) {
     const { contender, topic, files, bytes } = run
     const program = fileURLToPath(new URL('kafkajs-sends.js', import.meta.url))
