@@ -10,6 +10,8 @@ const JVM_FLAGS = [
   '-XX:+UseG1GC',
   '-XX:MaxGCPauseMillis=20',
   '-XX:InitiatingHeapOccupancyPercent=35',
+  // Not of the script. Compiler threads that end would take their CPU time along, which tells when the JVM is warm.
+  '-XX:-UseDynamicNumberOfCompilerThreads',
 ]
 const CONFIG = {
   'offsets.topic.replication.factor': '1',

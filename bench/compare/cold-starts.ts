@@ -1,10 +1,14 @@
 // What a test sees: a broker that has just started.
+import { strict as assert } from 'node:assert'
 import { execFileSync } from 'node:child_process'
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { ROOT } from '../../test/node/broker-process.ts'
 import { withBroker } from '../child.ts'
 import { Connection } from '../connection.ts'
 import type { Settings } from '../main.ts'
-import { batchOf, createTopic, produceRequest } from '../workload.ts'
+import { batchOf, createTopic, endOffsets, produceRequest } from '../workload.ts'
 import { type Figures, inTurns } from './contender.ts'
 import { buildKfake, startKfake } from './kfake.ts'
 import { RECORD_BYTES } from './values.ts'
@@ -26,6 +30,7 @@ async function firstRequests(address: string): Promise<Figures> {
   })
   const ms = performance.now() - startMs
   connection.close()
+  assert.deepEqual(await endOffsets(address, 'first', 1), [FIRST_REQUESTS])
   return { ms }
 }
 
@@ -41,11 +46,26 @@ async function firstRequestsInTurns({ rounds }: Settings): Promise<Figures[][]> 
   return measured
 }
 
+/** A new installation has no bytecode of the library, and Jest never uses any. */
+function removeBytecode(): void {
+  const dist = join(ROOT, 'dist')
+  for (const name of readdirSync(dist)) if (/^library-.*\.cache$/.test(name)) rmSync(join(dist, name))
+}
+
 function smallTestInTurns({ rounds }: Settings): Promise<Figures[][]> {
   const program = fileURLToPath(new URL('small-test.js', import.meta.url))
-  return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) =>
-    JSON.parse(execFileSync(process.execPath, [program, ...args], { encoding: 'utf8' })),
-  )
+  const timesOf = (args: readonly string[]): [number, number] =>
+    JSON.parse(execFileSync(process.execPath, [program, ...args], { encoding: 'utf8' }))
+  return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) => {
+    removeBytecode()
+    const [afterInstall] = timesOf(args)
+    const [first, later] = timesOf(args)
+    return {
+      'ms, later in a process': later,
+      'ms, first in a process': first,
+      'ms, first after an install': afterInstall,
+    }
+  })
 }
 
 /** Each returns the figures of this broker and of kfake, by round. */

@@ -48,4 +48,4 @@ async function timeOfTest(): Promise<number> {
   return performance.now() - startMs
 }
 
-process.stdout.write(JSON.stringify({ 'ms, first test': await timeOfTest(), 'ms, next test': await timeOfTest() }))
+process.stdout.write(JSON.stringify([await timeOfTest(), await timeOfTest()]))
