@@ -50,8 +50,11 @@ export interface ClientOptions {
   readonly closedHint?: string | undefined
   /** Whether a broker shares the process with the client, which must then not keep its event loop busy for long. */
   readonly isBesideBroker?: boolean | undefined
-  /** Changes whenever a broker may answer Metadata differently. Until then the client keeps the list of all topics. */
-  readonly metadataVersion?: (() => number) | undefined
+  /**
+   * Changes whenever the bootstrap server may answer Metadata differently; undefined if that is not known for this server.
+   * Until it changes, the client keeps the list of all topics.
+   */
+  readonly metadataVersion?: ((server: HostPort) => number | undefined) | undefined
 }
 
 export interface Coordinator {
@@ -70,7 +73,9 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 type Open = (nodeId: number, address: HostPort) => Promise<Transport>
-type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint' | 'isBesideBroker' | 'metadataVersion'>
+type Limits = Pick<ClientOptions, 'timeoutMs' | 'closedHint' | 'isBesideBroker'> & {
+  readonly metadataVersion?: () => number | undefined
+}
 
 /** A connection to one broker. */
 export class Connection {
@@ -144,7 +149,8 @@ export class Client {
     const failures: string[] = []
     for (const server of servers) {
       try {
-        return new Client(system, await connect(system, server, options), open, options)
+        const limits = { ...options, metadataVersion: () => options.metadataVersion?.(server) }
+        return new Client(system, await connect(system, server, options), open, limits)
       } catch (error) {
         failures.push((error as Error).message)
       }

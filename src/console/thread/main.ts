@@ -3,6 +3,7 @@ import { constants, getPriority, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import type { TlsClient } from '../../base/network.ts'
 import type { Reply } from '../../http/routes.ts'
+import { formatHostPort } from '../../net/listener.ts'
 import { controllerView } from '../controller-view.ts'
 import { ownTarget } from '../own-target.ts'
 import { answer, failure } from '../replies.ts'
@@ -36,7 +37,12 @@ const tlsClient: TlsClient = {
 
 const { listener, hasTls } = workerData as ThreadData
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
-const sessions = new Sessions({ ...target, metadataVersion: () => last.metadataVersion })
+const ownServers = new Set(target.servers.map(formatHostPort))
+// A session whose own node refuses connections uses another broker, whose metadata may be older or newer.
+const sessions = new Sessions({
+  ...target,
+  metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),
+})
 
 async function run({ path, input, login }: RouteRequest): Promise<Reply> {
   const client = await sessions.clientOf(login)

@@ -66,7 +66,9 @@ export class RouteThread {
       this.#waiting.delete(id)
       if (this.#waiting.size === 0 && this.#worker === worker) worker.unref()
     })
-    worker.on('error', (error: Error) => this.#end(error))
+    const ended = (reason: Error) => this.#worker === worker && this.#end(reason)
+    worker.on('error', ended)
+    worker.on('exit', () => ended(new Error('The thread of the console has ended.')))
     worker.unref()
     return worker
   }
