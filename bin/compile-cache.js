@@ -23,22 +23,21 @@ function readCache(bundle, bundleChecksum) {
 
 /** Stores the bytecode of all functions that have run so far. Returns false if it cannot, as in a read-only folder. */
 function storeCache(bundle, bundleChecksum, script) {
-  const temporary = `${cacheFileOf(bundle)}.${process.pid}`
+  // Threads share a process id, and so do containers.
+  const temporary = `${cacheFileOf(bundle)}.${process.hrtime.bigint()}`
   try {
-    // Fails if another thread of this process is storing the cache.
     writeFileSync(temporary, '', { flag: 'wx' })
-  } catch {
-    return false
-  }
-  try {
-    const bytecode = script.createCachedData()
-    const checksum = Buffer.alloc(CHECKSUM_BYTES)
-    checksum.writeUInt32BE(crc32(bytecode, bundleChecksum))
-    writeFileSync(temporary, Buffer.concat([checksum, bytecode]))
-    renameSync(temporary, cacheFileOf(bundle))
+    try {
+      const bytecode = script.createCachedData()
+      const checksum = Buffer.alloc(CHECKSUM_BYTES)
+      checksum.writeUInt32BE(crc32(bytecode, bundleChecksum))
+      writeFileSync(temporary, Buffer.concat([checksum, bytecode]))
+      renameSync(temporary, cacheFileOf(bundle))
+    } finally {
+      rmSync(temporary, { force: true })
+    }
     return true
   } catch {
-    rmSync(temporary, { force: true })
     return false
   }
 }
