@@ -4,8 +4,8 @@ import fs from 'node:fs'
 /** Shares of the descriptor limit; the rest is for everything else, such as checkpoints. */
 const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
 
-/** Limit of the C runtime on Windows, in which sockets do not count. */
-const WINDOWS_FILES = 8192
+/** For files where the limit is unknown. It is that of the C runtime on Windows, in which sockets do not count. */
+const ASSUMED_FILES = 8192
 
 /** Number of descriptors kept in reserve, for when the process or the machine runs out of them. */
 const SPARES = 16
@@ -53,7 +53,7 @@ export const descriptorLimitText = (): string =>
 
 /** Returns how many segment files may stay open. */
 export function maxSegmentFiles(): number {
-  const files = process.platform === 'win32' ? WINDOWS_FILES : descriptorLimit()
+  const files = Number.isFinite(descriptorLimit()) ? descriptorLimit() : ASSUMED_FILES
   return Math.floor(files * SHARES.segmentFiles)
 }
 
