@@ -115,11 +115,11 @@ t.test('one turn of the event loop checks only some of many batches that are eac
   t.match(await settled(w, all), Array(8).fill({ errorCode: ErrorCode.NONE, baseOffset: 0 }))
 })
 
-function checker(warnings: string[] = []) {
+function checker(warnings: string[] = [], config = configWith({})) {
   const logger = { ...silentLogger, warn: (line: string) => void warnings.push(line) }
   const appends = new LargeAppends({ clock: { monotonicMs: () => 0, wallMs: () => 0 }, timers: { soon() {} }, logger })
   return (records: Buffer, work = new RequestWork()) =>
-    appends.checkNow(() => checkRecords([BatchView.at(records)], configWith({}), 1767225600000), work)
+    appends.checkNow(() => checkRecords([BatchView.at(records)], config, 1767225600000), work)
 }
 
 t.test('a request that has decompressed too much is refused, and the message names the limit', async (t) => {
@@ -152,10 +152,10 @@ t.test('messages of an old producer count for the budget of their request, and g
 })
 
 t.test('a missing native package is named in one warning, and its codec still works', async (t) => {
-  const records = large(Codec.SNAPPY, 100)
+  const records = large(Codec.GZIP, 100)
   t.teardown(withPackageLoader((name) => createRequire(import.meta.url)(name === 'snappy' ? './missing' : name)))
   const warnings: string[] = []
-  const check = checker(warnings)
+  const check = checker(warnings, configWith({ 'compression.type': 'snappy' }))
   t.match([check(records), check(records)], Array(2).fill({ maxTimestamp: 1767225600000 }))
   t.match(warnings.join('\n'), /^the npm package snappy cannot be loaded, so snappy uses the slower snappy-wasm[^\n]*$/)
 })
