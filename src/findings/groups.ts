@@ -14,9 +14,9 @@ interface Member {
 export interface Group {
   readonly groupId: string
   readonly isStable: boolean
-  /** Whether the members get partitions one by one. Kafka Streams assigns tasks, and has standbys. */
+  /** Whether the members get partitions one by one. Kafka Streams assigns tasks, and a share group shares partitions. */
   readonly isPlain: boolean
-  /** Empty for groups other than consumer groups. */
+  /** Empty for groups other than consumer groups and share groups. */
   readonly members: readonly Member[]
 }
 
@@ -26,7 +26,9 @@ export const topicsOf = ({ members }: Group): Set<string> => new Set(members.fla
 export async function groupsOf(client: Client, coordinator: Connection): Promise<Group[]> {
   const { errorCode, groups } = await coordinator.send(API_KEY.LIST_GROUPS, {})
   check(errorCode, 'Groups')
-  const active = groups.filter(({ protocolType, groupState }) => protocolType === 'consumer' && groupState !== 'Empty')
+  const active = groups.filter(
+    ({ protocolType, groupState }) => ['consumer', 'share'].includes(protocolType) && groupState !== 'Empty',
+  )
   const idsOf = (...types: string[]) =>
     active.filter(({ groupType }) => types.includes(groupType.toLowerCase())).map(({ groupId }) => groupId)
   const described: Group[] = []
@@ -34,6 +36,7 @@ export async function groupsOf(client: Client, coordinator: Connection): Promise
     described.push(...(await classicGroups(coordinator, ids)))
   for await (const ids of inParts(client, idsOf('consumer')))
     described.push(...(await consumerGroups(coordinator, ids)))
+  for await (const ids of inParts(client, idsOf('share'))) described.push(...(await shareGroups(coordinator, ids)))
   const byId = new Map(described.map((group) => [group.groupId, group]))
   return groups.map(({ groupId }) => byId.get(groupId) ?? { groupId, isStable: false, isPlain: false, members: [] })
 }
@@ -64,6 +67,21 @@ async function consumerGroups(coordinator: Connection, groupIds: readonly string
       // The topics of a regular expression show only in the assignment.
       topics: [...subscribedTopicNames, ...assignment.topicPartitions.map(({ topicName }) => topicName)],
       partitions: assignedTo({ assignment }),
+    })),
+  }))
+}
+
+async function shareGroups(coordinator: Connection, groupIds: readonly string[]): Promise<Group[]> {
+  const request = { groupIds, includeAuthorizedOperations: false }
+  const { groups } = await coordinator.send(API_KEY.SHARE_GROUP_DESCRIBE, request)
+  return groups.map(({ groupId, groupState, members }) => ({
+    groupId,
+    isStable: groupState === 'Stable',
+    isPlain: false,
+    members: members.map((member) => ({
+      clientId: member.clientId,
+      topics: member.subscribedTopicNames,
+      partitions: assignedTo(member),
     })),
   }))
 }
