@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../protocol/api/index.ts'
 import { buildBatch } from '../protocol/records/build.ts'
@@ -41,6 +42,8 @@ export function consoleBench({ rounds, perSecond, seconds }: Settings): Promise<
     async ({ address, output }) => {
       const call = routesAt(/^console: (\S+)/m.exec(output)![1]!)
       await fill(address)
+      // Otherwise the operating system writes all these files half a minute later, beside one of the measurements.
+      spawnSync('sync')
       const loadPage = (routes: readonly string[]) => timeOf(() => Promise.all(routes.map((route) => call(route))))
       const search = async (criteria: object) => {
         let cursor: string | null | undefined

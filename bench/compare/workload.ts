@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { runLoad } from '../child.ts'
 import type { LoadOptions } from '../load.ts'
 import type { Settings } from '../main.ts'
@@ -9,6 +10,8 @@ import { RECORD_BYTES, type ValueFiles } from './values.ts'
 
 /** Default of batch.size. */
 const JAVA_BATCH_BYTES = 16 * 1024
+/** A follower of Apache Kafka begins with a new partition only after its pending Fetch, which waits for 500 ms. */
+const FOLLOWER_START_MS = 1500
 
 export interface Run {
   readonly contender: Contender
@@ -36,6 +39,7 @@ export async function runWorkload(workload: Workload, run: Omit<Run, 'topic' | '
   const topic = `load-${topics++}`
   const bytes = settings.megabytes * 1e6 * workload.share
   await createTopic(contender.bootstrap[0]!, topic, workload.partitions, contender.all.length)
+  if (contender.all.length > 1) await sleep(FOLLOWER_START_MS)
   await settle(contender)
   touchPageCache(1.5 * bytes * contender.all.length)
   const figures = await workload.measure({ ...run, topic, bytes })
