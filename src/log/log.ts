@@ -27,9 +27,9 @@ import { LogTruncator } from './log-truncator.ts'
 import type { ProducerState } from './producer-state.ts'
 import { hasGaps, type Purge } from './purge.ts'
 import { Retention } from './retention.ts'
-import { mustRoll, Roller } from './roll.ts'
+import { ensureFitsSegment, mustRoll, Roller } from './roll.ts'
 import type { Segment } from './segment.ts'
-import { segmentBytes, type TopicConfig } from './topic-config.ts'
+import type { TopicConfig } from './topic-config.ts'
 import { validateForFollower, validateForLeader } from './validator.ts'
 import type { Verification } from './verifications.ts'
 
@@ -299,6 +299,7 @@ export class Log {
     })
     if (batches.length === 0) return appended(logStartOffset, -1, -1)
     return state.guard(() => {
+      ensureFitsSegment(batches, config)
       const bytes = this.#prepare(batches)
       const duplicate = checkProducers(state.producers, batches, options, logStartOffset)
       if (duplicate !== undefined) return duplicate
@@ -317,7 +318,8 @@ export class Log {
   }
 
   /**
-   * Appends batches fetched from the leader; their offsets and epochs stay. An incomplete last batch is ignored.
+   * Appends batches fetched from the leader; their offsets and epochs stay. An incomplete last batch is ignored. They
+   * may exceed the segment size: compaction can enlarge batches, and `segment.bytes` may have been larger.
    *
    * @throws ProtocolError CORRUPT_MESSAGE and others
    */
@@ -335,19 +337,12 @@ export class Log {
   }
 
   /**
-   * Records leader epochs, checks the size and begins a new segment if necessary. As in Apache Kafka this precedes the
+   * Records leader epochs, and begins a new segment if necessary. As in Apache Kafka this precedes the
    * check of the producer state, which a roll snapshots.
    */
   #prepare(batches: readonly BatchView[]): number {
     const { epochs, config, segments, environment, logEndOffset } = this.#state
     const bytes = noteEpochs(epochs, batches)
-    const limit = segmentBytes(config)
-    if (bytes > limit) {
-      throw new ProtocolError(
-        ErrorCode.RECORD_LIST_TOO_LARGE,
-        `${bytes} bytes of batches exceed the segment size of ${limit} bytes`,
-      )
-    }
     if (mustRoll(segments.active, batches, config, environment.clock.wallMs())) {
       this.#roller.roll(Math.max(batches[0]!.baseOffset, logEndOffset))
     }

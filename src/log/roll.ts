@@ -1,3 +1,4 @@
+import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import { DiskError } from '../base/disk.ts'
@@ -11,6 +12,18 @@ import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
 /** A snapshot of so many producers takes about 10 ms. */
 const MAX_PRODUCERS_AT_ONCE = 5000
 
+/** @throws ProtocolError RECORD_LIST_TOO_LARGE */
+export function ensureFitsSegment(batches: readonly BatchView[], config: TopicConfig): void {
+  let bytes = 0
+  for (const batch of batches) bytes += batch.sizeInBytes
+  const limit = segmentBytes(config)
+  if (bytes <= limit) return
+  throw new ProtocolError(
+    ErrorCode.RECORD_LIST_TOO_LARGE,
+    `${bytes} bytes of batches exceed the segment size of ${limit} bytes`,
+  )
+}
+
 /** Returns whether a new segment must begin before these batches are appended. */
 export function mustRoll(active: Segment, batches: readonly BatchView[], config: TopicConfig, nowMs: number): boolean {
   let bytes = 0
@@ -20,8 +33,8 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp)
   }
   return (
-    active.sizeBytes > segmentBytes(config) - bytes ||
-    (active.sizeBytes > 0 && isOld(active, maxTimestamp, config, nowMs)) ||
+    (active.sizeBytes > 0 &&
+      (active.sizeBytes > segmentBytes(config) - bytes || isOld(active, maxTimestamp, config, nowMs))) ||
     active.offsetIndex.isFull ||
     active.timeIndex.isFull ||
     !active.holdsOffset(batches.at(-1)!.lastOffset)
