@@ -187,7 +187,12 @@ function typeWriter(type: Type, version: number, flexible: boolean, nullable: bo
 
 /** Calls a method of the writer, which checks the value. */
 const call =
-  (method: Exclude<keyof Writer, 'byteLength' | 'finish' | 'finishContiguous' | 'raw' | 'tagged'>): Write =>
+  (
+    method: Exclude<
+      keyof Writer,
+      'byteLength' | 'finish' | 'finishContiguous' | 'finishWithExternal' | 'raw' | 'tagged'
+    >,
+  ): Write =>
   (writer, value) =>
     writer[method](value as never)
 

@@ -1,5 +1,6 @@
 import type { Int64 } from '../records/integers.ts'
 import { ZERO_UUID } from '../wire/uuid.ts'
+import type { BytesInput } from '../wire/writer.ts'
 
 /**
  * Field types for message definitions: `int32`, `string.nullable()`, `array({ ... }).since(3)`. A field is immutable;
@@ -157,7 +158,7 @@ export const bytes = field<Buffer, Uint8Array>({ kind: 'bytes' })
  * The field type for record batches or message sets, which stay encoded. Reading returns a slice of the frame, and
  * writing does not copy the bytes.
  */
-export const records = field<Buffer, Uint8Array | readonly Uint8Array[]>({ kind: 'records' })
+export const records = field<Buffer, BytesInput>({ kind: 'records' })
 export const uuid = field<string>({ kind: 'uuid' })
 
 export const struct = <F extends Fields>(fields: F): Field<ValueOf<F>, InputOf<F>> => field(new StructType(fields))

@@ -15,12 +15,22 @@ const TWO_POW_32 = 4294967296
 /** A reused buffer for splitting a bigint into two 32-bit halves. It avoids bigint arithmetic, which allocates. */
 const INT64 = new DataView(new ArrayBuffer(8))
 
+/** Bytes that are not in memory, such as a range of a file. A `Writer` counts them and keeps their place. */
+export interface ExternalBytes {
+  readonly length: number
+  readonly isExternal: true
+}
+
+/** The value of a field of bytes or records, whole or in pieces. */
+export type BytesInput = Uint8Array | readonly (Uint8Array | ExternalBytes)[]
+
 /**
  * Writes Kafka's primitive types into a list of chunks, for a vectored write. A value outside its type's range throws
  * EncodeError, since it is a bug in the calling code.
  */
 export class Writer {
-  readonly #chunks: Buffer[] = []
+  readonly #chunks: (Buffer | ExternalBytes)[] = []
+  #hasExternal = false
   #chunkBytes = 0
   #buffer: Buffer
   /** The position of the first byte in the write buffer that has not been added to the list of chunks. */
@@ -38,6 +48,12 @@ export class Writer {
 
   /** Returns all chunks written, in order. The writer must not be used afterwards. */
   finish(): Buffer[] {
+    if (this.#hasExternal) throw new EncodeError('external bytes cannot be returned as buffers')
+    return this.finishWithExternal() as Buffer[]
+  }
+
+  /** Like `finish`, for a message that may contain external bytes. */
+  finishWithExternal(): (Buffer | ExternalBytes)[] {
     this.#cut()
     return this.#chunks
   }
@@ -166,22 +182,22 @@ export class Writer {
     else this.compactString(value)
   }
 
-  bytes(value: Uint8Array | readonly Uint8Array[]): void {
+  bytes(value: BytesInput): void {
     this.int32(bytesSize(value))
     this.#body(value)
   }
 
-  nullableBytes(value: Uint8Array | readonly Uint8Array[] | null): void {
+  nullableBytes(value: BytesInput | null): void {
     if (value === null) this.#put32(-1)
     else this.bytes(value)
   }
 
-  compactBytes(value: Uint8Array | readonly Uint8Array[]): void {
+  compactBytes(value: BytesInput): void {
     this.uvarint(bytesSize(value) + 1)
     this.#body(value)
   }
 
-  compactNullableBytes(value: Uint8Array | readonly Uint8Array[] | null): void {
+  compactNullableBytes(value: BytesInput | null): void {
     if (value === null) this.uvarint(0)
     else this.compactBytes(value)
   }
@@ -244,9 +260,19 @@ export class Writer {
     for (let i = 0; i < size; i++) this.#buffer[at + i] = value.charCodeAt(i)
   }
 
-  #body(value: Uint8Array | readonly Uint8Array[]): void {
+  #body(value: BytesInput): void {
     if (value instanceof Uint8Array) this.raw(value)
-    else for (const part of value) this.raw(part)
+    else for (const part of value) this.#part(part)
+  }
+
+  #part(part: Uint8Array | ExternalBytes): void {
+    if (ArrayBuffer.isView(part)) {
+      this.raw(part)
+      return
+    }
+    this.#cut()
+    this.#push(part)
+    this.#hasExternal = true
   }
 
   /** Reserves `size` contiguous bytes and returns where they start. */
@@ -270,7 +296,7 @@ export class Writer {
     this.#start = this.#position
   }
 
-  #push(chunk: Buffer): void {
+  #push(chunk: Buffer | ExternalBytes): void {
     this.#chunks.push(chunk)
     this.#chunkBytes += chunk.length
   }
@@ -290,7 +316,7 @@ function textSize(value: string): number {
   return value.length
 }
 
-function bytesSize(value: Uint8Array | readonly Uint8Array[]): number {
+function bytesSize(value: BytesInput): number {
   if (value instanceof Uint8Array) return value.length
   if (!Array.isArray(value)) outOfRange('bytes', value)
   let size = 0

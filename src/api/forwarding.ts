@@ -3,6 +3,7 @@ import { decodeRequestHeader } from '../../protocol/frame.ts'
 import { RequestHeader, ResponseHeader, requestHeaderVersion, responseHeaderVersion } from '../../protocol/header.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
+import { buffersOf, bytesOf, type Chunk } from '../base/chunks.ts'
 import type { ClientConnection, IncomingRequest, Reply } from '../base/request.ts'
 import { withThrottleTime } from '../quota/request-usage.ts'
 import type { Answer, Handler, RequestContext } from './handler.ts'
@@ -94,7 +95,7 @@ export async function handleForwarded(
   // The controller only reports the throttle time, and leaves it to the forwarding broker to mute the client. Muting
   // the connection from that broker would throttle all of the broker's clients.
   if (usage !== undefined) response = withThrottleTime(response, usage)
-  return Buffer.concat(encodeResponse(handler, version, correlationId, response))
+  return Buffer.concat(buffersOf(encodeResponse(handler, version, correlationId, response)))
 }
 
 /**
@@ -124,21 +125,21 @@ export function encodeRequest({ key, request }: Handler, header: IncomingRequest
 }
 
 /** Encodes a response, without the size prefix. */
-export function encodeResponse(handler: Handler, apiVersion: number, correlationId: number, body: unknown): Buffer[] {
+export function encodeResponse(handler: Handler, apiVersion: number, correlationId: number, body: unknown): Chunk[] {
   const writer = new Writer()
   ResponseHeader.encode(writer, responseHeaderVersion(handler.key, apiVersion)!, { correlationId })
   handler.response.encode(writer, apiVersion, body as never)
-  return writer.finish()
+  return writer.finishWithExternal() as Chunk[]
 }
 
 /** The largest response of the controller that the broker decodes to see whether it has an error. */
 const MAX_OBSERVED_BYTES = 64 * 1024
 
 /** Decodes a response of the controller that is passed on to a client. Returns null if it is large or invalid. */
-export function smallResponse(handler: Handler, apiVersion: number, chunks: readonly Uint8Array[]): unknown {
-  if (chunks.reduce((sum, { length }) => sum + length, 0) > MAX_OBSERVED_BYTES) return null
+export function smallResponse(handler: Handler, apiVersion: number, chunks: readonly Chunk[]): unknown {
+  if (bytesOf(chunks) > MAX_OBSERVED_BYTES) return null
   try {
-    return decodeResponse(handler, apiVersion, Buffer.concat(chunks))
+    return decodeResponse(handler, apiVersion, Buffer.concat(buffersOf(chunks)))
   } catch (error) {
     if (error instanceof DecodeError) return null
     throw error

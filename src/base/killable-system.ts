@@ -1,3 +1,4 @@
+import type { Chunk } from './chunks.ts'
 import { type Disk, DiskError, type DiskFile } from './disk.ts'
 import type { Handshake, HostPort, Listening, Network, Socket, SocketHandlers } from './network.ts'
 import type { System } from './ports.ts'
@@ -194,7 +195,7 @@ class KillableSocket implements Socket {
     this.#socket.onHandshake?.((outcome) => this.#isAlive() && done(outcome))
   }
 
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     return this.#isAlive() ? this.#socket.write(chunks, onTaken) : true
   }
 

@@ -1,4 +1,5 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
+import type { Chunk } from './chunks.ts'
 
 /** Opens and accepts TCP connections. Both the real network and the simulated network implement this interface. */
 export interface Network {
@@ -102,9 +103,9 @@ export interface Socket {
    * Queues all chunks as one gathered write. `onTaken` is called when the operating system has accepted all of them,
    * possibly during this call, and never if the write fails. The chunks must not change before that. Returns false if
    * the peer reads slowly: wait for `onDrain` before the next write. Does nothing after `end` or once the socket is
-   * closed.
+   * closed. The caller releases a file range after `onTaken` or `onClose`.
    */
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean
   /** Queued bytes that the operating system has not taken yet. */
   readonly queuedBytes: number
   pause(): void

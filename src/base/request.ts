@@ -1,5 +1,6 @@
 import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import type { Reader } from '../../protocol/wire/reader.ts'
+import type { Chunk } from './chunks.ts'
 import type { HostPort } from './network.ts'
 
 /** Fields of a request header, in any of its versions. */
@@ -52,10 +53,10 @@ export interface IncomingRequest {
 
 /** Result of a request. `chunks` are the header and body of the response, without the size, and must not change. */
 export type Reply =
-  | { readonly kind: 'reply'; readonly chunks: readonly Uint8Array[] }
+  | { readonly kind: 'reply'; readonly chunks: readonly Chunk[] }
   | { readonly kind: 'none' }
   /** Closes the connection, after sending `chunks` if there are any. */
-  | { readonly kind: 'close'; readonly reason: string; readonly chunks?: readonly Uint8Array[] }
+  | { readonly kind: 'close'; readonly reason: string; readonly chunks?: readonly Chunk[] }
 
 /** Handles a request. Must not throw or reject, even if the request is invalid. */
 export type Dispatch = (request: IncomingRequest) => Reply | Promise<Reply>

@@ -1,4 +1,5 @@
 import { assert } from './assert.ts'
+import { type Chunk, isFileRange } from './chunks.ts'
 
 /**
  * Reusable buffers ("slabs") for large requests. Buffers that live as long as a request, or as long as the newest
@@ -57,9 +58,13 @@ export function lend(part: Uint8Array): void {
   lent.set(part, slab)
 }
 
-/** Releases each buffer that was passed to `lend` before. Other buffers are ignored. */
-export function giveBack(parts: readonly Uint8Array[]): void {
+/** Releases each range of a file, and each buffer that was passed to `lend` before. Other buffers are ignored. */
+export function giveBack(parts: readonly Chunk[]): void {
   for (const part of parts) {
+    if (isFileRange(part)) {
+      part.release()
+      continue
+    }
     const slab = lent.get(part)
     if (slab === undefined) continue
     lent.delete(part)

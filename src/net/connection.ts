@@ -4,7 +4,7 @@ import type { DefaultPrincipalData } from '../../protocol/principal.ts'
 import { AssertionFailure } from '../base/assert.ts'
 import type { HostPort, Socket } from '../base/network.ts'
 import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
-import { release, type SlabPool } from '../base/slabs.ts'
+import { giveBack, release, type SlabPool } from '../base/slabs.ts'
 import type { Clock, Timer, Timers } from '../base/time.ts'
 import type { RequestBudget, UnsentBytes } from './budget.ts'
 import { FrameError, FrameReader, MAX_ALLOCATION_FACTOR } from './frames.ts'
@@ -244,16 +244,21 @@ export class Connection implements ClientConnection {
     while (this.#inFlight.length > 0 && this.#inFlight[0]!.reply !== undefined) {
       const { reply, frameBytes } = this.#inFlight.shift()!
       this.#bytesInFlight -= frameBytes
-      if (this.#state === 'ending' || this.#state === 'closed') continue
-      if (reply!.kind === 'reply') {
-        this.#outbox.add(reply!.chunks)
-      } else if (reply!.kind === 'close') {
-        if ('chunks' in reply! && reply.chunks !== undefined) this.#outbox.add(reply.chunks)
-        this.#options.onProblem(this, reply!.reason, 'error' in reply! ? reply.error : undefined)
-        this.#end()
-      }
+      this.#send(reply!)
     }
     if (this.#state === 'draining' && this.#inFlight.length === 0) this.#end()
+  }
+
+  #send(reply: Reply | Failure): void {
+    const chunks = 'chunks' in reply ? reply.chunks : undefined
+    if (this.#state === 'ending' || this.#state === 'closed') {
+      giveBack(chunks ?? [])
+      return
+    }
+    if (chunks !== undefined) this.#outbox.add(chunks)
+    if (reply.kind !== 'close') return
+    this.#options.onProblem(this, reply.reason, 'error' in reply ? reply.error : undefined)
+    this.#end()
   }
 
   #startNext(): Step {

@@ -1,3 +1,4 @@
+import { areInMemory, bytesOf, type Chunk, isFileRange } from '../base/chunks.ts'
 import type { Socket } from '../base/network.ts'
 import { giveBack } from '../base/slabs.ts'
 import { SIZE_BYTES } from './frames.ts'
@@ -10,7 +11,9 @@ const SMALL_FLUSH_BYTES = 32768
 /** Gathers frames and sends them to a socket in one write. */
 export class Outbox {
   readonly #socket: Socket
-  #chunks: Uint8Array[] = []
+  #chunks: Chunk[] = []
+  /** The writes with file ranges that the socket has not finished. Their files must be released if it closes. */
+  readonly #writesWithFiles = new Set<Chunk[]>()
   /** Bytes not passed to the socket yet. */
   pendingBytes = 0
 
@@ -24,11 +27,10 @@ export class Outbox {
   }
 
   /** Queues one frame, with its size in front. */
-  add(chunks: readonly Uint8Array[]): void {
-    let bytes = 0
-    for (const chunk of chunks) bytes += chunk.length
+  add(chunks: readonly Chunk[]): void {
+    const bytes = bytesOf(chunks)
     this.pendingBytes += SIZE_BYTES + bytes
-    if (bytes <= SMALL_FRAME_BYTES) {
+    if (bytes <= SMALL_FRAME_BYTES && areInMemory(chunks)) {
       const frame = Buffer.allocUnsafe(SIZE_BYTES + bytes)
       copyAll(chunks, frame, frame.writeInt32BE(bytes, 0))
       giveBack(chunks)
@@ -49,7 +51,9 @@ export class Outbox {
     const bytes = this.pendingBytes
     this.#chunks = []
     this.pendingBytes = 0
-    if (chunks.length > 1 && bytes <= SMALL_FLUSH_BYTES) {
+    if (!areInMemory(chunks)) {
+      this.#writeWithFiles(chunks)
+    } else if (chunks.length > 1 && bytes <= SMALL_FLUSH_BYTES) {
       const all = Buffer.allocUnsafe(bytes)
       copyAll(chunks, all, 0)
       giveBack(chunks)
@@ -60,7 +64,19 @@ export class Outbox {
     return true
   }
 
+  #writeWithFiles(chunks: Chunk[]): void {
+    this.#writesWithFiles.add(chunks)
+    this.#socket.write(chunks, () => {
+      this.#writesWithFiles.delete(chunks)
+      giveBack(chunks)
+    })
+  }
+
+  /** Releases all that was not sent. The socket must be closed. */
   clear(): void {
+    // The buffers of an unfinished write are not reused, because the operating system may still read them.
+    for (const chunks of this.#writesWithFiles) giveBack(chunks.filter(isFileRange))
+    this.#writesWithFiles.clear()
     giveBack(this.#chunks)
     this.#chunks = []
     this.pendingBytes = 0

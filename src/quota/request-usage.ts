@@ -1,3 +1,4 @@
+import { bytesOf, type Chunk } from '../base/chunks.ts'
 import type { Clock } from '../base/time.ts'
 import type { Limit, Limits } from './limits.ts'
 import type { MeterTable, MutationMeter, RateMeter, Windows } from './meters.ts'
@@ -59,12 +60,12 @@ export class RequestUsage {
   }
 
   /** Charges the records of a Fetch response, or returns false if they exceed the quota and must be left out. */
-  admitFetch(records: readonly Uint8Array[]): boolean {
+  admitFetch(records: readonly Chunk[]): boolean {
     const limit = this.#limits.consumer_byte_rate
     if (limit === undefined) return true
     const nowMs = this.#clock.monotonicMs()
     const meter = this.#meters.fetch.use(limit.meter, nowMs)
-    const bytes = sizeOf(records)
+    const bytes = bytesOf(records)
     const wasQuiet = meter.used(nowMs) < limit.perSecond
     meter.record(bytes, nowMs)
     // Apache Kafka never delivers a batch that is larger than the quota of all windows together. Here the client gets
@@ -133,11 +134,11 @@ export class RequestUsage {
    * Charges the time for encoding the response, and the bytes of the response that are not records. The response is
    * finished by then, so these charges throttle only later requests.
    */
-  encoded(chunks: readonly Uint8Array[]): void {
+  encoded(chunks: readonly Chunk[]): void {
     const { consumer_byte_rate: fetch, request_percentage: request } = this.#limits
     const nowMs = this.#clock.monotonicMs()
     if (fetch !== undefined && this.#fetchedBytes !== undefined)
-      this.#meters.fetch.use(fetch.meter, nowMs).record(Math.max(0, sizeOf(chunks) - this.#fetchedBytes), nowMs)
+      this.#meters.fetch.use(fetch.meter, nowMs).record(Math.max(0, bytesOf(chunks) - this.#fetchedBytes), nowMs)
     if (request !== undefined)
       this.#meters.request.use(request.meter, nowMs).record(asPercent(this.#currentWorkMs), nowMs)
   }
@@ -168,5 +169,3 @@ export function withThrottleTime(response: unknown, usage: RequestUsage): { read
 }
 
 const asPercent = (durationMs: number): number => (durationMs * 100) / 1000
-
-const sizeOf = (chunks: readonly Uint8Array[]): number => chunks.reduce((sum, { length }) => sum + length, 0)

@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
+import type { FileRange } from '../base/chunks.ts'
 import type { Verification } from '../log/verifications.ts'
 
 export type { ProducerEntry } from '../log/producer-entry.ts'
@@ -115,7 +116,7 @@ export interface FetchPartitionResult extends PartitionName {
   /** The replica that the consumer should read from instead, or -1 for none. */
   preferredReadReplica: number
   /** Slices of the stored batches, in order; empty if there are no records. */
-  records: readonly Buffer[]
+  records: readonly (Buffer | FileRange)[]
   divergingEpoch?: { epoch: number; endOffset: number }
   /** The current leader, which is set if the error is NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH. */
   currentLeader?: CurrentLeader

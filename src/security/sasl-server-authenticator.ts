@@ -5,6 +5,7 @@ import { DecodeError, ErrorCode } from '../../protocol/errors.ts'
 import { ResponseHeader, responseHeaderVersion } from '../../protocol/header.ts'
 import type { Message } from '../../protocol/schema/message.ts'
 import { Writer } from '../../protocol/wire/writer.ts'
+import { buffersOf } from '../base/chunks.ts'
 import type { Authenticator, ClientConnection, Dispatch, IncomingRequest, Reply } from '../base/request.ts'
 import type { Clock, Timers } from '../base/time.ts'
 import { isSamePrincipal, type Principal, userPrincipal } from './principal.ts'
@@ -227,5 +228,5 @@ function encoded<M extends AnyMessage>(message: M, { header }: IncomingRequest, 
 
 /** Returns whether an ApiVersions response has no error. In every version the error code follows the correlation id. */
 function isWithoutError(reply: Reply): boolean {
-  return reply.kind === 'reply' && Buffer.concat(reply.chunks).readInt16BE(4) === ErrorCode.NONE
+  return reply.kind === 'reply' && Buffer.concat(buffersOf(reply.chunks)).readInt16BE(4) === ErrorCode.NONE
 }

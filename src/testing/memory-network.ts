@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { buffersOf, type Chunk } from '../base/chunks.ts'
 import {
   type HostPort,
   type Listening,
@@ -462,9 +463,9 @@ class MemorySocket implements Socket {
     else this.resume()
   }
 
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     if (this.#ending || this.#closed) return true
-    this.#out?.write(chunks, onTaken)
+    this.#out?.write(buffersOf(chunks), onTaken)
     const keepsUp = this.queuedBytes < QUEUED_BYTES_MARK
     if (!keepsUp) this.#wantsDrain = true
     return keepsUp

@@ -7,6 +7,7 @@ import { Reader } from '../../protocol/wire/reader.ts'
 import { Dispatcher } from '../../src/api/dispatcher.ts'
 import type { ListenerKind } from '../../src/api/handler.ts'
 import type { Services } from '../../src/api/services.ts'
+import { buffersOf } from '../../src/base/chunks.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import type { IncomingRequest } from '../../src/base/request.ts'
 import { ANONYMOUS, encodePrincipal, userPrincipal } from '../../src/security/principal.ts'
@@ -57,13 +58,17 @@ t.test('the response to a forwarded request has the header and version of the cl
       const body = { requestData, requestPrincipal, clientHostAddress: Buffer.from([10, 1, 2, 3]) }
       const reply = await controller.dispatch(incoming(API_KEY.ENVELOPE, 0, body))
       if (reply.kind !== 'reply') throw new Error(`the controller gave ${reply.kind}`)
-      const envelope = decoded(API_KEY.ENVELOPE, 0, Buffer.concat(reply.chunks)).body
+      const envelope = decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body
       return envelope.responseData ?? (envelope.errorCode as ErrorCode)
     },
   })
   const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
   if (reply.kind !== 'reply') return t.fail(reply.kind)
-  const { correlationId, body } = decoded(API_KEY.DELETE_TOPICS, DELETION_VERSION, Buffer.concat(reply.chunks))
+  const { correlationId, body } = decoded(
+    API_KEY.DELETE_TOPICS,
+    DELETION_VERSION,
+    Buffer.concat(buffersOf(reply.chunks)),
+  )
   t.equal(correlationId, 77)
   t.match(body, { responses: [{ name: 'orders', errorCode: ErrorCode.NONE }] })
   t.same(seen, ['10.1.2.3'])
@@ -78,7 +83,7 @@ t.test(
     })
     const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
     if (reply.kind !== 'reply') return t.fail(reply.kind)
-    const { body } = decoded(API_KEY.DELETE_TOPICS, DELETION_VERSION, Buffer.concat(reply.chunks))
+    const { body } = decoded(API_KEY.DELETE_TOPICS, DELETION_VERSION, Buffer.concat(buffersOf(reply.chunks)))
     t.match(body, { responses: [{ name: 'orders', errorCode: ErrorCode.REQUEST_TIMED_OUT }] })
   },
 )
@@ -95,7 +100,7 @@ t.test('Envelope fails on an inactive controller, and for an invalid address, pr
       incoming(API_KEY.ENVELOPE, 0, { requestData, requestPrincipal, clientHostAddress: Buffer.alloc(addressBytes) }),
     )
     if (reply.kind !== 'reply') throw new Error(reply.kind)
-    return decoded(API_KEY.ENVELOPE, 0, Buffer.concat(reply.chunks)).body.errorCode
+    return decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body.errorCode
   }
   const frame = incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion).frame
   t.equal(await ask(true, frame), ErrorCode.NONE)
@@ -167,7 +172,7 @@ t.test(
     const ask = async (...resources: ReturnType<typeof topic>[]) => {
       const reply = await broker.dispatch(incoming(ALTER, 1, { resources, validateOnly: false }))
       if (reply.kind !== 'reply') throw new Error(reply.kind)
-      const { correlationId, body } = decoded(ALTER, 1, Buffer.concat(reply.chunks))
+      const { correlationId, body } = decoded(ALTER, 1, Buffer.concat(buffersOf(reply.chunks)))
       return [correlationId, ...body.responses.map(({ resourceName, errorCode }) => [resourceName, errorCode])]
     }
     const { INVALID_REQUEST, REQUEST_TIMED_OUT, INVALID_CONFIG } = ErrorCode
@@ -213,7 +218,11 @@ t.test(
     })
     const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
     if (reply.kind !== 'reply') return t.fail(reply.kind)
-    const { correlationId, body } = decoded(API_KEY.DELETE_TOPICS, DELETION_VERSION, Buffer.concat(reply.chunks))
+    const { correlationId, body } = decoded(
+      API_KEY.DELETE_TOPICS,
+      DELETION_VERSION,
+      Buffer.concat(buffersOf(reply.chunks)),
+    )
     t.equal(correlationId, 77)
     t.match(body, { responses: [{ name: 'orders', errorCode: ErrorCode.NONE }] })
   },

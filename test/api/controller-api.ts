@@ -5,6 +5,7 @@ import { ResponseHeader, responseHeaderVersion } from '../../protocol/header.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 import { Dispatcher } from '../../src/api/dispatcher.ts'
 import type { Services } from '../../src/api/services.ts'
+import { buffersOf } from '../../src/base/chunks.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { ANONYMOUS } from '../../src/security/principal.ts'
@@ -35,7 +36,7 @@ export function controllerApi(image: MetadataImage, { active = true } = {}) {
     const header = { apiKey: key, apiVersion: version, correlationId: 7, clientId: 'broker' }
     const reply = await api.dispatch({ header, body: rest, frame, connection })
     if (reply.kind !== 'reply') throw new Error(`the controller gave ${reply.kind}`)
-    const reader = new Reader(Buffer.concat(reply.chunks))
+    const reader = new Reader(Buffer.concat(buffersOf(reply.chunks)))
     ResponseHeader.decode(reader, responseHeaderVersion(key, version)!)
     return definition.response.decode(reader, version) as ApiOf<Key>['response']['T']
   }

@@ -8,6 +8,7 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { Dispatcher } from '../../src/api/dispatcher.ts'
 import type { Services } from '../../src/api/services.ts'
 import { AssertionFailure } from '../../src/base/assert.ts'
+import { buffersOf } from '../../src/base/chunks.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { ANONYMOUS } from '../../src/security/principal.ts'
 import { batchOf } from './harness.ts'
@@ -40,7 +41,7 @@ function broken(failure: Error) {
       connection: { listener: 'PLAINTEXT', remote: { host: '127.0.0.1', port: 1 }, principal: ANONYMOUS },
     })
     if (reply.kind !== 'reply') return reply
-    const reader = new Reader(Buffer.concat(reply.chunks))
+    const reader = new Reader(Buffer.concat(buffersOf(reply.chunks)))
     ResponseHeader.decode(reader, responseHeaderVersion(key, version)!)
     return definition.response.decode(reader, version) as ApiOf<Key>['response']['T']
   }

@@ -2,6 +2,7 @@ import { decodeMetadataRecord, encodeMetadataRecord, type MetadataRecordInput } 
 import { batches } from '../../protocol/records/batch.ts'
 import { type BatchInput, buildBatch } from '../../protocol/records/build.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import { buffersOf, type Chunk } from '../../src/base/chunks.ts'
 import { type ConfigOf, defaultsOf, mergeTables } from '../../src/base/config.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import { silentLogger } from '../../src/base/logger.ts'
@@ -30,6 +31,9 @@ import type {
 import { ManualTime } from '../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
+
+/** The result of a fetch that has not asked for file ranges. */
+type FetchedInMemory = Omit<FetchPartitionResult, 'records'> & { records: readonly Buffer[] }
 
 export const BROKER_ID = 1
 export const PRODUCE_VERSION = 13
@@ -216,7 +220,7 @@ export class World {
     return (await appended)[0]!
   }
 
-  fetch(partitions: Partial<FetchPartition>[], more: Partial<FetchRequest> = {}): Promise<FetchPartitionResult[]> {
+  fetch(partitions: Partial<FetchPartition>[], more: Partial<FetchRequest> = {}): Promise<FetchedInMemory[]> {
     return this.replicas.fetch(
       {
         replicaId: -1,
@@ -238,7 +242,7 @@ export class World {
         partitionMaxBytes: 1024 * 1024,
         ...partition,
       })),
-    )
+    ) as Promise<FetchedInMemory[]>
   }
 
   async fetchOne(partition: Partial<FetchPartition> = {}, more: Partial<FetchRequest> = {}) {
@@ -294,9 +298,9 @@ export function batchOf(bytes: number, options: BatchOptions = {}): Buffer {
   throw new Error(`no batch has ${bytes} bytes`)
 }
 
-export const size = (records: readonly Buffer[]): number => records.reduce((sum, buffer) => sum + buffer.length, 0)
+export const size = (records: readonly Chunk[]): number => records.reduce((sum, buffer) => sum + buffer.length, 0)
 
 /** Returns the base offsets of the complete batches in fetched records. */
-export function offsets(records: readonly Buffer[]): number[] {
-  return [...batches(Buffer.concat(records))].map(({ baseOffset }) => baseOffset)
+export function offsets(records: readonly Chunk[]): number[] {
+  return [...batches(Buffer.concat(buffersOf(records)))].map(({ baseOffset }) => baseOffset)
 }

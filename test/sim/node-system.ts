@@ -1,3 +1,4 @@
+import type { Chunk } from '../../src/base/chunks.ts'
 import type { Disk, DiskFile } from '../../src/base/disk.ts'
 import type { Listening, Network, Socket, SocketHandlers } from '../../src/base/network.ts'
 import type { System } from '../../src/base/ports.ts'
@@ -109,7 +110,7 @@ class PausableSocket implements Socket {
     })
   }
 
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     return this.#calls.isHalted || this.#socket.write(chunks, onTaken)
   }
 

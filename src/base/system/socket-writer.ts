@@ -1,11 +1,18 @@
 import { writeSync, writevSync } from 'node:fs'
 import type net from 'node:net'
+import { areInMemory, bytesOf, type Chunk, type FileRange, isFileRange } from '../chunks.ts'
+import { sendRange } from './range-sender.ts'
 import { MIN_STEP_BYTES } from './steps.ts'
 
 /**
  * Data up to this size is written at once, because splitting it into two steps would not shorten the delay for others.
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
+
+/** A part of the backlog: bytes to send, or the callback of the write whose bytes precede it. */
+type Part = Chunk | (() => void)
+
+const isRange = (part: Part | undefined): part is FileRange => typeof part === 'object' && isFileRange(part)
 
 /**
  * Writes to a socket. Large data is split into several writes ("steps"), so that the event loop can serve other
@@ -16,8 +23,10 @@ export class SocketWriter {
   readonly #fd: number | undefined
   readonly #stepBytes: (waitedMs: number) => number
   /** The bytes that wait for later steps. The `onTaken` callback of each write follows that write's last bytes. */
-  readonly #backlog: (Uint8Array | (() => void))[] = []
+  readonly #backlog: Part[] = []
   #backlogBytes = 0
+  /** True if `end` was called while a file range was queued. The socket is closed when the backlog is empty. */
+  #isEnding = false
   /** Whether the last write was large. */
   isBulk = false
   /** Called when the operating system has accepted all queued bytes. */
@@ -42,13 +51,12 @@ export class SocketWriter {
   /**
    * Queues the chunks for sending, as `Socket.write` describes. Returns false if the caller should wait for `onDrain`.
    */
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
-    if (!this.#isOpen()) return true
-    let bytes = 0
-    for (const chunk of chunks) bytes += chunk.length
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
+    if (!this.#isOpen() || this.#isEnding) return true
+    const bytes = bytesOf(chunks)
     this.isBulk = bytes > WHOLE_BYTES
     const isFirst = this.#backlog.length === 0
-    if (isFirst && (!this.isBulk || bytes <= this.#stepBytes(0))) {
+    if (isFirst && (!this.isBulk || bytes <= this.#stepBytes(0)) && areInMemory(chunks)) {
       this.#send(chunks, onTaken)
     } else {
       for (const chunk of chunks) this.#backlog.push(chunk)
@@ -61,6 +69,8 @@ export class SocketWriter {
 
   /** Sends all queued bytes, then closes. */
   end(): void {
+    this.#isEnding ||= this.#backlog.some(isRange)
+    if (this.#isEnding) return
     this.#step(Number.POSITIVE_INFINITY)
     this.#socket.destroySoon()
   }
@@ -71,6 +81,11 @@ export class SocketWriter {
 
   #step(maxBytes: number): void {
     if (!this.#isOpen() || this.#backlog.length === 0) return
+    const [first] = this.#backlog
+    if (isRange(first)) {
+      void this.#sendRange(first)
+      return
+    }
     const parts = this.#take(maxBytes)
     const isLast = this.#backlog.length === 0
     this.#send(
@@ -78,29 +93,52 @@ export class SocketWriter {
       () => {
         for (const part of parts) if (typeof part === 'function') part()
         const takenMs = performance.now()
-        if (isLast) process.nextTick(this.onDrain)
+        if (this.#isEnding && this.#backlog.length === 0) this.#socket.destroySoon()
+        else if (isLast) process.nextTick(this.onDrain)
+        else if (isRange(this.#backlog[0])) this.#step(maxBytes)
         else setImmediate(() => this.#step(this.#stepBytes(performance.now() - takenMs)))
       },
     )
   }
 
-  /** Removes up to `maxBytes` from the backlog, with the callbacks of the writes that end in them. */
+  /** Sends the range at the head of the backlog. It stays there meanwhile, so that later writes queue behind it. */
+  async #sendRange(range: FileRange): Promise<void> {
+    await sendRange(this.#socket, range, (bytes) => {
+      this.#backlogBytes -= bytes
+    })
+    // An empty callback takes the place of the range, so that the next step also runs if nothing follows.
+    this.#backlog[0] = () => {}
+    this.#step(MIN_STEP_BYTES)
+  }
+
+  /**
+   * Removes up to `maxBytes` from the backlog, with the callbacks of the writes that end in them. It stops before a file
+   * range.
+   */
   #take(maxBytes: number): (Uint8Array | (() => void))[] {
-    let room = Math.min(maxBytes, this.#backlogBytes)
-    this.#backlogBytes -= room
-    let count = 0
+    const parts: (Uint8Array | (() => void))[] = []
+    let room = maxBytes
+    let wholeParts = 0
     for (const part of this.#backlog) {
-      if (typeof part !== 'function' && part.length > room)
-        return [...this.#backlog.splice(0, count + 1, part.subarray(room)).slice(0, count), part.subarray(0, room)]
-      if (typeof part !== 'function') room -= part.length
-      count++
+      if (isRange(part)) break
+      const bytes = typeof part === 'function' ? 0 : Math.min(part.length, room)
+      room -= bytes
+      this.#backlogBytes -= bytes
+      if (typeof part !== 'function' && bytes < part.length) {
+        parts.push(part.subarray(0, bytes))
+        this.#backlog[wholeParts] = part.subarray(bytes)
+        break
+      }
+      parts.push(part)
+      wholeParts++
     }
-    return this.#backlog.splice(0)
+    this.#backlog.splice(0, wholeParts)
+    return parts
   }
 
   #send(chunks: readonly Uint8Array[], onTaken: (() => void) | undefined): void {
     const socket = this.#socket
-    const isDirect = this.#fd !== undefined && socket.writableLength === 0
+    const isDirect = this.#fd !== undefined && socket.writableLength === 0 && chunks.length > 0
     const rest = isDirect ? withoutFirst(chunks, writeDirectly(this.#fd, chunks)) : chunks
     if (rest.length === 0) {
       onTaken?.()

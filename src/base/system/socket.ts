@@ -1,4 +1,5 @@
 import net from 'node:net'
+import type { Chunk } from '../chunks.ts'
 import { type HostPort, NetworkError, type Socket, type SocketHandlers } from '../network.ts'
 import { SocketWriter } from './socket-writer.ts'
 import { noteReceived, stepBytes, stepBytesAlways } from './steps.ts'
@@ -80,7 +81,7 @@ export class SystemSocket implements Socket {
     socket.resume()
   }
 
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     return this.#writer.write(chunks, onTaken)
   }
 

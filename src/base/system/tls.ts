@@ -1,9 +1,11 @@
 // Implements TLS with Node's `tls` module. This file is loaded by the first listener or connection that needs it.
+
 import { constants, createPrivateKey } from 'node:crypto'
 import { writeSync } from 'node:fs'
 import type { Server } from 'node:http'
 import net from 'node:net'
 import tls from 'node:tls'
+import type { Chunk } from '../chunks.ts'
 import {
   type Handshake,
   type HostPort,
@@ -317,7 +319,7 @@ export class AcceptedTlsSocket implements Socket {
   }
 
   /** Writes to the TLS socket. Nothing is written before the handshake is complete. */
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): boolean {
+  write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     return this.#secure?.write(chunks, onTaken) ?? true
   }
 

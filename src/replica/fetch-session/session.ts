@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
+import type { Chunk } from '../../base/chunks.ts'
 
 /** One partition of a Fetch request. `topic` is '' if the request gave an id that this broker does not know. */
 export interface SessionPartition {
@@ -37,7 +38,7 @@ export interface SessionResult {
   highWatermark: number
   logStartOffset: number
   preferredReadReplica: number
-  records: readonly Uint8Array[]
+  records: readonly Chunk[]
   divergingEpoch?: { epoch: number; endOffset: number } | undefined
 }
 

@@ -1,5 +1,6 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import { type ConversionBudget, downConvert } from '../../../protocol/records/convert.ts'
+import { buffersOf, bytesOf } from '../../base/chunks.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 
 /** First Fetch version that reads magic 1 (KIP-32). Magic 2 needs v4. */
@@ -19,9 +20,9 @@ export function downConvertResult(
   if (budget.bytes <= 0) return { ...result, records: [] }
   const magic = request.apiVersion < MAGIC_1_SINCE ? 0 : 1
   try {
-    const converted = downConvert(result.records, magic, { firstOffset: asked.fetchOffset, budget })
+    const converted = downConvert(buffersOf(result.records), magic, { firstOffset: asked.fetchOffset, budget })
     if (converted.length > 0) return { ...result, records: [converted] }
-    const fillToBytes = result.records.reduce((sum, buffer) => sum + buffer.length, 0)
+    const fillToBytes = bytesOf(result.records)
     return { ...result, records: [downConvert([], magic, { fillToBytes })] }
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error

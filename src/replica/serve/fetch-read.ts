@@ -4,6 +4,7 @@ import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { assert } from '../../base/assert.ts'
 import type { Offset } from '../../base/brand.ts'
+import { bytesOf } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { FetchSlice } from '../../log/log-read.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -152,8 +153,7 @@ class ReadPass {
 
   #take(result: FetchPartitionResult): void {
     const outcome = this.#outcome
-    let bytes = 0
-    for (const buffer of result.records) bytes += buffer.length
+    const bytes = bytesOf(result.records)
     if (bytes > 0) this.#minOneBatch = false
     outcome.bytes += bytes
     this.#remaining = Math.max(0, this.#remaining - bytes)

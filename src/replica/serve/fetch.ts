@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Offset } from '../../base/brand.ts'
+import { bytesOf } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
@@ -39,7 +40,7 @@ function counted(
     if (result.records.length === 0) continue
     const partition = manager.find(result)
     if (typeof partition === 'number') continue
-    const bytes = result.records.reduce((sum, { length }) => sum + length, 0)
+    const bytes = bytesOf(result.records)
     if (isFollower(request)) traffic.sent(partition, request.replicaId, bytes)
     else clientTraffic.fetched(partition.topic, bytes)
   }

@@ -2,6 +2,7 @@ import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import { AbortedTransactions } from '../../../protocol/records/aborted-transactions.ts'
 import { type BatchView, batches } from '../../../protocol/records/batch.ts'
 import type { OffsetRange } from '../../../protocol/share/state.ts'
+import { buffersOf } from '../../base/chunks.ts'
 import { giveBack, lend } from '../../base/slabs.ts'
 import type { Partition } from '../partition.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
@@ -42,7 +43,7 @@ export class LogBatches {
     if (errorCode !== ErrorCode.NONE) throw new ProtocolError(errorCode)
     const aborted = abortedTransactions?.length ? new AbortedTransactions(abortedTransactions) : undefined
     const before = this.batches.length
-    for (const buffer of records) {
+    for (const buffer of buffersOf(records)) {
       this.#lent.push(buffer)
       for (const view of batches(buffer)) {
         // A compressed message of the old formats does not state its first offset.

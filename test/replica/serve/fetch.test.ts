@@ -4,7 +4,6 @@ import { Codec } from '../../../protocol/compression/index.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { BATCH_OVERHEAD, batches } from '../../../protocol/records/batch.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import type { FetchPartitionResult } from '../../../src/replica/types.ts'
 import { messagesOf } from '../../protocol/records/fixtures.ts'
 import { batch, batchOf, offsets, size, World } from '../world.ts'
 
@@ -469,7 +468,7 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
           fetchOffset: Math.min(from[partition]!, stored[partition]!.length),
         }))
         if (cold) forgetTails(w)
-        const results: FetchPartitionResult[] = await w.fetch(partitions, { maxBytes })
+        const results = await w.fetch(partitions, { maxBytes })
         let left = maxBytes
         let first = true
         return results.every(({ errorCode, records }, partition) => {

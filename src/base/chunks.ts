@@ -1,0 +1,34 @@
+import type { ExternalBytes } from '../../protocol/wire/writer.ts'
+import { assert } from './assert.ts'
+import type { DiskFile } from './disk.ts'
+
+/** Bytes of a response that stay in a file until a socket sends them. They do not change before `release`. */
+export interface FileRange extends ExternalBytes {
+  /** The file, which stays open until `release`, even if it is renamed or deleted. */
+  readonly file: DiskFile
+  readonly position: number
+  /** Reports that the bytes could not be read, so that the client's next request does not get a range again. */
+  onUnreadable(): void
+  /** Ends the use of the file. Further calls have no effect. */
+  release(): void
+}
+
+/** A piece of a response: bytes in memory, or a range of a file. */
+export type Chunk = Uint8Array | FileRange
+
+export const isFileRange = (chunk: Chunk): chunk is FileRange => !ArrayBuffer.isView(chunk)
+
+export const areInMemory = (chunks: readonly Chunk[]): chunks is readonly Uint8Array[] => !chunks.some(isFileRange)
+
+/** Returns the chunks as buffers. It is for callers that have not asked for file ranges. */
+export function buffersOf<Bytes extends Uint8Array>(chunks: readonly (Bytes | FileRange)[]): readonly Bytes[] {
+  assert(!chunks.some(isFileRange), 'expected buffers, but got a range of a file')
+  return chunks as readonly Bytes[]
+}
+
+/** Returns the total number of bytes of the chunks. */
+export function bytesOf(chunks: readonly Chunk[]): number {
+  let bytes = 0
+  for (const chunk of chunks) bytes += chunk.length
+  return bytes
+}
