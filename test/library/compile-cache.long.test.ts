@@ -50,3 +50,17 @@ t.test('a damaged cache of the library is replaced', async (t) => {
   t.match(await node(USE), { usedCache: false })
   t.match(await node(USE), { usedCache: true })
 })
+
+t.test('the bytecode is stored again when the first broker stops, with the code that has run since', async (t) => {
+  const { node } = copyOfLibrary(t)
+  const [atStart, atStop] = await node(`
+    const fs = require('node:fs')
+    const size = () => fs.statSync('dist/' + fs.readdirSync('dist').find((name) => name.endsWith('.cache'))).size
+    process.uptime = () => 0
+    require('./dist/index.cjs').startBroker().then(async (broker) => {
+      const atStart = size()
+      await broker.stop()
+      console.log(JSON.stringify([atStart, size()]))
+    })`)
+  t.ok(atStop > atStart)
+})
