@@ -1,8 +1,21 @@
+import { basename } from 'node:path'
+import { DeferringDisk } from '../deferring-disk.ts'
+import type { Disk } from '../disk.ts'
 import type { System } from '../ports.ts'
 import { createSystemDisk } from './disk.ts'
 import { systemNetwork } from './network.ts'
 import { systemRandom } from './random.ts'
+import { isTemporary } from './temporary-directory.ts'
 import { systemClock, systemTimers } from './time.ts'
+
+/** The directories of the partitions of the coordinators' topics, which a short test leaves empty. */
+const COORDINATOR_PARTITION = /^__(consumer_offsets|transaction_state|share_group_state)-\d+$/
+
+const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTITION.test(basename(dir))
+
+/** Returns the disk of this machine. In a temporary directory, it creates empty partitions late (ADR 20). */
+const deferringDisk = (): Disk =>
+  new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })
 
 /** Returns the clock, timers, random source, network and disk of the real operating system. */
 export function createSystem(): System {
@@ -10,7 +23,7 @@ export function createSystem(): System {
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,
-    disk: createSystemDisk(),
+    disk: deferringDisk(),
     network: systemNetwork,
   }
 }

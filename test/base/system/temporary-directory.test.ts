@@ -1,6 +1,7 @@
 import fs, { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { createSystem } from '../../../src/base/system/create-system.ts'
 import { createSystemDisk } from '../../../src/base/system/disk.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectory } from '../../../src/base/system/temporary-directory.ts'
 
@@ -34,4 +35,18 @@ t.test('removing a temporary directory does not follow links', async (t) => {
   symlinkSync(kept, join(temporary, 'orders-0', 'link'), 'junction')
   await removeTemporaryDirectory(temporary)
   t.same([existsSync(temporary), readdirSync(kept)], [false, ['file']])
+})
+
+t.test("only in a temporary directory is a coordinator's empty partition created late", async (t) => {
+  const { disk } = createSystem()
+  const temporary = makeTemporaryDirectory()
+  const dirs = [
+    join(temporary, '__consumer_offsets-7'),
+    join(temporary, 'orders-7'),
+    join(t.testdir(), '__consumer_offsets-7'),
+  ]
+  for (const dir of dirs) disk.makeDir(dir)
+  t.same(dirs.map(existsSync), [false, true, true])
+  t.ok(dirs.every((dir) => disk.exists(dir)))
+  await removeTemporaryDirectory(temporary)
 })

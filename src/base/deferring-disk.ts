@@ -1,0 +1,241 @@
+import path from 'node:path'
+import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from './disk.ts'
+import type { Clock, Timers } from './time.ts'
+
+/** A new directory stays in memory for at most this long. */
+export const DEFER_MS = 2000
+/** A longer write goes to the disk. The header of a record batch has 61 bytes, so records never stay in memory. */
+const MAX_DEFERRED_BYTES = 60
+
+export interface DeferringOptions {
+  readonly clock: Clock
+  readonly timers: Timers
+  /**
+   * Returns whether a new directory may stay in memory for a while. It is called again when that time has passed, and
+   * false then means that the parent directory has been removed.
+   */
+  mayDefer(dir: string): boolean
+}
+
+interface DeferredFile {
+  /** The first bytes of the file. All further bytes are zeros. */
+  readonly head: Buffer
+  size: number
+  modifiedMs: number
+  readonly handles: Set<Handle>
+}
+
+/** The files of a directory that is not yet on the disk, by path. */
+type DeferredDir = Map<string, DeferredFile>
+
+/**
+ * A `Disk` that keeps certain new directories in memory while their files are empty or tiny (ADR 20). It writes such a
+ * directory to the underlying disk before the first operation that needs more, and at the latest after DEFER_MS. Syncs
+ * of a directory in memory do nothing, so `mayDefer` must admit only directories that need not survive a crash.
+ */
+export class DeferringDisk implements Disk {
+  readonly #disk: Disk
+  readonly #options: DeferringOptions
+  readonly #dirs = new Map<string, DeferredDir>()
+
+  constructor(disk: Disk, options: DeferringOptions) {
+    this.#disk = disk
+    this.#options = options
+  }
+
+  get maxOpenFiles(): number | undefined {
+    return this.#disk.maxOpenFiles
+  }
+
+  isPacing(): boolean {
+    return this.#disk.isPacing?.() ?? false
+  }
+
+  makeDir(dir: string): void {
+    if (this.#dirs.has(dir)) return
+    const { mayDefer, timers } = this.#options
+    const isDeferred = mayDefer(dir) && !this.#disk.exists(dir) && this.#disk.exists(path.dirname(dir))
+    if (isDeferred) {
+      this.#dirs.set(dir, new Map())
+      timers.after(DEFER_MS, () => this.#expire(dir))
+    } else this.#diskFor(dir).makeDir(dir)
+  }
+
+  open(file: string, options?: { create?: boolean; readOnly?: boolean }): DiskFile {
+    const { clock } = this.#options
+    const dir = path.dirname(file)
+    const files = this.#dirs.get(dir)
+    if (files === undefined || !(files.has(file) || options?.create)) return this.#diskFor(file).open(file, options)
+    if (!files.has(file))
+      files.set(file, {
+        head: Buffer.alloc(MAX_DEFERRED_BYTES),
+        size: 0,
+        modifiedMs: clock.wallMs(),
+        handles: new Set(),
+      })
+    return new Handle(file, files.get(file)!, clock, () => this.#store(dir))
+  }
+
+  exists(file: string): boolean {
+    return this.#dirs.has(file) || (this.#dirs.get(path.dirname(file))?.has(file) ?? this.#disk.exists(file))
+  }
+
+  stat(file: string): FileStat | undefined {
+    const files = this.#dirs.get(path.dirname(file))
+    if (files === undefined) return this.#diskFor(file).stat(file)
+    const found = files.get(file)
+    return found && { size: found.size, modifiedMs: found.modifiedMs, isDirectory: false }
+  }
+
+  syncDir(dir: string): void {
+    if (!this.#dirs.has(dir)) this.#disk.syncDir(dir)
+  }
+
+  async syncDirAsync(dir: string): Promise<void> {
+    if (!this.#dirs.has(dir)) await this.#disk.syncDirAsync(dir)
+  }
+
+  space(file: string): { totalBytes: number; usableBytes: number } {
+    return this.#diskFor(file).space(file)
+  }
+
+  list(dir: string): DirEntry[] {
+    return this.#diskForTree(dir).list(dir)
+  }
+
+  rename(from: string, to: string): void {
+    this.#diskForTree(to)
+    this.#diskForTree(from).rename(from, to)
+  }
+
+  setModified(file: string, modifiedMs: number): void {
+    this.#diskFor(file).setModified(file, modifiedMs)
+  }
+
+  remove(file: string): void {
+    this.#diskFor(file).remove(file)
+  }
+
+  removeTree(dir: string): void {
+    this.#diskForTree(dir).removeTree(dir)
+  }
+
+  readFile(file: string): Buffer {
+    return this.#diskFor(file).readFile(file)
+  }
+
+  replaceFile(file: string, data: Buffer | string, options?: { sync?: boolean }): void {
+    this.#diskFor(file).replaceFile(file, data, options)
+  }
+
+  lock(file: string): { release(): void } {
+    return this.#diskFor(file).lock(file)
+  }
+
+  /** Returns the underlying disk, after writing the deferred directory that is `file` or contains `file`. */
+  #diskFor(file: string): Disk {
+    this.#store(file)
+    this.#store(path.dirname(file))
+    return this.#disk
+  }
+
+  /** Works as `#diskFor`, and also writes the deferred directories below `root`. */
+  #diskForTree(root: string): Disk {
+    const prefix = root + path.sep
+    for (const dir of this.#dirs.keys()) if (dir.startsWith(prefix)) this.#store(dir)
+    return this.#diskFor(root)
+  }
+
+  #expire(dir: string): void {
+    if (!this.#options.mayDefer(dir)) this.#dirs.delete(dir)
+    try {
+      this.#store(dir)
+    } catch (error) {
+      // The directory stays in memory. The next operation that needs it tries again, and reports the error to its log.
+      if (!(error instanceof DiskError)) throw error
+    }
+  }
+
+  /** Writes a directory to the underlying disk, if it is deferred. After a failure, the call can be repeated. */
+  #store(dir: string): void {
+    const files = this.#dirs.get(dir)
+    if (files === undefined) return
+    this.#disk.makeDir(dir)
+    for (const [name, { head, size, handles }] of files) {
+      const file = this.#disk.open(name, { create: true })
+      try {
+        if (head.some(Boolean)) file.write(0, [head.subarray(0, size)])
+        file.truncate(size)
+      } finally {
+        file.close()
+      }
+      for (const handle of handles) handle.stored ??= this.#disk.open(name)
+    }
+    this.#dirs.delete(dir)
+  }
+}
+
+/** An open file of a deferred directory. Once the directory is on the disk, all calls go to the real file. */
+class Handle implements DiskFile {
+  readonly path: string
+  /** The real file, which is opened when the directory is written to the disk. */
+  stored: DiskFile | undefined
+  readonly #file: DeferredFile
+  readonly #clock: Clock
+  readonly #storeDir: () => void
+
+  constructor(name: string, file: DeferredFile, clock: Clock, storeDir: () => void) {
+    this.path = name
+    this.#file = file
+    this.#clock = clock
+    this.#storeDir = storeDir
+    file.handles.add(this)
+  }
+
+  #real(): DiskFile {
+    this.#storeDir()
+    if (this.stored === undefined) throw new DiskError('ENOENT', `${this.path} was removed or closed`)
+    return this.stored
+  }
+
+  size(): number {
+    return this.stored?.size() ?? this.#file.size
+  }
+
+  write(position: number, buffers: readonly Uint8Array[]): void {
+    const end = buffers.reduce((sum, { length }) => sum + length, position)
+    if (this.stored === undefined && end <= MAX_DEFERRED_BYTES) {
+      this.#file.head.set(Buffer.concat(buffers), position)
+      this.truncate(Math.max(this.#file.size, end))
+    } else this.#real().write(position, buffers)
+  }
+
+  truncate(size: number): void {
+    if (this.stored === undefined) {
+      this.#file.head.subarray(size).fill(0)
+      this.#file.size = size
+      this.#file.modifiedMs = this.#clock.wallMs()
+    } else this.#real().truncate(size)
+  }
+
+  read(position: number, into: Uint8Array): number {
+    return this.#real().read(position, into)
+  }
+
+  async readAsync(position: number, into: Uint8Array): Promise<number> {
+    return this.#real().readAsync(position, into)
+  }
+
+  sync(): void {
+    this.stored?.sync()
+  }
+
+  async syncAsync(): Promise<void> {
+    await this.stored?.syncAsync()
+  }
+
+  close(): void {
+    this.#file.handles.delete(this)
+    this.stored?.close()
+  }
+}
