@@ -36,14 +36,42 @@
   ;; breaks a rule of `checkBlockEnd` in lz4.ts is invalid too.
   (func (export "lz4") (param $in i32) (param $inEnd i32) (param $outStart i32) (param $outEnd i32) (result i32)
     (local $out i32) (local $token i32) (local $length i32) (local $byte i32) (local $distance i32) (local $from i32)
-    (local $end i32) (local $matchStart i32)
+    (local $end i32) (local $matchStart i32) (local $distanceAt i32) (local $isContinued i32)
     (local.set $out (local.get $outStart))
     (block $invalid
       (loop $sequence
         (local.set $token (i32.load8_u (local.get $in)))
         (local.set $in (i32.add (local.get $in) (i32.const 1)))
-
         (local.set $length (i32.shr_u (local.get $token) (i32.const 4)))
+
+        ;; Most sequences have at most 14 literals and a match of at most 32 bytes, and are far from both ends. This
+        ;; block decodes such a sequence without a branch on its lengths, which the processor could not predict.
+        (block $unusual
+          (br_if $unusual (i32.eq (local.get $length) (i32.const 15)))
+          (br_if $unusual (i32.gt_u (i32.add (local.get $in) (i32.const 32)) (local.get $inEnd)))
+          (br_if $unusual (i32.gt_u (i32.add (local.get $out) (i32.const 64)) (local.get $outEnd)))
+          (local.set $distanceAt (i32.add (local.get $in) (local.get $length)))
+          (local.set $distance (i32.load16_u (local.get $distanceAt)))
+          (br_if $unusual (i32.lt_u (local.get $distance) (i32.const 16)))
+          ;; $isContinued is 1 if a byte continues the length of the match. Otherwise it is 0, and so is $byte.
+          (local.set $isContinued
+            (i32.shr_u (i32.add (i32.and (local.get $token) (i32.const 15)) (i32.const 1)) (i32.const 4)))
+          (local.set $byte
+            (i32.and (i32.load8_u offset=2 (local.get $distanceAt)) (i32.sub (i32.const 0) (local.get $isContinued))))
+          (br_if $unusual (i32.gt_u (local.get $byte) (i32.const 13)))
+          (local.set $matchStart (i32.add (local.get $out) (local.get $length)))
+          (br_if $invalid (i32.gt_u (local.get $distance) (i32.sub (local.get $matchStart) (local.get $outStart))))
+          (v128.store (local.get $out) (v128.load (local.get $in)))
+          (local.set $from (i32.sub (local.get $matchStart) (local.get $distance)))
+          (v128.store (local.get $matchStart) (v128.load (local.get $from)))
+          (v128.store offset=16 (local.get $matchStart) (v128.load offset=16 (local.get $from)))
+          (local.set $in (i32.add (i32.add (local.get $distanceAt) (i32.const 2)) (local.get $isContinued)))
+          (local.set $out
+            (i32.add
+              (i32.add (local.get $matchStart) (i32.const 4))
+              (i32.add (i32.and (local.get $token) (i32.const 15)) (local.get $byte))))
+          (br $sequence))
+
         (if (i32.lt_u (local.get $length) (i32.const 15))
           (then (v128.store (local.get $out) (v128.load (local.get $in))))
           (else
