@@ -2,9 +2,14 @@ import { createRequire } from 'node:module'
 import * as zlib from 'node:zlib'
 import plainCrc32 from 'crc-32'
 import plainCrc32c from 'crc-32/crc32c.js'
+import { Crc32cFolder } from './crc32c-folder.ts'
 
 /** Below this size plain JavaScript is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 400
+/** From this size on, it is faster to shorten the input of a CRC-32C first. */
+const SHORTEN_FROM_BYTES = 32 * 1024
+/** Plain JavaScript reads this many bytes in less time than the native package needs to load. */
+const LOAD_NATIVE_AFTER_BYTES = 64 * 1024
 
 /** Continues the checksum `sofar` (0 at the start). The result may be signed or unsigned. */
 type Checksum = (bytes: Uint8Array, sofar: number) => number
@@ -15,13 +20,16 @@ interface NativeChecksums {
 }
 
 let native: NativeChecksums | null | undefined
+let bytesWithoutNative = 0
 
 /**
- * Loads the native checksum package, or returns null if it has no binary for this platform. The package is not loaded
- * until the first large buffer needs it, to keep start-up short.
+ * Loads the native checksum package, or returns null if it has no binary for this platform. It also returns null for the
+ * first few buffers, so that a start or a small test does not wait for the package.
  */
-function nativeChecksums(): NativeChecksums | null {
+function nativeChecksums({ length }: Buffer): NativeChecksums | null {
   if (native === undefined) {
+    bytesWithoutNative += length
+    if (bytesWithoutNative < LOAD_NATIVE_AFTER_BYTES) return null
     try {
       native = createRequire(import.meta.url)('@node-rs/crc32') as NativeChecksums
     } catch {
@@ -31,13 +39,29 @@ function nativeChecksums(): NativeChecksums | null {
   return native
 }
 
+let folder: Crc32cFolder | null | undefined
+
+/** Creates the folder at its first use, or returns null if this process cannot run its WebAssembly. */
+function crc32cFolder(): Crc32cFolder | null {
+  if (folder === undefined) {
+    try {
+      folder = new Crc32cFolder()
+    } catch {
+      folder = null
+    }
+  }
+  return folder
+}
+
 /**
  * Returns the CRC-32C (Castagnoli) of `buffer[start, end)` as an unsigned 32-bit number: the checksum of v2 batches and
  * producer snapshots. `sofar` is the checksum of the preceding bytes, for data in several buffers.
  */
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)
-  const checksums = bytes.length >= NATIVE_FROM_BYTES ? nativeChecksums() : null
+  const shortened = bytes.length >= SHORTEN_FROM_BYTES ? crc32cFolder()?.shorten(bytes, sofar) : undefined
+  if (shortened !== undefined) return crc32c(shortened, 0, shortened.length, 0xffffffff)
+  const checksums = bytes.length >= NATIVE_FROM_BYTES ? nativeChecksums(bytes) : null
   return (checksums === null ? plainCrc32c.buf(bytes, sofar) : checksums.crc32c(bytes, sofar)) >>> 0
 }
 
@@ -57,7 +81,7 @@ export function crc32(buffer: Buffer, start = 0, end = buffer.length, sofar = 0)
   if (bytes.length >= NATIVE_FROM_BYTES) {
     const zlibCrc32 = (zlib as { crc32?: Checksum }).crc32
     if (zlibCrc32 !== undefined) return zlibCrc32(bytes, sofar) >>> 0
-    const checksums = nativeChecksums()
+    const checksums = nativeChecksums(bytes)
     if (checksums !== null) return checksums.crc32(bytes, sofar) >>> 0
   }
   return plainCrc32.buf(bytes, sofar) >>> 0

@@ -1,7 +1,9 @@
 import { gunzipSync, gzipSync } from 'node:zlib'
+import plainCrc32c from 'crc-32/crc32c.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { crc32, crc32c, crc32cOf } from '../../protocol/checksum.ts'
+import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 const CHECK = Buffer.from('123456789')
 
@@ -45,4 +47,18 @@ t.test('checksums of large buffers agree with gzip, and with checksums of small 
   let pieces = 0
   for (let at = 0; at < data.length; at += 100) pieces = crc32c(data, at, at + 100, pieces)
   t.equal(crc32c(data), pieces)
+})
+
+t.test('the CRC-32C of a large buffer, which is shortened first, agrees with the crc-32 package', async (t) => {
+  const random = new SeededRandom(1)
+  const data = random.bytes(100_000)
+  const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
+  // The sizes lie around the smallest input that is shortened, and around the ends of the first two chunks.
+  const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
+  const wrong = sizes.filter((size) => {
+    const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]
+    const expected = plainCrc32c.buf(data.subarray(start, start + size), sofar) >>> 0
+    return crc32c(data, start, start + size, sofar) !== expected
+  })
+  t.same(wrong, [])
 })
