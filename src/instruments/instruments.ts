@@ -13,6 +13,7 @@ import { ClusterView } from './cluster-view.ts'
 import type { RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
 import { messagesOf, waitForMessages } from './message-waits.ts'
+import type { ObservedCluster } from './observed-cluster.ts'
 import { produce } from './produce.ts'
 import { writeSeeds } from './seeds.ts'
 import { Snapshots } from './snapshots.ts'
@@ -43,6 +44,7 @@ type NodeTime = Pick<System, 'clock' | 'timers'> & { readonly alive?: boolean }
 /** The test controls of a broker or a cluster, and the hooks that connect its nodes to them. */
 export class Instruments {
   readonly controls: TestControls
+  readonly observed: ObservedCluster
   readonly #system: System
   readonly #options: InstrumentsOptions
   readonly #view: ClusterView
@@ -67,6 +69,7 @@ export class Instruments {
     })
     const brokers = () => nodes().flatMap(({ broker }) => broker ?? [])
     this.#activity = new ActivityLog(brokers, () => this.#wallMs)
+    this.observed = { view: this.#view, system, requests: this.#activity.requestLog, recording: undefined }
     this.controls = this.#createControls()
   }
 
@@ -82,6 +85,7 @@ export class Instruments {
       time,
       groupTime,
       requests: this.#activity.requestLog,
+      onAppend: (...append) => this.observed.recording?.onAppend(...append),
       onGroupEvent: this.#activity.addGroupEvent,
       loadControls: async (token) => (await import('./http-controls.ts')).controlsTable(context, token),
     }
@@ -92,6 +96,7 @@ export class Instruments {
    * wait. Call it before the nodes stop.
    */
   close(): void {
+    this.observed.recording?.stop()
     this.#endTest()
     this.#view.waits.abort()
   }

@@ -7,6 +7,7 @@ import { maybeOpenConsole, type OpenConsole } from '../console/open.ts'
 import { prepareRegistry } from '../instruments/cluster-admin.ts'
 import type { TestControls } from '../instruments/controls.ts'
 import { Instruments } from '../instruments/instruments.ts'
+import type { ObservedCluster } from '../instruments/observed-cluster.ts'
 import { seedingView, writeSeeds } from '../instruments/seeds.ts'
 import { formatHostPort, formatShifted, parseListeners } from '../net/listener.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/config.ts'
@@ -105,6 +106,11 @@ export class Cluster {
   /** Test controls of all nodes together; undefined unless the setup enables them. */
   get controls(): TestControls | undefined {
     return this.#instruments?.controls
+  }
+
+  /** The access that a chaos run has to the nodes; undefined unless the setup enables the test controls. */
+  get observed(): ObservedCluster | undefined {
+    return this.#instruments?.observed
   }
 
   get consoleUrl(): string | undefined {

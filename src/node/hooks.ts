@@ -3,6 +3,7 @@ import type { InjectedFaults } from '../api/faults/faults.ts'
 import type { AdjustableTime } from '../base/adjustable-time.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
 import type { RouteTable } from '../http/routes.ts'
+import type { AppendListener } from '../replica/types.ts'
 import type { AdminOptions, openAdmin } from './metrics/admin-server.ts'
 
 /** The interface of a node's HTTP server for metrics, health and test controls. */
@@ -22,6 +23,7 @@ export interface NodeHooks {
   readonly groupTime: AdjustableTime
   /** Replaces `openAdmin` when the HTTP server must stay open while the node is down. */
   readonly openAdmin?: (options: AdminOptions) => Promise<OpenAdmin | undefined>
+  readonly onAppend: AppendListener
   onGroupEvent(event: GroupEvent): void
   /** Loads the HTTP routes of the test controls. @param token each request must carry it, unless it is null */
   loadControls(token: string | null): Promise<RouteTable>

@@ -35,6 +35,7 @@ import { Purgatory } from './serve/purgatory.ts'
 import { readBatches } from './serve/read-batches.ts'
 import { TransactionVerifier } from './transaction-verifier.ts'
 import type {
+  AppendListener,
   AppendRequest,
   CurrentLeader,
   DeleteRecordsEntry,
@@ -80,6 +81,8 @@ export interface ReplicaManagerOptions {
   replication?: ReplicationPorts
   /** Reaches the transaction coordinators. Without it, only transactions whose partitions need no verification work. */
   transactionCoordinators?: TransactionPartitions
+  /** Lets the test controls see each append on a leader. */
+  onAppend?: AppendListener | undefined
 }
 
 /**
@@ -113,6 +116,7 @@ export class ReplicaManager {
   readonly traffic: ReplicationTraffic
   readonly fetchers: FetcherManager | undefined
   readonly moves: ReplicaMoves
+  readonly onAppend: AppendListener | undefined
   readonly #logs: LogManager
   readonly #brokerId: number
   /** Returns the epoch of this broker's registration; undefined without connections to other brokers. */
@@ -127,6 +131,7 @@ export class ReplicaManager {
     this.#brokerId = brokerId
     this.#ownEpoch = () => options.replication?.brokerEpoch()
     this.config = config
+    this.onAppend = options.onAppend
     this.clock = clock
     this.timers = timers
     this.produces = new Purgatory(timers)

@@ -1,7 +1,9 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import type { FileRange } from '../base/chunks.ts'
+import type { AppendInfo } from '../log/append.ts'
 import type { Verification } from '../log/verifications.ts'
+import type { Partition } from './partition.ts'
 
 export type { ProducerEntry } from '../log/producer-entry.ts'
 
@@ -51,6 +53,9 @@ export interface ProduceEntry extends PartitionName {
   /** Result of `TransactionVerifier.verify`, for batches of a transaction. */
   verification?: Verification | null | undefined
 }
+
+/** Is called when a leader has appended `records`, or has recognized them as a duplicate of an earlier batch. */
+export type AppendListener = (leader: Partition, records: Buffer, info: AppendInfo) => void
 
 export interface ProduceResult extends PartitionName {
   errorCode: ErrorCode

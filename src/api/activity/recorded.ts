@@ -9,7 +9,9 @@ export const recorded =
   async (decoded) => {
     const { header, frame } = decoded.incoming
     const startedMs = clock.monotonicMs()
+    requests.witness?.requested(decoded)
     const response = await respond(decoded)
+    requests.witness?.answered(decoded, response)
     const failure = response instanceof CloseConnection ? response.message : errorIn(response)
     requests.add(clock.wallMs(), header, frame.length, clock.monotonicMs() - startedMs, failure)
     return response

@@ -1,7 +1,14 @@
 import { API_TABLE } from '../../../protocol/api/index.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import type { RequestHeader } from '../../base/request.ts'
+import type { DecodedRequest } from '../respond.ts'
 import type { SeenRequest } from './seen-request.ts'
+
+/** Sees each request before it is handled, and again with its response after all injected faults have been applied. */
+export interface Witness {
+  requested(decoded: DecodedRequest): void
+  answered(decoded: DecodedRequest, response: unknown): void
+}
 
 interface Entry {
   readonly number: number
@@ -22,6 +29,8 @@ const API_NAMES = new Map<number, string>(API_TABLE.map(({ key, name }) => [key,
 
 /** Keeps the most recent requests of each client, so that tests can inspect them. */
 export class RequestLog {
+  /** Collects the evidence of a chaos run while that run is recorded. */
+  witness: Witness | undefined
   /** The logged requests by client id and then by API key. Clients are in the order of their first request. */
   readonly #clients = new Map<string, Map<number, Entry[]>>()
   #count = 0

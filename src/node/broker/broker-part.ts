@@ -305,6 +305,7 @@ export class BrokerPart {
       unsentBytes: () => this.server.unsentBytes,
       maxProducers: () => Math.floor(heapLimitBytes() / HEAP_BYTES_PER_PRODUCER),
       directoryReports: () => this.assignments,
+      onAppend: this.#resources.setup.hooks?.onAppend,
       replication: {
         links: brokerLinks({
           nodeId,

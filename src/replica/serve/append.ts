@@ -205,6 +205,7 @@ export class ProduceOperation implements WriteWaiter {
     result.logStartOffset = info.logStartOffset
     // Nothing was appended if a Produce request of v0 to v2 carried no complete message.
     if (info.firstOffset < 0) return result
+    this.#manager.onAppend?.(partition, entry.records, info)
     const messages = info.lastOffset - info.firstOffset + 1
     this.#manager.clientTraffic.appended(partition.topic, messages, entry.records.length)
     this.#appended.push({ partition, lastOffset: info.lastOffset, result })

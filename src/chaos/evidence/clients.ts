@@ -1,0 +1,44 @@
+import type { ClientConnection } from '../../base/request.ts'
+
+/** All connections of the application that use one client id. */
+export interface Client {
+  readonly clientId: string
+  /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
+  library: string | null
+  /** True if the client has begun a connection as kafkajs does, which never names itself. */
+  mayBeKafkajs: boolean
+  /** The groups that this client id has joined or committed offsets for. */
+  readonly groupIds: Set<string>
+  lastFetchMs: number
+}
+
+/** One connection of a client to a broker. */
+export interface Link {
+  readonly client: Client
+  lastRequestMs: number
+}
+
+/** Returns whether a client id is that of a node, the console or the doctor, which are no part of the application. */
+export const isOwnClient = (clientId: string): boolean => /^(odradek-(?!cli$)|broker-\d+-|raft-client-)/.test(clientId)
+
+/** Patterns for the software name of ApiVersions (KIP-511), or for the default client id of a library that sends none. */
+const LIBRARIES: readonly (readonly [RegExp, string])[] = [
+  [/^apache-kafka-java/, 'Java'],
+  [/rdkafka|^confluent-kafka/, 'librdkafka'],
+  [/kafkajs/, 'kafkajs'],
+  [/sarama/, 'Sarama'],
+  [/^kgo|franz-go/, 'franz-go'],
+  [/aiokafka/, 'aiokafka'],
+  [/kafka-python/, 'kafka-python'],
+]
+
+const libraryNamed = (name: string): string | undefined => LIBRARIES.find(([pattern]) => pattern.test(name))?.[1]
+
+/** Returns the name of a client's library, as far as its connection or its client id tells it. */
+export function libraryOf({ softwareName }: ClientConnection, clientId: string): string | null {
+  return softwareName ? (libraryNamed(softwareName) ?? softwareName) : (libraryNamed(clientId) ?? null)
+}
+
+/** Returns the library in whose terms a remedy for this client is written. */
+export const likelyLibrary = ({ library, mayBeKafkajs }: Client): string | null =>
+  library ?? (mayBeKafkajs ? 'kafkajs' : null)

@@ -1,0 +1,67 @@
+type Numbers = Uint8Array | Int16Array | Uint16Array | Int32Array | Uint32Array | Float32Array | Float64Array
+
+const CHUNK_BITS = 12
+const CHUNK_LENGTH = 1 << CHUNK_BITS
+
+/**
+ * A growing list of numbers in typed arrays. The history keeps each field of its records in such a column, because an
+ * object for each record would need several times the memory. A column grows in chunks, so it never copies its content.
+ */
+export class Column {
+  length = 0
+  readonly #chunks: Numbers[] = []
+  readonly #Chunk: new (
+    length: number,
+  ) => Numbers
+
+  constructor(Chunk: new (length: number) => Numbers) {
+    this.#Chunk = Chunk
+  }
+
+  push(value: number): void {
+    if (this.length === this.#chunks.length * CHUNK_LENGTH) this.#chunks.push(new this.#Chunk(CHUNK_LENGTH))
+    this.set(this.length++, value)
+  }
+
+  get(index: number): number {
+    return this.#chunks[index >>> CHUNK_BITS]![index & (CHUNK_LENGTH - 1)]!
+  }
+
+  set(index: number, value: number): void {
+    this.#chunks[index >>> CHUNK_BITS]![index & (CHUNK_LENGTH - 1)] = value
+  }
+
+  toSorted(): SortedNumbers {
+    const numbers = new Float64Array(this.length)
+    for (let index = 0; index < this.length; index++) numbers[index] = this.get(index)
+    return new SortedNumbers(numbers.sort())
+  }
+}
+
+/** Numbers in ascending order, which tell how often each occurs in far less memory than a Map would need. */
+export class SortedNumbers {
+  readonly #numbers: Float64Array
+
+  constructor(sorted: Float64Array) {
+    this.#numbers = sorted
+  }
+
+  /** Returns how often a whole number occurs. */
+  count(value: number): number {
+    const numbers = this.#numbers
+    const from = firstIndex(numbers.length, (index) => numbers[index]! >= value)
+    if (numbers[from] !== value) return 0
+    return numbers[from + 1] === value ? firstIndex(numbers.length, (index) => numbers[index]! > value) - from : 1
+  }
+}
+
+/** Finds by binary search the first index below `length` from which on `holds` is true. Returns `length` if none is. */
+export function firstIndex(length: number, holds: (index: number) => boolean): number {
+  let low = 0
+  for (let high = length; low < high; ) {
+    const middle = (low + high) >>> 1
+    if (holds(middle)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

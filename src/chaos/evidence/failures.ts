@@ -1,0 +1,83 @@
+import type { PartitionHistory } from './partition-history.ts'
+
+/** A failure that was injected into the cluster or the application. */
+export interface FailureNotice {
+  readonly kind: string
+  readonly text: string
+  /** The partitions that the failure aims at. If there are none, it may affect all partitions. */
+  readonly partitions?: readonly { readonly topic: string; readonly partition: number }[] | undefined
+  readonly groupId?: string | undefined
+}
+
+export interface Failure extends FailureNotice {
+  text: string
+  readonly atMs: number
+  endMs: number | undefined
+  metTraffic: boolean
+}
+
+/** Traffic up to this long before or after a failure has met the failure, since some failures last only a moment. */
+const NEAR_MS = 1000
+/** A failure can still be the cause of a fault that shows this long after the failure has ended. */
+const AFTERMATH_MS = 15_000
+const MAX_FAILURES = 10_000
+
+const aimsAt = ({ partitions = [] }: FailureNotice, { topic, index }: PartitionHistory): boolean =>
+  partitions.some((one) => one.topic === topic && one.partition === index)
+
+const mayAffect = (failure: FailureNotice, partition: PartitionHistory): boolean =>
+  !failure.partitions?.length || aimsAt(failure, partition)
+
+const isActive = ({ atMs, endMs = Number.POSITIVE_INFINITY }: Failure, nowMs: number, afterMs: number): boolean =>
+  atMs <= nowMs && nowMs <= endMs + afterMs
+
+/** The failures of a run, in the order in which they began. */
+export class Failures {
+  readonly all: Failure[] = []
+  #withoutTraffic: Failure[] = []
+
+  begin(notice: FailureNotice, atMs: number, partitions: readonly PartitionHistory[]): Failure {
+    const metTraffic = partitions.some((one) => mayAffect(notice, one) && atMs - one.lastUsedMs <= NEAR_MS)
+    const failure = { ...notice, atMs, endMs: undefined, metTraffic }
+    if (this.all.length === MAX_FAILURES) return failure
+    this.all.push(failure)
+    if (!metTraffic) this.#withoutTraffic.push(failure)
+    return failure
+  }
+
+  /** Notes that the application has sent or received records of a partition. */
+  sawTraffic(partition: PartitionHistory, nowMs: number): void {
+    if (this.#withoutTraffic.length === 0) return
+    const active = this.#withoutTraffic.filter((failure) => isActive(failure, nowMs, NEAR_MS))
+    for (const failure of active) failure.metTraffic = mayAffect(failure, partition)
+    this.#withoutTraffic = active.filter(({ metTraffic }) => !metTraffic)
+  }
+
+  /** Returns whether a time is at most a moment before the first failure, or later. */
+  hadBegunBy(atMs: number): boolean {
+    return this.all.length > 0 && atMs >= this.all[0]!.atMs - NEAR_MS
+  }
+
+  /** Returns whether any failure was in effect at a time, or began shortly afterwards. */
+  isAnyNear(atMs: number): boolean {
+    return this.all.some((failure) => isActive(failure, atMs, NEAR_MS) || isActive(failure, atMs + NEAR_MS, NEAR_MS))
+  }
+
+  /**
+   * Returns the failure that best explains what happened to a partition at a time. A failure that was in effect then
+   * comes first, then a failure that began a moment later, then a failure that had ended recently.
+   */
+  causeOf(atMs: number, partition?: PartitionHistory): Failure | undefined {
+    const timings: ((failure: Failure) => boolean)[] = [
+      (failure) => isActive(failure, atMs, 0),
+      (failure) => failure.atMs > atMs && failure.atMs <= atMs + NEAR_MS,
+      (failure) => isActive(failure, atMs, AFTERMATH_MS),
+    ]
+    for (const isTimely of timings) {
+      const timely = this.all.filter(isTimely)
+      const cause = timely.findLast((failure) => partition !== undefined && aimsAt(failure, partition)) ?? timely.at(-1)
+      if (cause !== undefined) return cause
+    }
+    return undefined
+  }
+}

@@ -1,0 +1,117 @@
+import type { Client } from './clients.ts'
+import type { PartitionHistory } from './partition-history.ts'
+import { gapsInAll, type Range } from './ranges.ts'
+
+/** Offsets that a commit has passed although no Fetch response had covered them. */
+export interface Jump extends Range {
+  readonly client: Client
+  readonly memberId: string
+  readonly atMs: number
+}
+
+/** How far one group has come in one partition. */
+export interface Position {
+  /** The offset from which the next commit counts: the last offset that the group has committed or fetched. */
+  base: number
+  /** The offset at which the group began in this recording. */
+  readonly start: number
+  jumps: Jump[]
+}
+
+export interface Commit {
+  readonly client: Client
+  /** The member id, which is empty if the client is no member of the group. */
+  readonly memberId: string
+  readonly isTransactional: boolean
+  readonly offset: number
+  readonly atMs: number
+}
+
+/** The limit for the jumps of one group in one partition. Further jumps are not checked. */
+const MAX_JUMPS = 1000
+const MAX_MEMBERS = 1000
+
+/** What the recorder knows about one consumer group. */
+export class GroupHistory {
+  readonly groupId: string
+  readonly clients = new Set<Client>()
+  readonly positions = new Map<PartitionHistory, Position>()
+  /** The group's committed offsets, as its coordinator last reported them, and the time at which each last changed. */
+  readonly committed = new Map<PartitionHistory, { readonly offset: number; readonly changedMs: number }>()
+  hasDroppedJumps = false
+  /** The time at which each current member was first seen, by member id. */
+  readonly #joinedMs = new Map<string, number>()
+  #hasHadMembers = false
+
+  constructor(groupId: string) {
+    this.groupId = groupId
+  }
+
+  /** Notes a request that a client has sent as a consumer of this group. */
+  sawConsumer(client: Client, memberId: string, atMs: number): void {
+    this.clients.add(client)
+    client.groupIds.add(this.groupId)
+    if (memberId === '' || this.#joinedMs.has(memberId)) return
+    this.#hasHadMembers = true
+    if (this.#joinedMs.size < MAX_MEMBERS) this.#joinedMs.set(memberId, atMs)
+  }
+
+  /**
+   * Notes that a member has left. If the member has never fetched a partition, its commits there count as a reset by an
+   * administrator, because the admin client of kafkajs joins the group to set its offsets.
+   */
+  left(memberId: string): void {
+    const joinedMs = this.#joinedMs.get(memberId)
+    if (joinedMs === undefined) return
+    this.#joinedMs.delete(memberId)
+    for (const [partition, position] of this.positions) {
+      const hasFetched = ({ client }: Jump) => (partition.readers.get(client)?.lastFetchMs ?? -1) >= joinedMs
+      position.jumps = position.jumps.filter((jump) => jump.memberId !== memberId || hasFetched(jump))
+    }
+  }
+
+  /** Notes a committed offset that no consumer has to answer for, such as the answer to OffsetFetch. */
+  resumeAt(partition: PartitionHistory, offset: number): void {
+    this.#positionIn(partition, () => offset).base = offset
+  }
+
+  /** Notes an accepted commit, and remembers the offsets that it passes although they were not delivered. */
+  commit(partition: PartitionHistory, commit: Commit): void {
+    const { client, memberId, offset, atMs } = commit
+    if (this.#isReset(partition, commit)) {
+      this.resumeAt(partition, offset)
+      return
+    }
+    if (!commit.isTransactional) this.sawConsumer(client, memberId, atMs)
+    const readers = partition.readersFor(this.groupId)
+    const position = this.#positionIn(partition, () => {
+      const own = readers.filter((reader) => this.clients.has(reader.client))
+      // A reader that is in no group may be another program, so the latest start is the only one that is safe.
+      if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
+      return Math.max(...own.map(({ start }) => start))
+    })
+    const delivered = readers.filter((reader) => this.clients.has(reader.client)).map((reader) => reader.delivered)
+    for (const gap of gapsInAll({ from: position.base, to: offset }, delivered)) {
+      const last = position.jumps.at(-1)
+      if (last?.to === gap.from && last.client === client && last.memberId === memberId) last.to = gap.to
+      else if (position.jumps.length < MAX_JUMPS) position.jumps.push({ ...gap, client, memberId, atMs })
+      else this.hasDroppedJumps = true
+    }
+    position.base = offset
+  }
+
+  /** A commit from outside the group is a reset, unless it comes from a consumer that assigns its own partitions. */
+  #isReset(partition: PartitionHistory, { client, memberId, isTransactional }: Commit): boolean {
+    return memberId === '' && !isTransactional && (this.#hasHadMembers || !partition.readers.has(client))
+  }
+
+  #positionIn(partition: PartitionHistory, startOf: () => number): Position {
+    let position = this.positions.get(partition)
+    if (position === undefined) {
+      const start = startOf()
+      position = { base: start, start, jumps: [] }
+      this.positions.set(partition, position)
+    }
+    return position
+  }
+}

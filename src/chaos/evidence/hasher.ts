@@ -1,0 +1,38 @@
+/** Computes a hash of 52 bits, which a number holds exactly, from bytes that arrive in pieces. */
+export class Hasher {
+  #low = 0
+  #high = 0
+
+  /** Begins a new hash. The seed, such as another hash or a length, is part of what is hashed. */
+  reset(seed: number): this {
+    this.#low = 0x811c9dc5 ^ (seed | 0)
+    this.#high = 0x9e3779b9 ^ ((seed / 2 ** 32) | 0)
+    return this
+  }
+
+  write(bytes: Buffer, start: number, end: number): this {
+    let low = this.#low
+    let high = this.#high
+    for (let at = start; at < end; at++) {
+      low = Math.imul(low ^ bytes[at]!, 0x01000193)
+      high = Math.imul(high ^ low, 0x5bd1e995)
+      high ^= high >>> 15
+    }
+    this.#low = low
+    this.#high = high
+    return this
+  }
+
+  /** The hash of the bytes so far. It is never 0, so that 0 can stand for a missing key. */
+  get value(): number {
+    return (this.#high >>> 12) * 2 ** 32 + (this.#low >>> 0) || 1
+  }
+}
+
+const shared = new Hasher()
+
+/** Returns the hash of a text, which equals the hash of a record's key with the same UTF-8 bytes. */
+export function hashOfText(text: string): number {
+  const bytes = Buffer.from(text)
+  return shared.reset(0).write(bytes, 0, bytes.length).value
+}

@@ -1,0 +1,150 @@
+import type { Clock } from '../../base/time.ts'
+import type { ClusterView } from '../../instruments/cluster-view.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { Client } from './clients.ts'
+import { Column } from './column.ts'
+import { Failures } from './failures.ts'
+import { Fingerprints } from './fingerprints.ts'
+import { GroupHistory } from './group-history.ts'
+import { PartitionHistory } from './partition-history.ts'
+import { Sends, type Source } from './sends.ts'
+
+/**
+ * The limit for everything that the history keeps as an object: clients, groups, readers, positions of groups, and
+ * combinations of connection, producer and partition.
+ */
+export const MAX_OBJECTS = 100_000
+/** A partition counts as this many objects, since its list of appends takes 16 KiB from the beginning. */
+const PARTITION_WEIGHT = 40
+
+/** The end of the application's process that was not caused by the run. */
+export interface Exit {
+  readonly code: number | null
+  readonly signal: string | null
+  readonly command?: string | undefined
+  /** The last lines that the application has printed. */
+  readonly output?: string | undefined
+}
+
+/** The side effects that the application has reported for the records of one topic, as hashes. */
+export interface Effects {
+  readonly byPosition: Column
+  readonly byKey: Column
+}
+
+/** The evidence of a run, in bounded memory. It draws no conclusions: `src/chaos/verdicts` does. */
+export class History {
+  readonly view: ClusterView
+  readonly maxRecords: number
+  readonly records: Fingerprints
+  readonly sends = new Sends()
+  readonly failures = new Failures()
+  readonly clients = new Map<string, Client>()
+  readonly groups = new Map<string, GroupHistory>()
+  readonly partitions: PartitionHistory[] = []
+  readonly transactionalIds = new Set<string>()
+  readonly effects = new Map<string, Effects>()
+  readonly counts = { delivered: 0, redelivered: 0, processed: 0 }
+  /** The times at which the application was killed. */
+  readonly killsMs: number[] = []
+  /** The time that verdicts call 0 s. All times in the history count from the beginning of the recording. */
+  originMs = 0
+  healedMs: number | undefined
+  stoppingMs: number | undefined
+  exit: (Exit & { readonly atMs: number }) | undefined
+  /** The time at which the history reached a limit. Nothing after that time is recorded. */
+  fullMs: number | undefined
+  /** True if consumers had fetched before the recording began, so that earlier deliveries are unknown. */
+  hasEarlierDeliveries = false
+  hasShareConsumers = false
+  readonly #clock: Clock
+  readonly #beganMs: number
+  readonly #byTopicId = new Map<string, PartitionHistory[]>()
+  readonly #brokerSources = new Map<string, number>()
+  #objects = 0
+
+  constructor(view: ClusterView, clock: Clock, maxRecords: number) {
+    this.view = view
+    this.maxRecords = maxRecords
+    this.records = new Fingerprints(maxRecords)
+    this.#clock = clock
+    this.#beganMs = clock.monotonicMs()
+  }
+
+  /** The time since the recording began, with the precision of the columns that store times. */
+  get nowMs(): number {
+    return Math.fround(this.#clock.monotonicMs() - this.#beganMs)
+  }
+
+  get isFull(): boolean {
+    return this.fullMs !== undefined
+  }
+
+  markFull(): void {
+    this.fullMs ??= this.nowMs
+  }
+
+  /** Counts a new object of the history against MAX_OBJECTS. */
+  countObject(weight = 1): void {
+    this.#objects += weight
+    if (this.#objects >= MAX_OBJECTS) this.markFull()
+  }
+
+  /** Returns the history of a partition of the topic with this name or id, or undefined if there is no such partition. */
+  find(name: string | undefined, topicId: string | undefined, index: number): PartitionHistory | undefined {
+    if (this.view.nodes().length === 0) return undefined
+    const { topics } = this.view.image
+    const topic = name ? topics.byName.get(name) : topics.byId.get(topicId ?? '')
+    return topic?.partitions.has(index) ? this.of({ topic: topic.name, topicId: topic.id, index }) : undefined
+  }
+
+  of({ topic, topicId, index }: Pick<Partition, 'topic' | 'topicId' | 'index'>): PartitionHistory {
+    if (!this.#byTopicId.has(topicId)) this.#byTopicId.set(topicId, [])
+    const ofTopic = this.#byTopicId.get(topicId)!
+    if (ofTopic[index] === undefined) {
+      ofTopic[index] = new PartitionHistory(topic, topicId, index)
+      this.partitions.push(ofTopic[index])
+      this.countObject(PARTITION_WEIGHT)
+    }
+    return ofTopic[index]
+  }
+
+  /** Returns whether the partition's topic has not been deleted. */
+  exists({ topicId }: PartitionHistory): boolean {
+    return this.view.nodes().length === 0 || this.view.image.topics.byId.has(topicId)
+  }
+
+  /** Returns the current leader's replica of a partition, or undefined while the partition has no leader. */
+  leaderOf({ topic, topicId, index }: PartitionHistory): Partition | undefined {
+    if (!this.view.nodes().some(({ broker }) => broker !== undefined)) return undefined
+    const leader = this.view.findLeader(topic, index)?.partition
+    return leader?.topicId === topicId ? leader : undefined
+  }
+
+  group(groupId: string): GroupHistory {
+    if (!this.groups.has(groupId)) {
+      this.groups.set(groupId, new GroupHistory(groupId))
+      this.countObject()
+    }
+    return this.groups.get(groupId)!
+  }
+
+  /** Returns the index of a source in `sends.sources`. `known` holds the indexes of the sources of one connection. */
+  sourceIndex(source: Source, known: Map<string, number> = this.#brokerSources): number {
+    const { partition, acks, producerId, isTransactional } = source
+    const key = `${partition.topicId} ${partition.index} ${acks} ${producerId} ${isTransactional}`
+    if (!known.has(key)) {
+      known.set(key, this.sends.sources.push(source) - 1)
+      this.countObject()
+    }
+    return known.get(key)!
+  }
+
+  effectsOf(topic: string): Effects {
+    if (!this.effects.has(topic)) {
+      this.effects.set(topic, { byPosition: new Column(Float64Array), byKey: new Column(Float64Array) })
+      this.countObject(4 * PARTITION_WEIGHT)
+    }
+    return this.effects.get(topic)!
+  }
+}

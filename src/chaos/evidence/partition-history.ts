@@ -1,0 +1,120 @@
+import type { EpochEntry } from '../../../protocol/checkpoint/leader-epoch-checkpoint.ts'
+import type { Partition } from '../../replica/partition.ts'
+import type { Client } from './clients.ts'
+import { Column } from './column.ts'
+import { hashOfText } from './hasher.ts'
+import { Ranges } from './ranges.ts'
+
+/** What one client id has fetched from one partition. */
+export interface Reader {
+  readonly client: Client
+  /** The offsets that Fetch responses have covered, including those of markers and of compacted records. */
+  readonly delivered: Ranges
+  readonly firstOffset: number
+  /** The offset from which the client had to read: see `PartitionHistory.startFor`. */
+  readonly start: number
+  lastFetchMs: number
+  lastDeliveryMs: number
+}
+
+/** The number of recent ListOffsets answers that are remembered for each partition. */
+const MAX_LISTED_OFFSETS = 100
+
+/** What the recorder knows about one partition. A topic that is deleted and created again gets new histories. */
+export class PartitionHistory {
+  readonly topic: string
+  readonly topicId: string
+  readonly index: number
+  readonly topicHash: number
+  /** The sends that any leader has appended, in the order of the appends. */
+  readonly appends = new Column(Uint32Array)
+  /** The sends that stand for the committed records below `earlierEnd`, as far as they have been read from the log. */
+  readonly earlierSends: number[] = []
+  readonly readers = new Map<Client, Reader>()
+  readonly producers = new Set<Client>()
+  /** The offset below which the records were written before the recording began. Undefined until a leader is seen. */
+  earlierEnd: number | undefined
+  /** The offset up to which `earlierSends` is filled. */
+  earlierReadTo = 0
+  /** True if records were deleted from the log before the recorder could read them. */
+  hasUnknownRecords = false
+  /** The log end offset when the last failure was healed. The application has to catch up to this offset. */
+  healedEnd: number | undefined
+  produced = 0
+  delivered = 0
+  lastUsedMs = Number.NEGATIVE_INFINITY
+  /** The leader epochs of the log that has survived, including the epochs whose records retention has deleted. */
+  #epochs: readonly EpochEntry[] = []
+  #leaderEpoch = -1
+  readonly #listedOffsets: number[] = []
+
+  constructor(topic: string, topicId: string, index: number) {
+    this.topic = topic
+    this.topicId = topicId
+    this.index = index
+    this.topicHash = hashOfText(topic)
+  }
+
+  get name(): string {
+    return `${this.topic}-${this.index}`
+  }
+
+  /** Whether the history has every record that the partition has ever had. */
+  get isComplete(): boolean {
+    return !this.hasUnknownRecords && this.earlierReadTo >= (this.earlierEnd ?? Number.POSITIVE_INFINITY)
+  }
+
+  /** Takes over the leader epochs of a leader's log, unless a later leader is known already. */
+  follow({ leaderEpoch, log }: Partition): void {
+    this.earlierEnd ??= log.logEndOffset
+    const [first, ...later] = log.epochs.entries
+    if (leaderEpoch < this.#leaderEpoch || first === undefined) return
+    this.#leaderEpoch = leaderEpoch
+    const deleted = this.#epochs.filter(
+      ({ epoch, startOffset }) => epoch <= first.epoch && startOffset < first.startOffset,
+    )
+    this.#epochs = deleted.at(-1)?.epoch === first.epoch ? [...deleted, ...later] : [...deleted, first, ...later]
+  }
+
+  appended(send: number, offset: number, leader: Partition): void {
+    this.earlierEnd = Math.min(this.earlierEnd ?? offset, offset)
+    if (leader.leaderEpoch > this.#leaderEpoch) this.follow(leader)
+    this.appends.push(send)
+  }
+
+  /**
+   * Returns whether the batch that was appended at an offset in a leader epoch has survived all changes of the leader.
+   * An offset and a leader epoch identify a batch (KIP-101), so the answer does not depend on compaction or retention.
+   */
+  hasKept(offset: number, leaderEpoch: number): boolean {
+    const inForce = this.#epochs.findLast(({ startOffset }) => startOffset <= offset)
+    return inForce === undefined || inForce.epoch === leaderEpoch
+  }
+
+  listed(offset: number): void {
+    if (this.#listedOffsets.includes(offset)) return
+    if (this.#listedOffsets.push(offset) > MAX_LISTED_OFFSETS) this.#listedOffsets.shift()
+  }
+
+  /**
+   * Returns the offset from which a consumer without a committed offset has to read, given its first position. An offset
+   * that ListOffsets has returned, as for auto.offset.reset=latest, is a legal start.
+   */
+  startFor(position: number): number {
+    return this.#listedOffsets.includes(position) ? position : 0
+  }
+
+  /** Returns the readers that may have fetched for a group: all except those that are known only in other groups. */
+  readersFor(groupId: string): Reader[] {
+    return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))
+  }
+}
+
+export const newReader = (client: Client, firstOffset: number, start: number): Reader => ({
+  client,
+  firstOffset,
+  delivered: new Ranges(),
+  start,
+  lastFetchMs: 0,
+  lastDeliveryMs: 0,
+})

@@ -1,0 +1,237 @@
+import { OrderedTasks } from '../../base/ordered-tasks.ts'
+import type { Timer } from '../../base/time.ts'
+import { findOffsets } from '../../instruments/groups.ts'
+import type { ObservedCluster, Recording } from '../../instruments/observed-cluster.ts'
+import type { AppendListener } from '../../replica/types.ts'
+import { CatchUp } from '../verdicts/catch-up.ts'
+import { judge } from '../verdicts/judge.ts'
+import type { Judgement, Rules } from '../verdicts/verdict.ts'
+import { isOwnClient } from './clients.ts'
+import { readEarlierRecords } from './earlier-records.ts'
+import { addEffects, type Effect } from './effects.ts'
+import type { FailureNotice } from './failures.ts'
+import type { GroupHistory } from './group-history.ts'
+import { type Exit, History } from './history.ts'
+import { RequestWitness } from './request-witness.ts'
+
+export interface RecorderOptions {
+  /** Pairs of topics. Each key of the input topic must reach the output topic. */
+  readonly expect?: Rules['expect'] | undefined
+  /** If true, an input record may lead to only one output record, and to only one reported effect. */
+  readonly exactlyOnce?: boolean | undefined
+  /** The limit for the records in the history. A record that is sent again counts again. */
+  readonly maxRecords?: number | undefined
+  /** An application has stalled if it makes no progress for this long after the last failure. */
+  readonly stallMs?: number | undefined
+}
+
+/** The partitions, groups and transactional ids that the application uses, at which failures can aim. */
+export interface InUse {
+  readonly partitions: {
+    readonly topic: string
+    readonly partition: number
+    readonly produced: number
+    readonly delivered: number
+    /** The client ids of the producers. */
+    readonly producers: string[]
+  }[]
+  readonly groups: { readonly groupId: string; readonly clientIds: string[] }[]
+  readonly transactionalIds: string[]
+}
+
+const DEFAULT_MAX_RECORDS = 2_000_000
+/** This is longer than the default session timeout of 45 seconds, for which a group waits for a killed member. */
+const DEFAULT_STALL_MS = 50_000
+const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch']
+const SAMPLE_MS = 200
+/** How long `judge` waits for every partition to have a leader. */
+const LEADERS_MS = 15_000
+
+/** Records what an application does on all nodes of a cluster in this process, and has that evidence judged. */
+export class Recorder implements Recording {
+  readonly onAppend: AppendListener
+  readonly #cluster: ObservedCluster
+  readonly #history: History
+  readonly #rules: Rules
+  readonly #catchUp: CatchUp
+  readonly #samples = new OrderedTasks<'sample'>()
+  #timer: Timer | undefined
+  #isStopped = false
+
+  /** Begins to record, and stops any earlier recorder of the cluster. */
+  constructor(cluster: ObservedCluster, options: RecorderOptions = {}) {
+    const { expect = [], exactlyOnce = false, maxRecords = DEFAULT_MAX_RECORDS, stallMs = DEFAULT_STALL_MS } = options
+    const history = new History(cluster.view, cluster.system.clock, maxRecords)
+    const witness = new RequestWitness(history)
+    this.#cluster = cluster
+    this.#history = history
+    this.#rules = { expect, exactlyOnce, stallMs }
+    this.#catchUp = new CatchUp(history, this.#rules)
+    this.onAppend = witness.produces.appended
+    history.hasEarlierDeliveries = cluster.requests
+      .list()
+      .some(({ api, clientId }) => CONSUMER_APIS.includes(api) && !isOwnClient(clientId))
+    cluster.recording?.stop()
+    cluster.recording = this
+    cluster.requests.witness = witness
+    this.#sampleRegularly()
+  }
+
+  /** The time since the recording began, or since `startClock`. */
+  get nowMs(): number {
+    return this.#history.nowMs - this.#history.originMs
+  }
+
+  /** Makes this moment the time 0 of the verdicts. */
+  startClock(): void {
+    this.#history.originMs = this.#history.nowMs
+  }
+
+  get hasClients(): boolean {
+    return this.#history.clients.size > 0
+  }
+
+  /** Whether the application has produced to a partition, or has asked for the records of a partition. */
+  get hasTraffic(): boolean {
+    return this.#history.partitions.some(({ produced, readers }) => produced > 0 || readers.size > 0)
+  }
+
+  /** Returns what the application uses, with the busiest partition first. `sinceMs` omits partitions idle since then. */
+  inUse(sinceMs?: number): InUse {
+    const history = this.#history
+    const partitions = history.partitions
+      .filter((one) => history.exists(one) && (one.produced > 0 || one.readers.size > 0))
+      .filter(({ lastUsedMs }) => sinceMs === undefined || lastUsedMs >= sinceMs + history.originMs)
+      .sort((one, other) => other.produced + other.delivered - one.produced - one.delivered)
+      .map(({ topic, index: partition, produced, delivered, producers }) => {
+        return { topic, partition, produced, delivered, producers: [...producers].map(({ clientId }) => clientId) }
+      })
+    const groups = [...history.groups.values()]
+      .filter(({ clients }) => clients.size > 0)
+      .map(({ groupId, clients }) => ({ groupId, clientIds: [...clients].map(({ clientId }) => clientId) }))
+    return { partitions, groups, transactionalIds: [...history.transactionalIds] }
+  }
+
+  /** Notes that a failure begins. Call `end` when the failure is over, with a fuller description if there is one. */
+  failure(notice: FailureNotice): { end(text?: string): void } {
+    const history = this.#history
+    const failure = history.failures.begin(notice, history.nowMs, history.partitions)
+    history.healedMs = history.stoppingMs = undefined
+    return {
+      end: (text = failure.text) => {
+        failure.endMs ??= history.nowMs
+        failure.text = text
+      },
+    }
+  }
+
+  /** Notes that all failures are over. The application then has to catch up with the records that exist now. */
+  healed(): void {
+    const history = this.#history
+    history.healedMs = history.nowMs
+    history.stoppingMs = undefined
+    for (const failure of history.failures.all) failure.endMs ??= history.healedMs
+    for (const partition of history.partitions) partition.healedEnd = undefined
+    this.#followLeaders()
+  }
+
+  /** Returns a sentence for each thing that the application still has to do. The list is empty once it has caught up. */
+  pending(): string[] {
+    return this.#catchUp.pending()
+  }
+
+  /** A number that rises whenever `pending` finds that the application has less left to do. */
+  get progress(): number {
+    return this.#catchUp.progress
+  }
+
+  /** Notes that the application is about to be asked to stop. It cannot stall or give up after this moment. */
+  stopping(): void {
+    this.#history.stoppingMs ??= this.#history.nowMs
+  }
+
+  /** Notes that the application was killed, so that it is not blamed for the sends that it had in flight. */
+  applicationKilled(): void {
+    this.#history.killsMs.push(this.#history.nowMs)
+  }
+
+  /** Notes that the application has ended by itself. */
+  exited(exit: Exit): void {
+    this.#history.exit ??= { ...exit, atMs: this.#history.nowMs }
+  }
+
+  /** Notes side effects that the application reports. Throws a TypeError if an effect does not name a record. */
+  processed(effects: readonly Effect[]): void {
+    addEffects(this.#history, effects)
+  }
+
+  /** Judges the evidence so far. The recording goes on, so this method can be called again. */
+  async judge(): Promise<Judgement> {
+    const history = this.#history
+    const hasLeaders = () => history.partitions.every((one) => !history.exists(one) || history.leaderOf(one))
+    await history.view.waits.atMost(LEADERS_MS, hasLeaders)
+    await this.#sample(true)
+    return judge(history, this.#rules)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+    if (this.#cluster.recording !== this) return
+    this.#cluster.recording = this.#cluster.requests.witness = undefined
+  }
+
+  #sampleRegularly(): void {
+    this.#followLeaders()
+    void this.#sample(this.#history.healedMs !== undefined).then(() => {
+      if (!this.#isStopped) this.#timer = this.#cluster.system.timers.after(SAMPLE_MS, () => this.#sampleRegularly())
+    })
+  }
+
+  /** Makes the history of each partition follow its current leader, and finds the topics that `expect` names. */
+  #followLeaders(): void {
+    const history = this.#history
+    for (const topic of [
+      ...this.#rules.expect.flatMap(({ input, output }) => [input, output]),
+      ...history.effects.keys(),
+    ])
+      for (let index = 0; !history.isFull && history.find(topic, undefined, index) !== undefined; ) index++
+    for (const partition of history.partitions) {
+      const leader = history.leaderOf(partition)
+      if (leader === undefined) continue
+      partition.follow(leader)
+      if (history.healedMs !== undefined) partition.healedEnd ??= leader.log.logEndOffset
+    }
+  }
+
+  /** Reads what requests do not show: the records from before the recording, and the offsets that groups have now. */
+  #sample(withOffsets: boolean): Promise<void> {
+    const history = this.#history
+    return this.#samples.run('sample', async () => {
+      if (withOffsets) this.#followLeaders()
+      for (const partition of history.partitions) {
+        const leader = partition.earlierReadTo < (partition.earlierEnd ?? 0) && history.leaderOf(partition)
+        if (leader) await this.#whileNodesRun(readEarlierRecords(history, partition, leader))
+      }
+      if (withOffsets) for (const group of history.groups.values()) await this.#readOffsets(group)
+    })
+  }
+
+  async #readOffsets({ groupId, committed }: GroupHistory): Promise<void> {
+    const history = this.#history
+    for (const { topic, partition: index, offset } of (await this.#whileNodesRun(findOffsets(history.view, groupId))) ??
+      []) {
+      const partition = history.find(topic, undefined, index)
+      if (partition !== undefined && committed.get(partition)?.offset !== offset)
+        committed.set(partition, { offset, changedMs: history.nowMs })
+    }
+  }
+
+  /** Awaits a read from a node. A node that is stopped meanwhile may fail or never answer; the next sample reads again. */
+  #whileNodesRun<Result>(read: Promise<Result>): Promise<Result | undefined> {
+    return new Promise((resolve) => {
+      const timer = this.#cluster.system.timers.after(LEADERS_MS, () => resolve(undefined))
+      read.then(resolve, () => resolve(undefined)).finally(() => timer.cancel())
+    })
+  }
+}

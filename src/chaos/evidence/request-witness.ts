@@ -1,0 +1,122 @@
+import { API_KEY, type ApiKey, type ApiOf } from '../../../protocol/api/index.ts'
+import type { Witness } from '../../api/activity/request-log.ts'
+import { CloseConnection } from '../../api/handler.ts'
+import { shortened } from '../../api/observer/bounded.ts'
+import type { DecodedRequest } from '../../api/respond.ts'
+import { type ClientConnection, isFromNode } from '../../base/request.ts'
+import { type Client, isOwnClient, type Link, libraryOf } from './clients.ts'
+import { ConsumeWitness } from './consume-witness.ts'
+import type { History } from './history.ts'
+import { ProduceWitness } from './produce-witness.ts'
+
+type Listener = (request: never, response: never, link: Link) => void
+
+const on = <Key extends ApiKey>(
+  key: Key,
+  listen: (request: ApiOf<Key>['request']['T'], response: ApiOf<Key>['response']['Input'], link: Link) => void,
+): [number, Listener] => [key, listen as Listener]
+
+/** The version of ApiVersions that kafkajs sends. That version cannot name a library, and few other clients use it. */
+const KAFKAJS_API_VERSIONS = 2
+
+/** Sees every request of the application on every node, and writes what matters into the history. */
+export class RequestWitness implements Witness {
+  readonly produces: ProduceWitness
+  readonly #history: History
+  readonly #consumes: ConsumeWitness
+  readonly #links = new WeakMap<ClientConnection, Link>()
+  readonly #listeners: ReadonlyMap<number, Listener>
+
+  constructor(history: History) {
+    this.#history = history
+    this.produces = new ProduceWitness(history)
+    this.#consumes = new ConsumeWitness(history)
+    this.#listeners = this.#createListeners()
+  }
+
+  requested(decoded: DecodedRequest): void {
+    const link = this.#linkOf(decoded)
+    if (link === undefined) return
+    const { header, connection } = decoded.incoming
+    const { client } = link
+    link.lastRequestMs = this.#history.nowMs
+    client.library ??= libraryOf(connection, client.clientId)
+    if (header.apiKey === API_KEY.API_VERSIONS && header.apiVersion === KAFKAJS_API_VERSIONS) client.mayBeKafkajs = true
+    if (header.apiKey === API_KEY.PRODUCE) this.produces.requested(decoded.request as never, link)
+    if (header.apiKey === API_KEY.FETCH) this.#consumes.fetchRequested(decoded.request as never, link)
+  }
+
+  answered(decoded: DecodedRequest, response: unknown): void {
+    const { header, connection } = decoded.incoming
+    const hasResponse = response !== null && !(response instanceof CloseConnection)
+    const isSent = hasResponse && connection.isOpen !== false
+    // A send that was recorded before the history became full still gets its answer.
+    if (header.apiKey === API_KEY.PRODUCE)
+      this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
+    const link = this.#linkOf(decoded)
+    // A commit takes effect even if the client has gone, but records reach the client only on an open connection.
+    if (link !== undefined && (header.apiKey === API_KEY.FETCH ? isSent : hasResponse))
+      this.#listeners.get(header.apiKey)?.(decoded.request as never, response as never, link)
+  }
+
+  #createListeners(): Map<number, Listener> {
+    const history = this.#history
+    const consumes = this.#consumes
+    const sawMember = (groupId: string, memberId: string | null | undefined, { client }: Link) => {
+      if (memberId) history.group(groupId).sawConsumer(client, memberId, history.nowMs)
+    }
+    const heartbeat = (
+      request: { groupId: string; memberId: string; memberEpoch: number },
+      { errorCode }: { errorCode?: number | undefined },
+      link: Link,
+    ) => {
+      if (errorCode) return
+      if (request.memberEpoch < 0) history.groups.get(request.groupId)?.left(request.memberId)
+      else sawMember(request.groupId, request.memberId, link)
+    }
+    return new Map([
+      on(API_KEY.FETCH, (_, response, link) => consumes.fetchAnswered(response, link)),
+      on(API_KEY.LIST_OFFSETS, (_, response) => consumes.offsetsListed(response)),
+      on(API_KEY.OFFSET_FETCH, (request, response) => consumes.offsetsFetched(request, response)),
+      on(API_KEY.OFFSET_COMMIT, (request, response, { client }) => consumes.committed(request, response, client)),
+      on(API_KEY.TXN_OFFSET_COMMIT, (request, response, { client }) => consumes.committed(request, response, client)),
+      on(API_KEY.JOIN_GROUP, ({ groupId }, { memberId }, link) => sawMember(groupId, memberId, link)),
+      on(API_KEY.HEARTBEAT, ({ groupId, memberId }, _, link) => sawMember(groupId, memberId, link)),
+      on(API_KEY.LEAVE_GROUP, ({ groupId, memberId, members }) => {
+        for (const member of [{ memberId }, ...members]) history.groups.get(groupId)?.left(member.memberId)
+      }),
+      on(API_KEY.CONSUMER_GROUP_HEARTBEAT, heartbeat),
+      on(API_KEY.STREAMS_GROUP_HEARTBEAT, heartbeat),
+      on(API_KEY.SHARE_FETCH, () => {
+        history.hasShareConsumers = true
+      }),
+    ])
+  }
+
+  /** Returns the connection of a request, or undefined if the request is not the application's or the history is full. */
+  #linkOf({ incoming: { header, connection } }: DecodedRequest): Link | undefined {
+    if (this.#history.isFull) return undefined
+    const known = this.#links.get(connection)
+    if (known !== undefined) return known
+    if (isFromNode(connection) || isOwnClient(header.clientId ?? '')) return undefined
+    const client = this.#clientOf(shortened(header.clientId ?? ''))
+    const link = { client, lastRequestMs: this.#history.nowMs }
+    this.#links.set(connection, link)
+    return link
+  }
+
+  #clientOf(clientId: string): Client {
+    const { clients } = this.#history
+    if (!clients.has(clientId)) {
+      clients.set(clientId, {
+        clientId,
+        library: null,
+        mayBeKafkajs: false,
+        groupIds: new Set(),
+        lastFetchMs: Number.NEGATIVE_INFINITY,
+      })
+      this.#history.countObject()
+    }
+    return clients.get(clientId)!
+  }
+}

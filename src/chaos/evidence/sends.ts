@@ -1,0 +1,100 @@
+import type { Client, Link } from './clients.ts'
+import { Column, firstIndex } from './column.ts'
+import type { PartitionHistory } from './partition-history.ts'
+
+/** What the batches have in common that one producer sends to one partition on one connection. */
+export interface Source {
+  /** The connection, which is undefined for batches that no client of the application has sent. */
+  readonly link: Link | undefined
+  readonly partition: PartitionHistory
+  readonly acks: number
+  /** The producer id, or -1 for a producer without idempotence. */
+  readonly producerId: number
+  readonly isTransactional: boolean
+}
+
+/** The value in `answers` of a batch for which the client has received no response. */
+export const NO_ANSWER = -100
+
+export const Flag = {
+  /** The leader recognized the batch by its sequence number, and did not append it again. */
+  DUPLICATE: 1,
+  COMMIT_MARKER: 2,
+  ABORT_MARKER: 4,
+  /** The response had an error for another partition. Some clients then send the whole request again. */
+  PARTLY_REFUSED: 8,
+  /** The leader took the batch for a duplicate, because the client had used its sequence number for other records. */
+  REUSED_SEQUENCE: 16,
+} as const
+
+/**
+ * The batches that reached a broker, numbered in the order of their arrival. A "send" is one attempt to write one
+ * batch, so a retry is another send. Transaction markers are sends without records.
+ */
+export class Sends {
+  readonly sources: Source[] = []
+  readonly sentMs = new Column(Float32Array)
+  readonly answeredMs = new Column(Float32Array)
+  /** The error code of each send's response, or NO_ANSWER. */
+  readonly answers = new Column(Int16Array)
+  /** The offset that the leader gave the first record of each send, or -1 if the send was not appended. */
+  readonly offsets = new Column(Float64Array)
+  readonly leaderEpochs = new Column(Int32Array)
+  readonly producerEpochs = new Column(Int16Array)
+  readonly sequences = new Column(Int32Array)
+  readonly flags = new Column(Uint8Array)
+  readonly #sourceIndexes = new Column(Uint32Array)
+  readonly #recordEnds = new Column(Uint32Array)
+
+  get length(): number {
+    return this.flags.length
+  }
+
+  /** Adds a send whose records end before the record number `recordEnd`, and returns the number of the send. */
+  add(sourceIndex: number, recordEnd: number, atMs: number, producerEpoch = -1, sequence = -1): number {
+    this.#sourceIndexes.push(sourceIndex)
+    this.#recordEnds.push(recordEnd)
+    this.sentMs.push(atMs)
+    this.answeredMs.push(Number.POSITIVE_INFINITY)
+    this.answers.push(NO_ANSWER)
+    this.offsets.push(-1)
+    this.leaderEpochs.push(-1)
+    this.producerEpochs.push(producerEpoch)
+    this.sequences.push(sequence)
+    this.flags.push(0)
+    return this.length - 1
+  }
+
+  sourceOf(send: number): Source {
+    return this.sources[this.#sourceIndexes.get(send)]!
+  }
+
+  clientOf(send: number): Client | undefined {
+    return this.sourceOf(send).link?.client
+  }
+
+  firstRecord(send: number): number {
+    return send === 0 ? 0 : this.#recordEnds.get(send - 1)
+  }
+
+  recordEnd(send: number): number {
+    return this.#recordEnds.get(send)
+  }
+
+  recordCount(send: number): number {
+    return this.recordEnd(send) - this.firstRecord(send)
+  }
+
+  /** Returns the send that carried a record. */
+  sendOf(record: number): number {
+    return firstIndex(this.length, (send) => this.#recordEnds.get(send) > record)
+  }
+
+  has(send: number, flag: number): boolean {
+    return (this.flags.get(send) & flag) !== 0
+  }
+
+  mark(send: number, flag: number): void {
+    this.flags.set(send, this.flags.get(send) | flag)
+  }
+}

@@ -1,0 +1,71 @@
+import type { History } from '../evidence/history.ts'
+import { failedRecords } from './abandoned.ts'
+import { Fates } from './fates.ts'
+import { Outputs } from './outputs.ts'
+import { countOf } from './report.ts'
+import { findRetries } from './retries.ts'
+import { backlogsOf } from './stalled.ts'
+import type { Rules } from './verdict.ts'
+
+/** Results that are missing for committed input are awaited until their number has not changed for this long. */
+const RESULTS_MS = 10_000
+/** After a look at the history, the next look waits this many times as long, so that the brokers keep their CPU time. */
+const REST_FACTOR = 5
+
+/** Tells what the application has still to do after the failures, so that a run waits as long as needed and no longer. */
+export class CatchUp {
+  progress = 0
+  readonly #history: History
+  readonly #rules: Rules
+  #pending: string[] = []
+  #nextLookMs = 0
+  #owed = Number.POSITIVE_INFINITY
+  #missing = { count: 0, sinceMs: 0 }
+
+  constructor(history: History, rules: Rules) {
+    this.#history = history
+    this.#rules = rules
+  }
+
+  pending(): string[] {
+    const history = this.#history
+    const beganMs = history.nowMs
+    if (beganMs < this.#nextLookMs && this.#pending.length > 0) return this.#pending
+    const debts = history.isFull || history.exit !== undefined ? [] : this.#debts()
+    const owed = debts.reduce((sum, [count]) => sum + count, 0)
+    if (owed < this.#owed) this.progress++
+    this.#owed = owed
+    this.#pending = debts.map(([, text]) => text)
+    this.#nextLookMs = history.nowMs + REST_FACTOR * (history.nowMs - beganMs)
+    return this.#pending
+  }
+
+  /** Returns what is left to do, each with a number that falls as the application goes on. */
+  #debts(): [count: number, text: string][] {
+    const history = this.#history
+    const { sends, nowMs, healedMs = nowMs } = history
+    const fates = new Fates(history)
+    const debts: [number, string][] = []
+    for (const partition of history.partitions.filter((one) => history.exists(one))) {
+      const leader = history.leaderOf(partition)
+      if (leader === undefined) debts.push([1, `${partition.name} has no leader.`])
+      else if (leader.lastStableOffset < Math.min(partition.healedEnd ?? 0, leader.log.logEndOffset))
+        debts.push([1, `${partition.name} has an open transaction, or records that are not replicated.`])
+    }
+    for (const { groupId, partition, count } of backlogsOf(history, fates))
+      debts.push([count, `Group ${groupId} has ${countOf(count, 'record')} left in ${partition.name}.`])
+    const failed = failedRecords({ history, fates, retries: findRetries(history, fates) }, this.#rules).filter(
+      ({ first, state }) => state === 'may come again' && sends.sentMs.get(first.send) <= healedMs,
+    )
+    if (failed.length > 0)
+      debts.push([failed.length, `The producers have not sent ${countOf(failed.length, 'failed record')} again.`])
+    if (debts.length > 0) return debts
+
+    const { missing, unfinished } = new Outputs(history, fates, this.#rules).countOpen()
+    const count = missing + unfinished
+    if (count !== this.#missing.count) this.#missing = { count, sinceMs: nowMs }
+    const patienceMs = Math.min(unfinished > 0 ? Number.POSITIVE_INFINITY : RESULTS_MS, this.#rules.stallMs)
+    const isAwaited = count > 0 && nowMs - Math.max(this.#missing.sinceMs, healedMs) < patienceMs
+    return isAwaited ? [[count, `The application has no result yet for ${countOf(count, 'input record')}.`]] : []
+  }
+}

@@ -1,0 +1,107 @@
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { Link } from '../evidence/clients.ts'
+import type { History } from '../evidence/history.ts'
+import type { PartitionHistory } from '../evidence/partition-history.ts'
+import type { Range } from '../evidence/ranges.ts'
+import { Flag, NO_ANSWER } from '../evidence/sends.ts'
+
+/** What has become of the records of a send. */
+export const Fate = {
+  /** No leader has appended the records, or a truncation has removed them. */
+  ABSENT: 0,
+  /** A consumer with read_committed can receive the records, unless retention or compaction has removed them since. */
+  STORED: 1,
+  /** The records were stored by an earlier send, which the leader has recognized. */
+  DUPLICATE: 2,
+  IN_OPEN_TRANSACTION: 3,
+  ABORTED: 4,
+  /** The partition has no leader or has been deleted, so nothing can be said. */
+  UNKNOWN: 5,
+} as const
+
+/** Knows, for one moment of a run, which sends are in the logs and which sends their producers believe to be there. */
+export class Fates {
+  /** The partitions that exist and have a leader. No other partition is judged. */
+  readonly partitions: readonly PartitionHistory[]
+  readonly #history: History
+  readonly #fates: Uint8Array
+  readonly #answers: Int16Array
+
+  constructor(history: History) {
+    const { sends } = history
+    this.#history = history
+    this.#fates = new Uint8Array(sends.length)
+    this.#answers = new Int16Array(sends.length)
+    this.partitions = history.partitions.filter((partition) => {
+      const leader = history.leaderOf(partition)
+      if (leader !== undefined) partition.follow(leader)
+      return leader !== undefined
+    })
+    const judged = new Set(this.partitions)
+    // Responses are sent in the order of the requests, so no response follows a missing response on its connection.
+    const broken = new Set<Link | undefined>()
+    for (let send = 0; send < sends.length; send++) {
+      const { link, partition, acks } = sends.sourceOf(send)
+      if (acks !== 0 && sends.answers.get(send) === NO_ANSWER) broken.add(link)
+      this.#answers[send] = acks === 0 ? ErrorCode.NONE : broken.has(link) ? NO_ANSWER : sends.answers.get(send)
+      if (!judged.has(partition)) this.#fates[send] = Fate.UNKNOWN
+      else if (sends.has(send, Flag.DUPLICATE) && this.#isKept(send, partition)) this.#fates[send] = Fate.DUPLICATE
+    }
+    for (const partition of this.partitions) this.#settle(partition)
+  }
+
+  of(send: number): number {
+    return this.#fates[send]!
+  }
+
+  /** Returns the error code that the producer has received, or NO_ANSWER. A send with acks=0 counts as acknowledged. */
+  answerTo(send: number): number {
+    return this.#answers[send]!
+  }
+
+  isAcknowledged(send: number): boolean {
+    return this.#answers[send] === ErrorCode.NONE
+  }
+
+  /** Calls `visit` for each record of a partition whose send has one of the given fates, in the order of the offsets. */
+  eachRecord(
+    partition: PartitionHistory,
+    { from, to }: Range,
+    visit: (record: number, offset: number, send: number) => void,
+    fates: readonly number[] = [Fate.STORED],
+  ): void {
+    const { sends } = this.#history
+    const visitSend = (send: number) => {
+      if (!fates.includes(this.of(send))) return
+      const base = sends.offsets.get(send)
+      const end = Math.min(base + sends.recordCount(send), to)
+      for (let offset = Math.max(base, from); offset < end; offset++)
+        visit(sends.firstRecord(send) + offset - base, offset, send)
+    }
+    if (from >= to) return
+    for (const send of partition.earlierSends) visitSend(send)
+    for (let at = 0; at < partition.appends.length; at++) visitSend(partition.appends.get(at))
+  }
+
+  #isKept(send: number, partition: PartitionHistory): boolean {
+    const { offsets, leaderEpochs } = this.#history.sends
+    return partition.hasKept(offsets.get(send), leaderEpochs.get(send))
+  }
+
+  /** Goes through a partition's appends backwards, so that the marker of a transaction is seen before its records. */
+  #settle(partition: PartitionHistory): void {
+    const { sends } = this.#history
+    const outcomes = new Map<number, number>()
+    for (const send of partition.earlierSends) this.#fates[send] = Fate.STORED
+    for (let at = partition.appends.length - 1; at >= 0; at--) {
+      const send = partition.appends.get(at)
+      if (!this.#isKept(send, partition)) continue
+      const { producerId, isTransactional } = sends.sourceOf(send)
+      if (sends.has(send, Flag.COMMIT_MARKER)) outcomes.set(producerId, Fate.STORED)
+      else if (sends.has(send, Flag.ABORT_MARKER)) outcomes.set(producerId, Fate.ABORTED)
+      else this.#fates[send] = isTransactional ? (outcomes.get(producerId) ?? Fate.IN_OPEN_TRANSACTION) : Fate.STORED
+    }
+  }
+}
+
+export const ALL_OFFSETS: Range = { from: 0, to: Number.POSITIVE_INFINITY }

@@ -1,0 +1,240 @@
+// The verdicts `missing` and `twice`, which compare input records with an output topic or with reported effects.
+import type { Client } from '../evidence/clients.ts'
+import { Column, type SortedNumbers } from '../evidence/column.ts'
+import { hashOfPosition } from '../evidence/effects.ts'
+import type { History } from '../evidence/history.ts'
+import type { PartitionHistory } from '../evidence/partition-history.ts'
+import type { Range } from '../evidence/ranges.ts'
+import { ALL_OFFSETS, Fate, type Fates } from './fates.ts'
+import { remedyFor } from './remedies.ts'
+import { type Charge, nameOf, type Report } from './report.ts'
+import type { Rules } from './verdict.ts'
+
+/** Receives an input record that has had no result. `output` is undefined if the result is a reported effect. */
+type OnMissing = (partition: PartitionHistory, record: number, offset: number, send: number, output?: string) => void
+
+/** Compares the records of input topics with their results. */
+export class Outputs {
+  readonly #history: History
+  readonly #fates: Fates
+  readonly #rules: Rules
+
+  constructor(history: History, fates: Fates, rules: Rules) {
+    this.#history = history
+    this.#fates = fates
+    this.#rules = rules
+  }
+
+  /** Counts the input records that lack their result, and the input records that are not committed yet. */
+  countOpen(): { missing: number; unfinished: number } {
+    const open = { missing: 0, unfinished: 0 }
+    this.#eachMissing(() => open.missing++)
+    const inputs = new Set([...this.#rules.expect.map(({ input }) => input), ...this.#history.effects.keys()])
+    for (const partition of this.#fates.partitions.filter(({ topic }) => inputs.has(topic)))
+      this.#fates.eachRecord(partition, this.#unfinishedIn(partition), () => open.unfinished++)
+    return open
+  }
+
+  findMissing(report: Report): void {
+    const { sends, failures, killsMs } = this.#history
+    const onMissing: OnMissing = (partition, record, offset, send, output) => {
+      const { client, groupId } = this.#consumerOf(partition)
+      const sentMs = sends.sentMs.get(send)
+      // A record that is committed before it is processed gets lost when the application is killed.
+      const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
+      const outcome =
+        output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
+      const what = `${outcome}${client === undefined ? '' : `, read by ${nameOf(client)}`}`
+      const cause = failures.causeOf(atMs, partition)
+      report.add(
+        { kind: 'missing', client, groupId, atMs, cause, what, remedy: remedyFor('commitLast', client) },
+        partition,
+        record,
+        offset,
+      )
+    }
+    this.#eachMissing(onMissing, report)
+  }
+
+  /** Finds the results beyond one for each input record. They are verdicts with `exactlyOnce`, and otherwise a note. */
+  findTwice(report: Report): void {
+    const { expect } = this.#rules
+    for (const output of new Set(expect.map((pair) => pair.output))) {
+      const inputs = expect.filter((pair) => pair.output === output).map(({ input }) => input)
+      if (inputs.every((input) => this.#isKnown(input, true))) this.#findRepeatedOutput(inputs, output, report)
+      else report.note(`Repeated keys in ${output} were not checked, since not all records of its input are known.`)
+    }
+    for (const topic of this.#history.effects.keys()) this.#findRepeatedEffects(topic, report)
+  }
+
+  #eachMissing(onMissing: OnMissing, report?: Report): void {
+    if (this.#history.isFull) return
+    for (const { input, output } of this.#rules.expect) this.#eachMissingKey(input, output, onMissing, report)
+    for (const topic of this.#history.effects.keys()) this.#eachMissingEffect(topic, onMissing, report)
+  }
+
+  #eachMissingKey(input: string, output: string, onMissing: OnMissing, report: Report | undefined): void {
+    const { records, view } = this.#history
+    const isOutputAbsent = view.findTopic(output) === undefined
+    if (!this.#isKnown(input) || !(isOutputAbsent || this.#isKnown(output))) {
+      report?.note(
+        `The keys of ${input} were not looked for in ${output}, since a topic does not exist or lacks a leader.`,
+      )
+      return
+    }
+    const arrived = this.#keysOf([output])
+    const isOutputComplete = isOutputAbsent || this.#isKnown(output, true)
+    for (const partition of this.#partitionsOf(input)) {
+      const due = this.#dueIn(partition, report)
+      if (!isOutputComplete || !partition.isComplete)
+        report?.note(`Not all records that ${input} had before the run were looked for in ${output}.`)
+      if (!isOutputComplete) due.from = partition.earlierEnd!
+      this.#fates.eachRecord(partition, due, (record, offset, send) => {
+        if (!records.hasKey(record))
+          report?.note(`Without a key, {records} of ${input} could not be looked for in ${output}.`)
+        else if (arrived.count(records.keys.get(record)) === 0) onMissing(partition, record, offset, send, output)
+      })
+    }
+  }
+
+  #eachMissingEffect(topic: string, onMissing: OnMissing, report: Report | undefined): void {
+    const { records, effects, groups, hasEarlierDeliveries } = this.#history
+    const { byKey, byPosition } = effects.get(topic)!
+    const [keys, positions] = [byKey.toSorted(), byPosition.toSorted()]
+    for (const partition of this.#partitionsOf(topic)) {
+      const due = this.#dueIn(partition, report)
+      const starts = [...groups.values()].map((group) => group.positions.get(partition)?.start ?? 0)
+      due.from = Math.max(hasEarlierDeliveries ? partition.earlierEnd! : 0, ...starts)
+      this.#fates.eachRecord(partition, due, (record, offset, send) => {
+        if (keys.count(records.keys.get(record)) > 0) return
+        if (byPosition.length > 0 && positions.count(hashOfPosition(partition.index, offset)) > 0) return
+        if (records.hasKey(record) || byPosition.length > 0) onMissing(partition, record, offset, send)
+        else report?.note(`Without a key, {records} of ${topic} could not be compared with the reported keys.`)
+      })
+    }
+  }
+
+  /** Returns the offsets that must have their result by now, and notes how many records are left out. */
+  #dueIn(partition: PartitionHistory, report: Report | undefined): Range {
+    const unfinished = this.#unfinishedIn(partition)
+    const text = `The results of {records} in ${partition.topic} were not checked, since the application had not finished with them.`
+    if (report !== undefined) this.#fates.eachRecord(partition, unfinished, () => report.note(text))
+    return { from: 0, to: unfinished.from }
+  }
+
+  /**
+   * Returns the offsets from before the end of the failures that some group has not committed. Such a record would be
+   * delivered again, so its result is not missing.
+   */
+  #unfinishedIn(partition: PartitionHistory): Range {
+    const history = this.#history
+    const end = partition.healedEnd ?? history.leaderOf(partition)!.log.logEndOffset
+    const ofTopic = this.#partitionsOf(partition.topic)
+    const groups = [...history.groups.values()].filter(
+      ({ committed, clients }) => clients.size > 0 && ofTopic.some((one) => committed.has(one)),
+    )
+    const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
+    const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
+    // Without a commit, nothing shows that the application is done with a record, unless it had time to catch up.
+    const finishedTo = groups.length > 0 ? committedTo : history.healedMs === undefined ? 0 : readTo
+    return { from: Math.min(finishedTo, end), to: end }
+  }
+
+  #findRepeatedOutput(inputs: readonly string[], output: string, report: Report): void {
+    const { records, sends } = this.#history
+    const [given, arrived] = [this.#keysOf(inputs), this.#keysOf([output])]
+    const seen = new Map<number, number>()
+    for (const partition of this.#partitionsOf(output)) {
+      this.#fates.eachRecord(partition, ALL_OFFSETS, (record, offset, send) => {
+        const key = records.keys.get(record)
+        const allowed = given.count(key)
+        if (!records.hasKey(record) || allowed === 0 || arrived.count(key) <= allowed) return
+        seen.set(key, (seen.get(key) ?? 0) + 1)
+        if (seen.get(key)! <= allowed || offset < partition.earlierEnd!) return
+        if (!this.#rules.exactlyOnce)
+          return report.note(
+            `${output} has {records} more than its input has for their keys, which is legal unless exactly-once is demanded.`,
+          )
+        const client = sends.clientOf(send)
+        const atMs = sends.sentMs.get(send)
+        const what = `that ${client === undefined ? 'a client' : nameOf(client)} wrote for input that had its output already`
+        const { groupId } = this.#consumerOf(this.#partitionsOf(inputs[0]!)[0]!)
+        const cause =
+          this.#history.failures.causeOf(atMs) ?? this.#history.failures.all.findLast((one) => one.atMs <= atMs)
+        report.add(
+          { kind: 'twice', client, groupId, atMs, cause, what, remedy: remedyFor('transaction', client) },
+          partition,
+          record,
+          offset,
+        )
+      })
+    }
+  }
+
+  #findRepeatedEffects(topic: string, report: Report): void {
+    const { records, sends, effects, failures, killsMs } = this.#history
+    const { byKey, byPosition } = effects.get(topic)!
+    const [keys, positions] = [byKey.toSorted(), byPosition.toSorted()]
+    const given = byKey.length > 0 && this.#isKnown(topic, true) ? this.#keysOf([topic]) : undefined
+    const reportedKeys = new Set<number>()
+    for (const partition of this.#partitionsOf(topic)) {
+      const { client, groupId } = this.#consumerOf(partition)
+      this.#fates.eachRecord(partition, ALL_OFFSETS, (record, offset, send) => {
+        const key = records.keys.get(record)
+        const extraOfKey = given === undefined || reportedKeys.has(key) ? 0 : keys.count(key) - given.count(key)
+        const extra = Math.max(
+          extraOfKey,
+          byPosition.length > 0 ? positions.count(hashOfPosition(partition.index, offset)) - 1 : 0,
+        )
+        if (extra <= 0) return
+        reportedKeys.add(key)
+        if (!this.#rules.exactlyOnce)
+          return report.note(
+            `The application processed {records} of ${topic} more than once, which is legal unless exactly-once is demanded.`,
+          )
+        const sentMs = sends.sentMs.get(send)
+        const cause = failures.causeOf(killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs, partition)
+        const what = `that ${client === undefined ? 'the application' : nameOf(client)} reported as processed again`
+        const charge: Charge = {
+          kind: 'twice',
+          client,
+          groupId,
+          atMs: cause?.atMs,
+          cause,
+          what,
+          remedy: remedyFor('effectOnce', client),
+        }
+        for (let copy = 0; copy < extra; copy++) report.add(charge, partition, record, offset)
+      })
+    }
+  }
+
+  #partitionsOf(topic: string): PartitionHistory[] {
+    return this.#fates.partitions.filter((partition) => partition.topic === topic)
+  }
+
+  /** Returns whether all partitions of a topic can be judged, and with `isComplete` also whether all records are known. */
+  #isKnown(topic: string, isComplete = false): boolean {
+    const known = this.#partitionsOf(topic).filter((partition) => !isComplete || partition.isComplete)
+    return known.length === this.#history.view.findTopic(topic)?.partitions.size
+  }
+
+  /** Returns the keys in some topics. Records in open transactions count, since they may still be committed. */
+  #keysOf(topics: readonly string[]): SortedNumbers {
+    const keys = new Column(Float64Array)
+    const add = (record: number) => keys.push(this.#history.records.keys.get(record))
+    for (const partition of topics.flatMap((topic) => this.#partitionsOf(topic)))
+      this.#fates.eachRecord(partition, ALL_OFFSETS, add, [Fate.STORED, Fate.IN_OPEN_TRANSACTION])
+    return keys.toSorted()
+  }
+
+  /** Returns the consumer of a partition. If several groups read the partition, the brokers cannot tell which is meant. */
+  #consumerOf(partition: PartitionHistory): { client?: Client | undefined; groupId?: string | undefined } {
+    const groups = [...this.#history.groups.values()].filter(
+      ({ positions, clients }) => positions.has(partition) && clients.size > 0,
+    )
+    const readers = [...partition.readers.keys()]
+    if (groups.length !== 1) return { client: readers.length === 1 ? readers[0] : undefined }
+    return { client: readers.find((client) => groups[0]!.clients.has(client)), groupId: groups[0]!.groupId }
+  }
+}

@@ -1,0 +1,138 @@
+// The verdicts about records that a producer has written: lost, doubled and reordered.
+import { firstIndex } from '../evidence/column.ts'
+import type { History } from '../evidence/history.ts'
+import { Flag } from '../evidence/sends.ts'
+import { Fate, type Fates } from './fates.ts'
+import { remedyFor } from './remedies.ts'
+import { type Charge, nameOf, type Report } from './report.ts'
+import type { Attempt } from './retries.ts'
+
+/** Everything that the checks of producers work with. */
+export interface ProducerCase {
+  readonly history: History
+  readonly fates: Fates
+  /** The attempts of each record that was sent again or was never acknowledged. */
+  readonly retries: readonly Attempt[][]
+}
+
+/** Finds the records that were acknowledged and are not in the log. */
+export function findLost({ history, fates, retries }: ProducerCase, report: Report): void {
+  const { sends } = history
+  const excused = new Set(retries.flatMap((attempts) => excusedAmong(attempts, fates)).map(({ record }) => record))
+  for (let send = 0; send < sends.length; send++) {
+    const { link, partition, acks, isTransactional } = sends.sourceOf(send)
+    if (link === undefined || isTransactional || !fates.isAcknowledged(send) || fates.of(send) !== Fate.ABSENT) continue
+    // A send with acks=0 counts as acknowledged at once, but the broker may not have appended it yet.
+    if (acks === 0 && sends.offsets.get(send) < 0 && sends.answeredMs.get(send) === Number.POSITIVE_INFINITY) continue
+    const charge = lossCharge(history, send)
+    for (let record = sends.firstRecord(send); record < sends.recordEnd(send); record++)
+      if (!excused.has(record)) report.add(charge, partition, record, offsetOf(history, { record, send }))
+  }
+}
+
+/** Returns the attempts whose loss does no harm, because the producer repeated them or an earlier attempt is stored. */
+function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
+  const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
+  return isStored ? attempts : attempts.slice(0, -1)
+}
+
+function lossCharge({ sends, failures }: History, send: number): Charge {
+  const { link, partition, acks } = sends.sourceOf(send)
+  const { client } = link!
+  const atMs = sends.sentMs.get(send)
+  const common = { kind: 'lost', client, atMs, cause: failures.causeOf(atMs, partition) } as const
+  const sentWith = `that ${nameOf(client)} sent with`
+  if (sends.has(send, Flag.REUSED_SEQUENCE))
+    return {
+      ...common,
+      what: `${sentWith} the sequence numbers of other records`,
+      remedy: remedyFor('sequence', client),
+    }
+  if (acks < 0) return { ...common, what: `${sentWith} acks=all`, remedy: remedyFor('topic', client) }
+  return { ...common, what: `${sentWith} acks=${acks}`, remedy: remedyFor('acks', client) }
+}
+
+/** Finds the extra copies of records that were stored although their producer did not learn of it. */
+export function findDoubled({ history, fates, retries }: ProducerCase, report: Report): void {
+  for (const attempts of retries) {
+    let original: Attempt | undefined
+    for (const attempt of attempts) {
+      const client = history.sends.clientOf(attempt.send)!
+      const { partition, isTransactional } = history.sends.sourceOf(attempt.send)
+      if (attempt.isDoubtful) {
+        if (!isTransactional)
+          report.note(
+            `The brokers cannot tell whether ${nameOf(client)} sent {records} as a retry or on purpose, so these were not judged as doubled or given up.`,
+          )
+        original = undefined
+      }
+      if (fates.of(attempt.send) !== Fate.STORED) continue
+      if (original === undefined) original = attempt
+      else {
+        const charge = retryCharge(history, 'doubled', original, 'again')
+        report.add(charge, partition, attempt.record, offsetOf(history, attempt))
+      }
+    }
+  }
+}
+
+/** Finds the records that were stored only by a retry, behind a record that their producer had sent later. */
+export function findReordered({ history, fates, retries }: ProducerCase, report: Report): void {
+  const { sends } = history
+  const firstAttemptOf = new Map(retries.flatMap((attempts) => attempts.map(({ record }) => [record, attempts[0]!])))
+  const isOvertaken = (attempts: readonly Attempt[], stored: Attempt): boolean => {
+    const first = attempts[0]!
+    const { partition, producerId } = sends.sourceOf(first.send)
+    // Several producers may share a client id, so only a connection or a producer id proves that two records have one.
+    const links = new Set(attempts.map(({ send }) => sends.sourceOf(send).link))
+    const { appends } = partition
+    for (let at = firstIndex(appends.length, (one) => appends.get(one) > first.send); at < appends.length; at++) {
+      const other = appends.get(at)
+      if (other >= stored.send) return false
+      if (fates.of(other) !== Fate.STORED || sends.offsets.get(other) > sends.offsets.get(stored.send)) continue
+      const begun = firstAttemptOf.get(sends.recordEnd(other) - 1)?.send ?? other
+      const source = sends.sourceOf(begun)
+      if (begun > first.send && (producerId < 0 ? links.has(source.link) : source.producerId === producerId))
+        return true
+    }
+    return false
+  }
+  const known = new Map<string, boolean>()
+  for (const attempts of retries) {
+    const first = attempts[0]!
+    const place = attempts.findIndex(({ send }) => fates.of(send) !== Fate.ABSENT)
+    const stored = attempts[place]
+    if (stored === undefined || stored === first || fates.of(stored.send) !== Fate.STORED) continue
+    const { partition, isTransactional } = sends.sourceOf(stored.send)
+    const isCertain = attempts.slice(0, place + 1).every(({ isDoubtful }) => !isDoubtful)
+    if (!isCertain || isTransactional || partition !== sends.sourceOf(first.send).partition) continue
+    const key = `${first.send} ${stored.send}`
+    if (!known.has(key)) known.set(key, isOvertaken(attempts, stored))
+    if (known.get(key))
+      report.add(
+        retryCharge(history, 'reordered', first, 'again, after later records,'),
+        partition,
+        stored.record,
+        offsetOf(history, stored),
+      )
+  }
+}
+
+function retryCharge({ sends, failures }: History, kind: Charge['kind'], { send }: Attempt, when: string): Charge {
+  const { link, partition, producerId } = sends.sourceOf(send)
+  const { client } = link!
+  const atMs = sends.sentMs.get(send)
+  return {
+    kind,
+    client,
+    atMs,
+    cause: failures.causeOf(atMs, partition),
+    what: `that ${nameOf(client)} sent ${when} ${producerId < 0 ? 'without idempotence' : 'with a new sequence number'}`,
+    remedy: remedyFor(producerId < 0 ? 'idempotence' : 'ownRetry', client),
+  }
+}
+
+function offsetOf({ sends }: History, { record, send }: Attempt): number | null {
+  const base = sends.offsets.get(send)
+  return base < 0 ? null : base + record - sends.firstRecord(send)
+}

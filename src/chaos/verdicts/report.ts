@@ -1,0 +1,121 @@
+import { type Client, likelyLibrary } from '../evidence/clients.ts'
+import type { Failure } from '../evidence/failures.ts'
+import type { History } from '../evidence/history.ts'
+import type { PartitionHistory } from '../evidence/partition-history.ts'
+import type { JudgedRecord, Verdict } from './verdict.ts'
+
+/** What the records of one verdict have in common. */
+export interface Charge {
+  readonly kind: Verdict['kind']
+  readonly client: Client | undefined
+  readonly groupId?: string | undefined
+  readonly atMs: number | undefined
+  readonly cause: Failure | undefined
+  /** The text between the number of records and their offsets, such as "that client shop sent with acks=1". */
+  readonly what: string
+  readonly remedy: string
+}
+
+interface Entry {
+  readonly charge: Charge
+  readonly records: JudgedRecord[]
+  count: number
+}
+
+const MAX_LISTED_RECORDS = 10_000
+/** The limit for the listed records of all verdicts together. Each verdict still lists its first record. */
+const MAX_LISTED_IN_ALL = 100_000
+const MAX_NAMED = 4
+
+export const countOf = (count: number, noun: string): string =>
+  `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
+
+export const nameOf = ({ clientId }: Client): string =>
+  clientId === '' ? 'a client without an id' : `client ${clientId}`
+
+/** Collects the records that the checks find, and merges them into one verdict for each client, reason and failure. */
+export class Report {
+  readonly #history: History
+  readonly #entries = new Map<string, Entry>()
+  readonly #notes = new Map<string, number>()
+  #listed = 0
+
+  constructor(history: History) {
+    this.#history = history
+  }
+
+  /** Adds a verdict that is about no records, or returns the verdict that has the same charge. */
+  charge(charge: Charge): Entry {
+    const key = [charge.kind, charge.what, charge.remedy, charge.cause?.atMs].join('\n')
+    if (!this.#entries.has(key)) this.#entries.set(key, { charge, records: [], count: 0 })
+    return this.#entries.get(key)!
+  }
+
+  add(charge: Charge, { topic, index: partition }: PartitionHistory, record: number, offset: number | null): void {
+    const entry = this.charge(charge)
+    if (entry.count++ > 0 && (entry.count > MAX_LISTED_RECORDS || this.#listed >= MAX_LISTED_IN_ALL)) return
+    this.#listed++
+    entry.records.push({ topic, partition, offset, key: this.#history.records.keyText(record) })
+  }
+
+  /** Adds a note once. If the text contains `{records}`, that is replaced by the sum of all `records` given for it. */
+  note(text: string, records = 1): void {
+    this.#notes.set(text, (this.#notes.get(text) ?? 0) + records)
+  }
+
+  get notes(): string[] {
+    return [...this.#notes].map(([text, count]) => text.replace('{records}', countOf(count, 'record')))
+  }
+
+  /** Returns a time of the history as it is shown, which counts from the beginning of the run. */
+  shownMs(atMs: number): number {
+    return Math.max(Math.round(atMs - this.#history.originMs), 0)
+  }
+
+  seconds(atMs: number): string {
+    return `${(this.shownMs(atMs) / 1000).toFixed(1)} s`
+  }
+
+  get verdicts(): Verdict[] {
+    const verdicts = [...this.#entries.values()].map(({ charge, records, count }): Verdict => {
+      const { kind, client, groupId = null, atMs, cause, what, remedy } = charge
+      return {
+        kind,
+        text: count === 0 ? what : `${countOf(count, 'record')} ${what}: ${placesOf(records, count)}`,
+        remedy,
+        clientId: client?.clientId ?? null,
+        library: client === undefined ? null : likelyLibrary(client),
+        groupId,
+        atMs: atMs === undefined ? null : this.shownMs(atMs),
+        cause: cause === undefined ? null : { kind: cause.kind, text: cause.text, atMs: this.shownMs(cause.atMs) },
+        count,
+        records,
+      }
+    })
+    return verdicts.sort((one, other) => (one.atMs ?? Number.MAX_VALUE) - (other.atMs ?? Number.MAX_VALUE))
+  }
+}
+
+/** Describes where records are, such as "orders-0, offsets 41 to 50". A few records are also named by their keys. */
+function placesOf(records: readonly JudgedRecord[], count: number): string {
+  const runs: { name: string; from: number | null; to: number | null }[] = []
+  const sorted = records.toSorted(
+    (one, other) =>
+      one.topic.localeCompare(other.topic) || one.partition - other.partition || one.offset! - other.offset!,
+  )
+  for (const { topic, partition, offset } of sorted) {
+    const name = `${topic}-${partition}`
+    const last = runs.at(-1)
+    if (last?.name === name && (offset === null || offset <= last.to! + 1)) last.to = offset
+    else runs.push({ name, from: offset, to: offset })
+  }
+  const places = runs.slice(0, MAX_NAMED).map(({ name, from, to }) => {
+    if (from === null) return name
+    return from === to ? `${name}, offset ${from}` : `${name}, offsets ${from} to ${to}`
+  })
+  const text = [...places, ...(runs.length > MAX_NAMED || count > records.length ? ['and more'] : [])].join('; ')
+  const keys = records.flatMap(({ key }) => (key === null || /[\p{C}\uFFFD]/u.test(key) ? [] : key))
+  if (keys.length === 0 || (count > MAX_NAMED && runs[0]!.from !== null)) return text
+  const named = [...keys.slice(0, MAX_NAMED), ...(count > MAX_NAMED ? ['...'] : [])]
+  return `${text}, with key${count === 1 ? '' : 's'} ${named.join(', ')}`
+}

@@ -1,0 +1,187 @@
+import { groupBy } from '../../base/group-by.ts'
+import { likelyLibrary } from '../evidence/clients.ts'
+import type { History } from '../evidence/history.ts'
+import { Flag } from '../evidence/sends.ts'
+import type { Fates } from './fates.ts'
+
+/** One attempt of a producer to write one record. */
+export interface Attempt {
+  readonly record: number
+  readonly send: number
+  /** The attempt that repeats this attempt. */
+  next?: Attempt
+  /** The attempt that this attempt repeats. */
+  previous?: Attempt
+  /** True if this attempt may also be a new record that is equal to the record of `previous`. */
+  isDoubtful?: boolean
+  /** True if another client id has sent an equal record later. */
+  isSentByOther?: boolean
+}
+
+/** An acknowledgement may not have reached the client if its connection ended within this time. */
+const IN_TRANSIT_MS = 250
+/** A record is compared with this many of the oldest equal records that still wait for a retry. */
+const MAX_CANDIDATES = 16
+/** These libraries keep the timestamp of a record when they retry. kafkajs, for example, takes a new timestamp. */
+const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
+
+/**
+ * Finds the records that a producer had reason to send again, and returns the attempts of each, first attempt first.
+ *
+ * A request does not say that it is a retry. An equal record counts as a retry only if the producer could not know that
+ * the earlier record was stored. If the application also sends that content on purpose, only an equal sequence number
+ * or a unique timestamp makes a retry certain.
+ */
+export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
+
+class RetryFinder {
+  readonly #history: History
+  readonly #fates: Fates
+
+  constructor(history: History, fates: Fates) {
+    this.#history = history
+    this.#fates = fates
+  }
+
+  find(): Attempt[][] {
+    const { sends } = this.#history
+    const chains: Attempt[][] = []
+    for (const equal of this.#equalRecords()) {
+      const byClient = [...groupBy(equal, ({ send }) => sends.clientOf(send)).values()]
+      for (const attempts of byClient) {
+        if (attempts.length > 1) this.#link(attempts)
+        const lastOfOthers = Math.max(...byClient.map((other) => (other === attempts ? -1 : other.at(-1)!.send)))
+        for (const first of attempts) {
+          if (first.previous || (!first.next && this.#fates.isAcknowledged(first.send))) continue
+          const chain = [first]
+          for (let { next } = first; next !== undefined; next = next.next) chain.push(next)
+          chain.at(-1)!.isSentByOther = lastOfOthers > chain.at(-1)!.send
+          chains.push(chain)
+        }
+      }
+    }
+    return chains.sort((one, other) => one[0]!.record - other[0]!.record)
+  }
+
+  /** Returns the attempts with equal topic, key and value, for each content that a producer may have sent again. */
+  #equalRecords(): Iterable<Attempt[]> {
+    const { sends, records } = this.#history
+    const byContent = new Map<number, Attempt[]>()
+    const eachRecord = (isWanted: (send: number) => boolean, visit: (record: number, send: number) => void) => {
+      for (let send = 0; send < sends.length; send++)
+        if (sends.clientOf(send) !== undefined && isWanted(send))
+          for (let record = sends.firstRecord(send); record < sends.recordEnd(send); record++) visit(record, send)
+    }
+    eachRecord(
+      (send) => this.#isUnconfirmed(send) || this.#isAnswerInTransit(send),
+      (record) => byContent.set(records.contents.get(record), []),
+    )
+    eachRecord(
+      () => byContent.size > 0,
+      (record, send) => byContent.get(records.contents.get(record))?.push({ record, send }),
+    )
+    return byContent.values()
+  }
+
+  /** Returns whether the producer has seen a send fail. kafkajs repeats a whole request if one partition has failed. */
+  #isUnconfirmed(send: number): boolean {
+    const { sends } = this.#history
+    if (!this.#fates.isAcknowledged(send)) return true
+    return sends.has(send, Flag.PARTLY_REFUSED) && likelyLibrary(sends.clientOf(send)!) === 'kafkajs'
+  }
+
+  /** Returns whether a failure ended the connection of a send just when the broker had acknowledged the send. */
+  #isAnswerInTransit(send: number): boolean {
+    const { sends, failures } = this.#history
+    const { link, acks, producerId } = sends.sourceOf(send)
+    const answeredMs = sends.answeredMs.get(send)
+    return (
+      acks !== 0 &&
+      producerId < 0 &&
+      link!.lastRequestMs <= answeredMs + IN_TRANSIT_MS &&
+      failures.isAnyNear(answeredMs)
+    )
+  }
+
+  /** Links the attempts of one client with equal content, by the strongest sign first. */
+  #link(attempts: readonly Attempt[]): void {
+    const { sends, records } = this.#history
+    const isUnconfirmed = ({ send }: Attempt) => this.#isUnconfirmed(send)
+    const mayBeRepeated = (attempt: Attempt) => isUnconfirmed(attempt) || this.#isAnswerInTransit(attempt.send)
+    const stampOf = ({ record }: Attempt) => `${records.timestamps.get(record)} ${records.headers.get(record)}`
+    const sequenceOf = ({ record, send }: Attempt) => {
+      const { producerId, partition } = sends.sourceOf(send)
+      const sequence = sends.sequences.get(send) + record - sends.firstRecord(send)
+      return producerId < 0
+        ? undefined
+        : `${producerId} ${partition.index} ${sends.producerEpochs.get(send)} ${sequence}`
+    }
+    this.#pair(attempts, sequenceOf, () => true)
+    const byStamp = this.#pair(attempts, stampOf, mayBeRepeated)
+    const isStampKept = KEEP_TIMESTAMPS.includes(likelyLibrary(sends.clientOf(attempts[0]!.send)!))
+    const byContent = this.#pair(
+      attempts,
+      () => '',
+      attempts.length === 2 && !isStampKept ? mayBeRepeated : isUnconfirmed,
+    )
+
+    const originals = attempts.filter(({ previous }) => previous === undefined)
+    const originalsByStamp = groupBy(originals, stampOf)
+    for (const retry of byStamp) {
+      const alike = originalsByStamp.get(stampOf(retry))
+      const isUnique = alike === undefined ? originals.length === 1 : alike[0]!.send === alike.at(-1)!.send
+      retry.isDoubtful = !isUnique || this.#isKilledBefore(retry)
+    }
+    for (const retry of byContent) {
+      const previous = retry.previous!
+      retry.isDoubtful =
+        originals.length > 1 ||
+        !isUnconfirmed(previous) ||
+        this.#isKilledBefore(retry) ||
+        records.headers.get(previous.record) !== records.headers.get(retry.record) ||
+        sends.sourceOf(previous.send).producerId !== sends.sourceOf(retry.send).producerId
+    }
+  }
+
+  /** Links each attempt to the oldest earlier attempt with the same sign that it can repeat. Returns the new retries. */
+  #pair(
+    attempts: readonly Attempt[],
+    signOf: (attempt: Attempt) => string | undefined,
+    mayBeRepeated: (attempt: Attempt) => boolean,
+  ): Attempt[] {
+    const waiting = new Map<string, Attempt[]>()
+    const retries: Attempt[] = []
+    for (const attempt of attempts) {
+      const sign = signOf(attempt)
+      if (sign === undefined) continue
+      const queue = waiting.get(sign)
+      const place = attempt.previous
+        ? -1
+        : (queue?.slice(0, MAX_CANDIDATES).findIndex((one) => this.#canFollow(one, attempt)) ?? -1)
+      if (place >= 0) {
+        attempt.previous = queue!.splice(place, 1)[0]!
+        attempt.previous.next = attempt
+        retries.push(attempt)
+      }
+      if (attempt.next !== undefined || !mayBeRepeated(attempt)) continue
+      if (queue === undefined) waiting.set(sign, [attempt])
+      else queue.push(attempt)
+    }
+    return retries
+  }
+
+  /** A retry comes on another connection, or after the earlier attempt has got an error. */
+  #canFollow({ send: earlier }: Attempt, { send: later }: Attempt): boolean {
+    const { sends } = this.#history
+    if (sends.sourceOf(earlier).link !== sends.sourceOf(later).link) return true
+    return earlier !== later && this.#isUnconfirmed(earlier) && sends.answeredMs.get(earlier) <= sends.sentMs.get(later)
+  }
+
+  /** An application that was killed may do its work again, which is redelivery and no retry. */
+  #isKilledBefore({ send, previous }: Attempt): boolean {
+    const { sends, killsMs } = this.#history
+    return killsMs.some(
+      (atMs) => sends.sentMs.get(previous!.send) - IN_TRANSIT_MS <= atMs && atMs <= sends.sentMs.get(send),
+    )
+  }
+}

@@ -1,0 +1,98 @@
+// The verdict `stalled`: the cluster is healthy again, records are waiting, and their consumers do not go on.
+import type { Client } from '../evidence/clients.ts'
+import type { GroupHistory } from '../evidence/group-history.ts'
+import type { History } from '../evidence/history.ts'
+import type { PartitionHistory } from '../evidence/partition-history.ts'
+import type { Range } from '../evidence/ranges.ts'
+import { observedUntilMs } from './abandoned.ts'
+import type { Fates } from './fates.ts'
+import { remedyFor } from './remedies.ts'
+import { nameOf, type Report } from './report.ts'
+import type { Rules } from './verdict.ts'
+
+/** The records from before the end of the failures that a group has not worked off in one partition. */
+export interface Backlog extends Range {
+  readonly groupId: string
+  readonly partition: PartitionHistory
+  readonly count: number
+  /** The group's client that has fetched the partition last. */
+  readonly client: Client
+  /** The time at which the group last received new records of the partition, or committed a new offset. */
+  readonly progressMs: number
+  /** True if the group has received all these records, and has only not committed them. */
+  readonly isDelivered: boolean
+}
+
+/** Returns the backlogs of the groups that were still consuming when the failures began. */
+export const backlogsOf = (history: History, fates: Fates): Backlog[] =>
+  [...history.groups.values()].flatMap((group) =>
+    fates.partitions.flatMap((partition) => backlogIn(history, fates, group, partition) ?? []),
+  )
+
+function backlogIn(
+  history: History,
+  fates: Fates,
+  group: GroupHistory,
+  partition: PartitionHistory,
+): Backlog | undefined {
+  const readers = [...partition.readers.values()].filter(({ client }) => group.clients.has(client))
+  if (!readers.some(({ client }) => history.failures.hadBegunBy(client.lastFetchMs))) return undefined
+  const { client } = readers.reduce((one, other) => (other.lastFetchMs > one.lastFetchMs ? other : one))
+  const commit = group.committed.get(partition)
+  // A client id that is in several groups may have fetched this partition for another group.
+  if (commit === undefined && client.groupIds.size > 1) return undefined
+  const deliveredTo = Math.max(...readers.map(({ delivered, firstOffset }) => Math.max(delivered.end, firstOffset)))
+  const { log, lastStableOffset } = history.leaderOf(partition)!
+  const from = Math.max(commit?.offset ?? group.positions.get(partition)?.start ?? deliveredTo, log.logStartOffset)
+  const due = { from, to: Math.min(partition.healedEnd ?? log.logEndOffset, lastStableOffset) }
+  let count = 0
+  let to = from
+  fates.eachRecord(partition, due, (_, offset) => {
+    count++
+    to = offset + 1
+  })
+  if (count === 0) return undefined
+  const progressMs = Math.max(commit?.changedMs ?? 0, ...readers.map(({ lastDeliveryMs }) => lastDeliveryMs))
+  return { groupId: group.groupId, partition, from, to, count, client, progressMs, isDelivered: deliveredTo >= to }
+}
+
+export function findStalled(history: History, fates: Fates, { stallMs }: Rules, report: Report): void {
+  const endMs = observedUntilMs(history)
+  const backlogs = backlogsOf(history, fates)
+  for (const backlog of backlogs) {
+    const { groupId, partition, client, count } = backlog
+    // A consumer may work off one partition after the other, so progress in any partition counts.
+    const { committed } = history.groups.get(groupId)!
+    const isBusyElsewhere = backlogs.some((other) => other.groupId === groupId && endMs - other.progressMs < stallMs)
+    const isSilent = endMs - Math.max(backlog.progressMs, history.healedMs ?? endMs) >= stallMs && !isBusyElsewhere
+    const isPolling = endMs - client.lastFetchMs < stallMs
+    if (!isSilent || history.isFull)
+      report.note(
+        `Group ${groupId} had not worked off {records} when the run ended, which was too early to call it stalled.`,
+        count,
+      )
+    else if (backlog.isDelivered && isPolling && committed.has(partition))
+      report.note(
+        `Group ${groupId} received {records} that it has not committed. They would be delivered again.`,
+        count,
+      )
+    else {
+      const atMs = Math.min(
+        client.lastFetchMs,
+        Math.max(partition.readers.get(client)!.lastFetchMs, history.failures.all[0]!.atMs),
+      )
+      const what = `that group ${groupId} left waiting, since ${nameOf(client)} made no progress for ${stallMs / 1000} s after the last failure`
+      const cause = history.failures.causeOf(atMs, partition)
+      const charge = {
+        kind: 'stalled',
+        client,
+        groupId,
+        atMs,
+        cause,
+        what,
+        remedy: remedyFor('keepPolling', client),
+      } as const
+      fates.eachRecord(partition, backlog, (record, offset) => report.add(charge, partition, record, offset))
+    }
+  }
+}

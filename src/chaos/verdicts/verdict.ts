@@ -1,0 +1,64 @@
+/** A record that a verdict is about. */
+export interface JudgedRecord {
+  readonly topic: string
+  readonly partition: number
+  /**
+   * The offset that the record has, or that a lost record had. It is null for a record that was never stored. The
+   * verdicts `doubled` and `twice` list each extra copy, and `missing` lists the input records.
+   */
+  readonly offset: number | null
+  /** The first 64 bytes of the key as text, or null if the record has no key. */
+  readonly key: string | null
+}
+
+/** A fault of the application that the evidence proves. */
+export interface Verdict {
+  readonly kind: 'lost' | 'doubled' | 'reordered' | 'skipped' | 'gave up' | 'stalled' | 'exited' | 'missing' | 'twice'
+  /** Says which client and which records the verdict is about. */
+  readonly text: string
+  /** Says what to change, in the settings of the client's library. */
+  readonly remedy: string
+  readonly clientId: string | null
+  /** The client's library, such as `Java`, `librdkafka` or `kafkajs`, or null if it is unknown. */
+  readonly library: string | null
+  readonly groupId: string | null
+  /** The time of the first record's fault, in milliseconds since the run began. */
+  readonly atMs: number | null
+  /** The failure that caused the fault, or null if no failure was near that time. */
+  readonly cause: { readonly kind: string; readonly text: string; readonly atMs: number } | null
+  /** The number of records. `records` lists at most 10,000 of them. */
+  readonly count: number
+  readonly records: readonly JudgedRecord[]
+}
+
+/** The outcome of a run, as plain data. */
+export interface Judgement {
+  readonly verdicts: readonly Verdict[]
+  /** True if no failure met any traffic, so that the lack of a verdict means nothing. */
+  readonly provedNothing: boolean
+  /** Sentences about what was not checked, what the brokers cannot tell, and what is legal but worth knowing. */
+  readonly notes: readonly string[]
+  readonly failures: readonly {
+    readonly kind: string
+    readonly text: string
+    readonly atMs: number
+    readonly endMs: number | null
+    readonly metTraffic: boolean
+  }[]
+  /** Numbers of records. `sent` counts each retry, and `stored` counts the application's committed records. */
+  readonly counts: {
+    readonly sent: number
+    readonly acknowledged: number
+    readonly stored: number
+    readonly delivered: number
+    readonly redelivered: number
+    readonly processed: number
+  }
+}
+
+/** What the user demands of the application. `RecorderOptions` describes the fields. */
+export interface Rules {
+  readonly expect: readonly { readonly input: string; readonly output: string }[]
+  readonly exactlyOnce: boolean
+  readonly stallMs: number
+}
