@@ -1,4 +1,4 @@
-import path from 'node:path'
+import { fileIn } from '../base/file-in.ts'
 
 /** File names in a partition's directory, as in Apache Kafka. */
 export const LOG_SUFFIX = '.log'
@@ -26,7 +26,7 @@ const FUTURE_SUFFIX = '-future'
 const NO_HEX = '0'.repeat(32)
 
 export function segmentFile(dir: string, baseOffset: number, suffix: string): string {
-  return path.join(dir, String(baseOffset).padStart(20, '0') + suffix)
+  return fileIn(dir, String(baseOffset).padStart(20, '0') + suffix)
 }
 
 /** Returns the offset in the name of a segment or snapshot file; undefined for other files. */

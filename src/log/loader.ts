@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { DiskError, isDiskFull } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import { eachBatch, type FilesReading, findBatch, inFile, runSync } from './disk-reader.ts'
 import type { LogEnvironment } from './environment.ts'
 import { lacksEpochs, rebuildEpochs } from './epoch-recovery.ts'
@@ -82,7 +83,7 @@ class Loader {
     this.#options = options
     this.#environment = environment
     this.#dir = dir
-    this.#epochs = new LeaderEpochs(disk, path.join(dir, LEADER_EPOCH_FILE))
+    this.#epochs = new LeaderEpochs(disk, fileIn(dir, LEADER_EPOCH_FILE))
     this.#snapshots = new SnapshotFiles(disk, dir)
     this.#producers = new ProducerState({
       snapshots: this.#snapshots,
@@ -174,7 +175,7 @@ class Loader {
     if (!this.#removeReplaced(complete)) return
     for (const name of complete) {
       const target = name.slice(0, -SWAP_SUFFIX.length)
-      this.#environment.disk.rename(path.join(this.#dir, name), path.join(this.#dir, target))
+      this.#environment.disk.rename(fileIn(this.#dir, name), fileIn(this.#dir, target))
       this.#names.delete(name)
       this.#names.add(target)
     }
@@ -199,7 +200,7 @@ class Loader {
     // Replaced segments are removed in order, so if the first of them still exists, they all do.
     if (damaged !== undefined && this.#names.has(path.basename(segmentFile('', first, LOG_SUFFIX)))) {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
-        file: path.join(this.#dir, damaged),
+        file: fileIn(this.#dir, damaged),
       })
       // Remove the .log.swap files last. If a crash left only index .swap files, the next start would put those indexes
       // in place.
@@ -217,7 +218,7 @@ class Loader {
   /** Returns the end of the last whole batch of a segment file, and whether nothing follows it. */
   #contentOf(name: string, base: number): { endOffset: number; isWhole: boolean } {
     const { disk } = this.#environment
-    const file = disk.open(path.join(this.#dir, name))
+    const file = disk.open(fileIn(this.#dir, name))
     let [endOffset, end] = [base, 0]
     try {
       const size = file.size()
@@ -251,7 +252,7 @@ class Loader {
   }
 
   #remove(name: string): void {
-    this.#environment.disk.remove(path.join(this.#dir, name))
+    this.#environment.disk.remove(fileIn(this.#dir, name))
     this.#names.delete(name)
   }
 

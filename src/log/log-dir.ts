@@ -1,4 +1,3 @@
-import path from 'node:path'
 import { decodeCleanShutdown, encodeCleanShutdown } from '../../protocol/checkpoint/clean-shutdown.ts'
 import {
   decodeMetaProperties,
@@ -8,6 +7,7 @@ import {
 import { decodeOffsetCheckpoint, encodeOffsetCheckpoint } from '../../protocol/checkpoint/offset-checkpoint.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { type Disk, DiskError } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import { replaceFileAsync, writeInPlace } from '../base/replace-file.ts'
 import { partitionDirName, type TopicPartition } from './file-names.ts'
@@ -67,10 +67,10 @@ export class LogDir {
     this.path = dir
     this.#logger = logger
     disk.makeDir(dir)
-    this.#lock = disk.lock(path.join(dir, LOCK_FILE))
+    this.#lock = disk.lock(fileIn(dir, LOCK_FILE))
     try {
       this.meta = this.#readMeta()
-      const marker = path.join(dir, CLEAN_SHUTDOWN_FILE)
+      const marker = fileIn(dir, CLEAN_SHUTDOWN_FILE)
       this.clean = disk.exists(marker)
       this.lastBrokerEpoch = this.clean ? this.#readBrokerEpoch(marker) : undefined
     } catch (error) {
@@ -80,7 +80,7 @@ export class LogDir {
   }
 
   #readMeta(): MetaProperties | undefined {
-    const file = path.join(this.path, META_FILE)
+    const file = fileIn(this.path, META_FILE)
     if (!this.#disk.exists(file)) return undefined
     const bytes = this.#disk.readFile(file)
     try {
@@ -101,7 +101,7 @@ export class LogDir {
    * True if the file system ignores the case of names. The result is valid only after meta.properties has been written.
    */
   get ignoresCase(): boolean {
-    return this.#disk.exists(path.join(this.path, META_FILE.toUpperCase()))
+    return this.#disk.exists(fileIn(this.path, META_FILE.toUpperCase()))
   }
 
   #readBrokerEpoch(marker: string): bigint | undefined {
@@ -116,7 +116,7 @@ export class LogDir {
 
   /** Writes meta.properties. A new file is durable only after `syncMeta`, which a start need not wait for. */
   writeMeta(meta: MetaProperties, nowMs: number): void {
-    const file = path.join(this.path, META_FILE)
+    const file = fileIn(this.path, META_FILE)
     const text = encodeMetaProperties(meta, nowMs)
     if (this.#disk.exists(file)) this.#disk.replaceFile(file, text, { sync: true })
     else writeInPlace(this.#disk, file, Buffer.from(text))
@@ -129,12 +129,12 @@ export class LogDir {
    * refused.
    */
   async removeCleanShutdownMarker(): Promise<void> {
-    this.#disk.remove(path.join(this.path, CLEAN_SHUTDOWN_FILE))
+    this.#disk.remove(fileIn(this.path, CLEAN_SHUTDOWN_FILE))
     await this.#disk.syncDirAsync(this.path)
   }
 
   async syncMeta(): Promise<void> {
-    const file = this.#disk.open(path.join(this.path, META_FILE))
+    const file = this.#disk.open(fileIn(this.path, META_FILE))
     try {
       await file.syncAsync()
     } finally {
@@ -158,7 +158,7 @@ export class LogDir {
 
   /** Returns offsets by `topic-partition`. A file that cannot be read counts as empty, and all logs recover in full. */
   readCheckpoint(checkpoint: Checkpoint): Map<string, number> {
-    const file = path.join(this.path, CHECKPOINTS[checkpoint])
+    const file = fileIn(this.path, CHECKPOINTS[checkpoint])
     const offsets = new Map<string, number>()
     this.#stored.set(checkpoint, offsets)
     if (!this.#disk.exists(file)) return offsets
@@ -192,7 +192,7 @@ export class LogDir {
   async #replaceCheckpoint(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): Promise<void> {
     const text = encodeOffsetCheckpoint(entries)
     if (this.#written.get(checkpoint) === text || !this.isOnline) return
-    const file = path.join(this.path, CHECKPOINTS[checkpoint])
+    const file = fileIn(this.path, CHECKPOINTS[checkpoint])
     const write = { checkpoint, offsets: offsetsOf(entries) }
     const isWanted = () => this.#inFlight === write
     this.#inFlight = write
@@ -207,7 +207,7 @@ export class LogDir {
   /** Like `writeCheckpoint`, but synchronous. A write of this checkpoint that is in progress is discarded. */
   writeCheckpointNow(checkpoint: Checkpoint, entries: readonly CheckpointEntry[]): void {
     const text = encodeOffsetCheckpoint(entries)
-    this.#disk.replaceFile(path.join(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
+    this.#disk.replaceFile(fileIn(this.path, CHECKPOINTS[checkpoint]), text, { sync: true })
     if (this.#inFlight?.checkpoint === checkpoint) this.#inFlight = undefined
     this.#written.set(checkpoint, text)
     this.#stored.set(checkpoint, offsetsOf(entries))
@@ -222,7 +222,7 @@ export class LogDir {
 
   /** Writes the clean shutdown marker. Nothing may be written in the directory afterwards. */
   writeCleanShutdownMarker(brokerEpoch: bigint): void {
-    this.#disk.replaceFile(path.join(this.path, CLEAN_SHUTDOWN_FILE), encodeCleanShutdown(brokerEpoch), { sync: true })
+    this.#disk.replaceFile(fileIn(this.path, CLEAN_SHUTDOWN_FILE), encodeCleanShutdown(brokerEpoch), { sync: true })
   }
 
   release(): void {

@@ -2,6 +2,7 @@ import path from 'node:path'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { defaultsFromSynonyms } from '../base/config.ts'
 import { DiskError } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import { PeriodicTasks } from '../base/periodic-tasks.ts'
 import type { System } from '../base/ports.ts'
@@ -281,7 +282,7 @@ export class LogManager {
     const counts = this.#counts ?? this.#countByDir()
     this.#counts = counts
     const dir = this.#dirs.forNew(preferredDirId, this.#requestedDirs.get(name), counts)
-    const log = this.#make(path.join(dir.path, name), { topic, partition, topicId, config })
+    const log = this.#make(fileIn(dir.path, name), { topic, partition, topicId, config })
     this.#logs.set(name, log)
     counts.set(dir.path, (counts.get(dir.path) ?? 0) + 1)
     this.#requestedDirs.delete(name)
@@ -360,7 +361,7 @@ export class LogManager {
   createFuture(current: Log, dir: string): Log {
     const { topic, partition, topicId, config } = current
     const name = futureDirName(current, this.environment.random.bytes(16).toString('hex'))
-    const log = this.#make(path.join(dir, name), { topic, partition, topicId, config })
+    const log = this.#make(fileIn(dir, name), { topic, partition, topicId, config })
     this.#futures.set(partitionDirName(log), log)
     current.compaction.cancel()
     this.#counts = undefined
@@ -384,7 +385,7 @@ export class LogManager {
     const name = partitionDirName({ topic, partition })
     const [current, future] = [this.#logs.get(name)!, this.#futures.get(name)!]
     const home = current.dir
-    const target = path.join(path.dirname(future.dir), name)
+    const target = fileIn(path.dirname(future.dir), name)
     this.#ensureNameFree(target)
     future.inherit(current)
     current.relocate(this.#retired.pathFor(current, 'delete'))
@@ -413,7 +414,7 @@ export class LogManager {
       if (this.#logs.has(name) || !isAssignedDirectory(future, this.dirOf(future)?.id)) continue
       this.#logger.info('completing an interrupted move to another log directory', { dir: future.dir })
       try {
-        await whenNotBusy(this.environment, () => future.relocate(path.join(path.dirname(future.dir), name)))
+        await whenNotBusy(this.environment, () => future.relocate(fileIn(path.dirname(future.dir), name)))
         this.#futures.delete(name)
         this.#logs.set(name, future)
       } catch (error) {

@@ -1,7 +1,7 @@
-import path from 'node:path'
 import { decodeSegmentGaps, encodeSegmentGaps, type SegmentGap } from '../../protocol/checkpoint/segment-gaps.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import type { Disk } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import { replaceFileAsync } from '../base/replace-file.ts'
 import { SEGMENT_GAP_FILE } from './file-names.ts'
 import type { Segments } from './segments.ts'
@@ -28,11 +28,11 @@ export class SegmentGaps {
 
   constructor(disk: Disk, dir: string) {
     this.#disk = disk
-    this.#path = path.join(dir, SEGMENT_GAP_FILE)
+    this.#path = fileIn(dir, SEGMENT_GAP_FILE)
   }
 
   movedTo(dir: string): void {
-    this.#path = path.join(dir, SEGMENT_GAP_FILE)
+    this.#path = fileIn(dir, SEGMENT_GAP_FILE)
   }
 
   /** Reads the file, which must exist. A damaged file counts as empty. */

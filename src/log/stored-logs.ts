@@ -1,6 +1,6 @@
-import path from 'node:path'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { DiskError } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import type { LogEnvironment } from './environment.ts'
 import { parseDirName, partitionDirName } from './file-names.ts'
 import { Log, type LogOptions } from './log.ts'
@@ -83,7 +83,7 @@ function findLogs(dir: LogDir, { environment, optionsOf, onMissing, onDeleted }:
   for (const name of dir.partitionDirs()) {
     if (FOREIGN_DIRS.has(name)) continue
     const parsed = parseDirName(name)
-    const full = path.join(dir.path, name)
+    const full = fileIn(dir.path, name)
     if (parsed === undefined) {
       throw new LogDirError(`${full} is not a partition directory; move it out of the log directory`)
     }
@@ -105,7 +105,7 @@ function findLogs(dir: LogDir, { environment, optionsOf, onMissing, onDeleted }:
   const present = new Set(found.map(partitionDirName))
   for (const [name, recoveryPoint] of dir.clean ? recoveryPoints : []) {
     if (recoveryPoint === 0 || present.has(name)) continue
-    environment.logger.warn('the directory of a log is missing', { dir: path.join(dir.path, name), recoveryPoint })
+    environment.logger.warn('the directory of a log is missing', { dir: fileIn(dir.path, name), recoveryPoint })
     onMissing()
   }
   return found

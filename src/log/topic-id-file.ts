@@ -1,8 +1,8 @@
-import path from 'node:path'
 import { decodePartitionMetadata, encodePartitionMetadata } from '../../protocol/checkpoint/partition-metadata.ts'
 import { DecodeError } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { Disk } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import type { Logger } from '../base/logger.ts'
 import { writeInPlace } from '../base/replace-file.ts'
 import { PARTITION_METADATA_FILE } from './file-names.ts'
@@ -20,11 +20,11 @@ export class TopicIdFile {
 
   constructor(disk: Disk, dir: string) {
     this.#disk = disk
-    this.#path = path.join(dir, PARTITION_METADATA_FILE)
+    this.#path = fileIn(dir, PARTITION_METADATA_FILE)
   }
 
   movedTo(dir: string): void {
-    this.#path = path.join(dir, PARTITION_METADATA_FILE)
+    this.#path = fileIn(dir, PARTITION_METADATA_FILE)
   }
 
   /** Reads the file, which must exist. */

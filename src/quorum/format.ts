@@ -1,6 +1,6 @@
-import path from 'node:path'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import type { Disk } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import { isReservedDirectory } from '../metadata/directory-id.ts'
 import type { Voter, VoterSet } from '../raft/types.ts'
 import { KRAFT_VERSIONS } from '../raft/voters.ts'
@@ -15,10 +15,10 @@ import { encodeSnapshot, snapshotName } from './snapshot.ts'
  */
 
 const FORMAT_EPOCH = 0
-export const bootstrapFile = (dir: string): string => path.join(dir, 'bootstrap.checkpoint')
+export const bootstrapFile = (dir: string): string => fileIn(dir, 'bootstrap.checkpoint')
 
 const formatCheckpoint = (dir: string): string =>
-  path.join(metadataLogDir(dir), snapshotName({ offset: 0, epoch: FORMAT_EPOCH }))
+  fileIn(metadataLogDir(dir), snapshotName({ offset: 0, epoch: FORMAT_EPOCH }))
 
 export interface FormatStamp {
   readonly nowMs: number

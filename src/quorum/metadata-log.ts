@@ -1,9 +1,9 @@
-import path from 'node:path'
 import type { ControlRecord } from '../../protocol/control/index.ts'
 import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import { defaultsOf } from '../base/config.ts'
+import { fileIn } from '../base/file-in.ts'
 import type { LogEnvironment } from '../log/environment.ts'
 import { Log } from '../log/log.ts'
 import { topicConfig } from '../log/topic-config.ts'
@@ -21,7 +21,7 @@ const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const MAX_BATCH_BYTES = 8 * 1024 * 1024
 
 /** Returns the directory of the metadata log, below metadata.log.dir. */
-export const metadataLogDir = (dir: string): string => path.join(dir, `${METADATA_TOPIC}-0`)
+export const metadataLogDir = (dir: string): string => fileIn(dir, `${METADATA_TOPIC}-0`)
 
 /** Thrown if the log starts above 0 and no snapshot covers what is missing. */
 export class MissingSnapshotError extends Error {

@@ -2,6 +2,7 @@ import path from 'node:path'
 import { decodeQuorumState, encodeQuorumState } from '../../protocol/checkpoint/quorum-state.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { Disk } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import { replaceFileAsync } from '../base/replace-file.ts'
 import type { ElectionState } from '../raft/types.ts'
 
@@ -21,7 +22,7 @@ export class QuorumStateStore {
   /** @param dir directory of the metadata log */
   constructor(disk: Disk, dir: string) {
     this.#disk = disk
-    this.path = path.join(dir, FILE)
+    this.path = fileIn(dir, FILE)
   }
 
   /**

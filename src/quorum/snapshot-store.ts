@@ -1,10 +1,10 @@
-import path from 'node:path'
 import type { ControlRecord } from '../../protocol/control/index.ts'
 import { DecodeError, ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { ControlType } from '../../protocol/records/control.ts'
 import { assert } from '../base/assert.ts'
 import type { Offset } from '../base/brand.ts'
 import type { Disk, DiskFile } from '../base/disk.ts'
+import { fileIn } from '../base/file-in.ts'
 import type { Random } from '../base/random.ts'
 import type { SnapshotId, SnapshotRead, SnapshotStep } from '../raft/types.ts'
 import { decodeBatches, decodeControls, type MetadataBatch } from './batches.ts'
@@ -174,11 +174,11 @@ export class SnapshotStore {
   }
 
   #path(id: SnapshotId): string {
-    return path.join(this.#dir, snapshotName(id))
+    return fileIn(this.#dir, snapshotName(id))
   }
 
   #begin(id: SnapshotId): Partial {
-    const file = this.#disk.open(path.join(this.#dir, partialName(id, this.#random)), { create: true })
+    const file = this.#disk.open(fileIn(this.#dir, partialName(id, this.#random)), { create: true })
     return { id, path: file.path, file, position: 0 }
   }
 
