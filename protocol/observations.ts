@@ -112,12 +112,23 @@ export interface Evidence {
   readonly partitions: readonly PartitionEvidence[]
 }
 
+/** What a broker knows about the metadata quorum, and about the followers of the partitions that it leads. */
+export interface NodeEvidence {
+  /** The offset up to which the broker has applied the metadata log. */
+  readonly metadataOffset: number
+  /** The leader's id is -1 if the broker knows no leader. */
+  readonly quorum: { readonly leaderId: number; readonly voters: readonly number[] }
+  /** The replicas that are out of the ISR, apart from the new replicas of a reassignment. */
+  readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
+}
+
 /** The observations that a client can ask for. `requests` takes a client id, and `events` takes a group id. */
 export interface Observations {
   readonly clients: readonly ObservedClient[]
   readonly requests: readonly ObservedRequests[]
   readonly events: readonly ObservedGroupEvent[]
   readonly evidence: Evidence
+  readonly node: NodeEvidence
 }
 
 export const observationKey = (question: keyof Observations, about = ''): string =>
@@ -125,7 +136,8 @@ export const observationKey = (question: keyof Observations, about = ''): string
 
 /** Parses a config key that asks for observations. Returns undefined for any other key. */
 export function parseObservationKey(key: string): { question: keyof Observations; about: string } | undefined {
-  const [, question, about = ''] = /^odradek\.observations\.(clients|requests|events|evidence):(.*)$/s.exec(key) ?? []
+  const [, question, about = ''] =
+    /^odradek\.observations\.(clients|requests|events|evidence|node):(.*)$/s.exec(key) ?? []
   return question === undefined ? undefined : { question: question as keyof Observations, about }
 }
 

@@ -17,7 +17,7 @@ import { METADATA_VERSION } from '../metadata/features.ts'
 import { authorizedOnCluster } from './authorize.ts'
 import { handlerFor, type ListenerKind } from './handler.ts'
 import type { Services } from './services.ts'
-import { hostFor } from './topics.ts'
+import { endpointFor, hostFor } from './topics.ts'
 
 const ENDPOINT_TYPE = { broker: 1, controller: 2 } as const
 
@@ -33,7 +33,7 @@ export const describeCluster = (services: Services, kind: ListenerKind) =>
       const brokers = nodes
         .filter(({ fenced }) => includeFencedBrokers || !fenced)
         .flatMap(({ id, rack, fenced, endpoints }) => {
-          const endpoint = endpoints.find(({ name }) => name === context.connection.listener)
+          const endpoint = endpointFor(endpoints, context.connection)
           if (endpoint === undefined) return []
           const host = hostFor(context.connection, endpoint.host)
           return [{ brokerId: id, host, port: endpoint.port, rack, isFenced: fenced }]

@@ -50,10 +50,15 @@ export function brokerEndpoint(
 ): { host: string; port: number; rack: string | null } | undefined {
   const broker = image.cluster.brokers.get(nodeId)
   if (!broker || broker.fenced) return undefined
-  // A request from within this process has no listener name, and gets the broker's first endpoint.
-  const endpoint = broker.endpoints.find(({ name }) => name === client.listener || client.listener === '')
+  const endpoint = endpointFor(broker.endpoints, client)
   return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack: broker.rack }
 }
+
+/** Returns the endpoint of a client's listener. A request from within this process gets the first endpoint. */
+export const endpointFor = <Endpoint extends { readonly name: string }>(
+  endpoints: readonly Endpoint[],
+  { listener }: Pick<ClientConnection, 'listener'>,
+): Endpoint | undefined => endpoints.find(({ name }) => name === listener || listener === '')
 
 /** Returns replicas on fenced brokers and in offline log directories (KIP-858). */
 export function offlineReplicas(image: MetadataImage, { replicas, directories }: PartitionImage): number[] {

@@ -1,6 +1,6 @@
 import type { CommandModule } from 'yargs'
-import type { Report } from '../findings/examine.ts'
 import { FINDING_KINDS, type Finding } from '../findings/finding.ts'
+import type { Report } from '../findings/report.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { parseDuration } from './times.ts'

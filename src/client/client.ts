@@ -143,7 +143,7 @@ export class Client {
   readonly #bootstrap: Connection
   readonly #options: Settings
   readonly #open: Open
-  readonly #connections = new Map<number, Promise<Connection>>()
+  readonly #connections = new Map<string, Promise<Connection>>()
   #brokers = new Map<number, HostPort>()
   #allTopics: { readonly version: number; readonly topics: Promise<TopicMetadata[]> } | undefined
 
@@ -242,15 +242,24 @@ export class Client {
   }
 
   /** Returns the connection to a broker of the last Metadata response, and opens it at the first call. */
-  async broker(nodeId: number): Promise<Connection> {
+  broker(nodeId: number): Promise<Connection> {
+    return this.#connection(nodeId, `${nodeId}`)
+  }
+
+  /** Like `broker`, but returns another connection, for a request that would hold up the requests behind it. */
+  secondConnection(nodeId: number): Promise<Connection> {
+    return this.#connection(nodeId, `${nodeId} second`)
+  }
+
+  async #connection(nodeId: number, key: string): Promise<Connection> {
     const address = this.#brokers.get(nodeId)
     if (!address) throw new ClientError(`Broker ${nodeId} is not available.`)
-    const known = this.#connections.get(nodeId)
+    const known = this.#connections.get(key)
     if (known !== undefined) return known
     const connection = this.#open(nodeId, address).then((transport) => new Connection(transport, this.timeoutMs))
-    this.#connections.set(nodeId, connection)
+    this.#connections.set(key, connection)
     const forget = () => {
-      this.#connections.delete(nodeId)
+      this.#connections.delete(key)
     }
     connection.then((open) => open.onClose(forget), forget)
     return connection

@@ -1,5 +1,5 @@
 import { API_KEY } from '../../protocol/api/index.ts'
-import { type Client, check } from './client.ts'
+import { type Client, check, type Sender } from './client.ts'
 
 export interface BrokerInfo {
   readonly id: number
@@ -44,10 +44,10 @@ export interface Reassignment {
 /** First version of DescribeCluster that can include fenced brokers (KIP-1073). */
 const FENCED_SINCE = 2
 
-/** Lists all registered brokers, including fenced ones if the bootstrap server can report them. */
-export async function clusterInfo(client: Client): Promise<ClusterInfo> {
+/** Lists all registered brokers, including fenced ones if the cluster can report them. `broker` is the one to ask. */
+export async function clusterInfo(client: Client, broker: Sender = client): Promise<ClusterInfo> {
   const canIncludeFenced = client.serves(API_KEY.DESCRIBE_CLUSTER, FENCED_SINCE)
-  const { errorCode, errorMessage, clusterId, controllerId, brokers } = await client.send(API_KEY.DESCRIBE_CLUSTER, {
+  const { errorCode, errorMessage, clusterId, controllerId, brokers } = await broker.send(API_KEY.DESCRIBE_CLUSTER, {
     includeClusterAuthorizedOperations: false,
     ...(canIncludeFenced ? { includeFencedBrokers: true } : {}),
   })

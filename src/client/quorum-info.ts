@@ -1,6 +1,6 @@
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { type Client, check } from './client.ts'
+import { type Client, check, type Sender } from './client.ts'
 import { ClientError } from './client-error.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
@@ -38,8 +38,8 @@ export async function quorumLeader(client: Client): Promise<number | undefined> 
 }
 
 /** Returns the metadata quorum as its leader sees it. */
-export async function quorumInfo(client: Client): Promise<QuorumInfo> {
-  const response = await client.send(API_KEY.DESCRIBE_QUORUM, REQUEST)
+export async function quorumInfo(sender: Sender): Promise<QuorumInfo> {
+  const response = await sender.send(API_KEY.DESCRIBE_QUORUM, REQUEST)
   check(response.errorCode, 'Quorum', response.errorMessage)
   const partition = response.topics[0]?.partitions[0]
   if (partition === undefined) throw new ClientError('The broker did not describe the metadata quorum.')

@@ -88,6 +88,28 @@ export function replicaSizes(client: Client, partitions: readonly TopicPartition
   })
 }
 
+export interface LogDir {
+  readonly path: string
+  readonly isOnline: boolean
+  /** The size of the directory's volume, or -1 if the broker does not report it (KIP-827). */
+  readonly totalBytes: number
+  readonly usableBytes: number
+}
+
+/** Returns the log directories of a broker, without the replicas in them. @throws ClientError */
+export async function logDirsOf(client: Client, nodeId: number): Promise<LogDir[]> {
+  const { errorCode, results } = await (await client.broker(nodeId)).send(API_KEY.DESCRIBE_LOG_DIRS, { topics: [] })
+  check(errorCode, 'Log directories')
+  return results.map(({ logDir: path, errorCode, totalBytes, usableBytes }) => {
+    return {
+      path,
+      isOnline: errorCode === ErrorCode.NONE,
+      totalBytes: Number(totalBytes),
+      usableBytes: Number(usableBytes),
+    }
+  })
+}
+
 /** Returns the log end offsets of all replicas of a topic. */
 export function logEnds(client: Client, { name: topic, partitions }: TopicMetadata): Promise<OfReplicas> {
   return ofBrokers(client, async (nodeId) => {

@@ -1,29 +1,19 @@
-import { groupBy } from '../base/group-by.ts'
 import type { Client } from '../client/client.ts'
 import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
 import { compactionBehind } from './checks/compaction.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
 import { idleMembers, rebalancingGroups } from './checks/members.ts'
 import { missedRecords } from './checks/missed-records.ts'
-import { minInSyncReplicas, unavailablePartitions } from './checks/replicas.ts'
+import { minInSyncReplicas } from './checks/replicas.ts'
 import { stuckGroups } from './checks/stuck-groups.ts'
 import { missingTopics, twinTopics } from './checks/subscriptions.ts'
 import { openTransactionsOf } from './checks/transactions.ts'
+import type { StateOptions } from './cluster-state.ts'
 import type { Finding, FindingKind } from './finding.ts'
+import { type Report, reportOf } from './report.ts'
 import { Survey } from './survey.ts'
-import { count } from './words.ts'
 
-/** The maximum number of reported problems of one kind. A single mistake can affect thousands of topics. */
-const MAX_OF_A_KIND = 20
-
-export interface Report {
-  /** The findings, with errors before warnings. */
-  readonly findings: readonly Finding[]
-  /** Sentences for the user that say which checks could not run, and why. */
-  readonly unchecked: readonly string[]
-}
-
-export interface ExamineOptions {
+export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
   /** Whether this client runs where the applications run. Only then is a broker that it cannot reach reported. */
   readonly isLikeApplications?: boolean
   /**
@@ -43,16 +33,15 @@ type Check = (survey: Survey) => Finding[] | Promise<Finding[]>
  */
 export async function examine(
   client: Client,
-  { isLikeApplications, watchMs, ignore = [] }: ExamineOptions = {},
+  { isLikeApplications, watchMs, ignore = [], canAsk }: ExamineOptions = {},
 ): Promise<Report> {
   const watch = watchMs === undefined ? undefined : await firstLook(client, watchMs)
-  const survey = await Survey.take(client)
+  const survey = await Survey.take(client, canAsk)
   const checks: Record<string, Check> = {
     'Advertised addresses': () => [
       ...(isLikeApplications ? unreachableBrokers(survey) : []),
       ...strandedClients(survey),
     ],
-    Partitions: unavailablePartitions,
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,
     'Missed records': missedRecords,
@@ -62,15 +51,13 @@ export async function examine(
     Transactions: openTransactionsOf,
     'Hot partitions': hotPartitions,
     Compaction: compactionBehind,
-    'min.insync.replicas': minInSyncReplicas,
+    'The setting min.insync.replicas': minInSyncReplicas,
   }
-  const found: Finding[][] = []
+  const found: (readonly Finding[])[] = [survey.state.findings]
   for (const [about, check] of Object.entries(checks))
     found.push((await survey.attempt(about, () => check(survey))) ?? [])
   const wanted = found.flat().filter(({ kind }) => !ignore.includes(kind))
-  const findings = [...groupBy(wanted, ({ kind }) => kind).values()].flatMap(firstOfKind)
-  const rank = ({ severity }: Finding) => (severity === 'error' ? 0 : 1)
-  return { findings: findings.sort((one, other) => rank(one) - rank(other)), unchecked: [...survey.unchecked].sort() }
+  return reportOf(wanted, survey.unchecked)
 }
 
 async function firstLook(client: Client, forMs: number) {
@@ -78,13 +65,4 @@ async function firstLook(client: Client, forMs: number) {
   await earlier.attempt('Stuck groups', () => earlier.offsets())
   await client.pause(forMs)
   return { earlier, forMs }
-}
-
-/** Limits the findings of one kind to MAX_OF_A_KIND. The last finding that is kept says how many were left out. */
-function firstOfKind(findings: Finding[]): Finding[] {
-  const first = findings.sort((one, other) => (one.summary < other.summary ? -1 : 1)).slice(0, MAX_OF_A_KIND)
-  if (first.length === findings.length) return first
-  const last = first.pop()!
-  const rest = `Not shown: ${count(findings.length - MAX_OF_A_KIND, 'more finding')} of this kind.`
-  return [...first, { ...last, evidence: [...last.evidence, rest] }]
 }

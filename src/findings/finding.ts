@@ -1,9 +1,16 @@
 // The types in this file are published in the package's type declarations, so the file must not import anything.
 
+/** The kinds of findings, in the order in which the findings of one severity are listed. */
 export const FINDING_KINDS = [
+  'no-quorum',
+  'broker-down',
+  'controller-down',
+  'disk-offline',
+  'disk-nearly-full',
   'advertised-address',
   'partition-offline',
   'too-few-in-sync',
+  'replica-out-of-sync',
   'missing-topic',
   'twin-topic',
   'missed-records',
@@ -29,6 +36,7 @@ export interface Finding {
   readonly evidence: readonly string[]
   /** What the user should change. */
   readonly advice: string
+  readonly nodeId?: number
   readonly topic?: string
   readonly partition?: number
   readonly groupId?: string

@@ -8,10 +8,14 @@ import { observationsOf } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
 import { TopicReader } from '../client/topic-reader.ts'
+import { type ClusterState, clusterState, type StateOptions } from './cluster-state.ts'
 import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
+import { Unchecked } from './report.ts'
 
 /** The search for a record that is neither a transaction marker nor aborted gives up after this many fetches. */
 const MAX_FETCHES = 3
+/** The time that the nodes are given to answer, before they count as down. */
+const NODES_WITHIN_MS = 5000
 
 /** Offsets of a partition: the first, the last stable offset, and the high watermark. */
 export interface Span extends LedPartition {
@@ -26,10 +30,9 @@ export interface Span extends LedPartition {
  */
 export class Survey {
   readonly client: Client
-  /** Sentences that say which information is missing, and why. */
-  readonly unchecked = new Set<string>()
-  /** The brokers that cannot be connected to, with the reasons. */
-  readonly unreachable = new Map<number, string>()
+  /** The state of the nodes, with its findings. */
+  readonly state: ClusterState
+  readonly unchecked = new Unchecked()
   topics: ReadonlyMap<string, TopicMetadata> = new Map()
   /**
    * The offsets of each partition, by partitionKey. Internal topics and partitions whose leader did not answer are left
@@ -48,17 +51,23 @@ export class Survey {
   #subscriptions: Map<string, { readonly group: Group }[]> | undefined
   #offsets: Promise<GroupOffset[]> | undefined
 
-  private constructor(client: Client) {
+  private constructor(client: Client, state: ClusterState) {
     this.client = client
+    this.state = state
   }
 
   /** Takes a snapshot of a cluster's state by querying all its brokers. Throws only if the bootstrap server fails. */
-  static async take(client: Client): Promise<Survey> {
-    const survey = new Survey(client)
+  static async take(client: Client, canAsk?: StateOptions['canAsk']): Promise<Survey> {
+    const state = await clusterState(client, { withinMs: NODES_WITHIN_MS, canAsk })
+    const survey = new Survey(client, state)
+    for (const sentence of state.unchecked) survey.unchecked.sentences.add(sentence)
     const topics = await client.topics(null)
     survey.topics = new Map(topics.map((topic) => [topic.name, topic]))
     const partitions = ledPartitions(topics.filter(({ isInternal }) => !isInternal))
-    await Promise.all([...client.brokers.keys()].map((nodeId) => survey.#ask(nodeId, partitions)))
+    const ids = [...client.brokers.keys()]
+    for (const nodeId of ids.filter((id) => state.down.includes(id)))
+      survey.unchecked.add(`The partitions, groups and clients of broker ${nodeId}`, 'The broker is down.')
+    await Promise.all(ids.filter((id) => state.answering.includes(id)).map((id) => survey.#ask(id, partitions)))
     return survey
   }
 
@@ -126,25 +135,22 @@ export class Survey {
       return await step()
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error
-      this.unchecked.add(`${about}: ${error.message}`)
+      this.unchecked.add(about, error)
       return undefined
     }
   }
 
   async #ask(nodeId: number, partitions: readonly LedPartition[]): Promise<void> {
-    const connection = await this.client.broker(nodeId).catch((error: Error) => {
-      this.unreachable.set(nodeId, error.message)
-      this.unchecked.add(`Broker ${nodeId} with its partitions and groups: ${error.message}`)
-    })
+    const connection = await this.attempt(`Broker ${nodeId}`, () => this.client.broker(nodeId))
     if (connection === undefined) return
-    const groups = (await this.attempt(`Groups of broker ${nodeId}`, () => groupsOf(this.client, connection))) ?? []
+    const groups = (await this.attempt(`The groups of broker ${nodeId}`, () => groupsOf(this.client, connection))) ?? []
     for (const group of groups) this.groups.set(group.groupId, group)
     const groupIds = groups.map(({ groupId }) => groupId)
     this.#coordinators.set(nodeId, { connection, groupIds })
     const led = partitions.filter(({ leaderId }) => leaderId === nodeId)
-    await this.attempt(`Offsets of broker ${nodeId}`, () => this.#addSpans(led))
+    await this.attempt(`The offsets of broker ${nodeId}`, () => this.#addSpans(led))
     // The history is asked for last, so that it includes every change that the earlier answers show.
-    await this.attempt('Clients, rebalances, progress of groups and compaction', async () =>
+    await this.attempt('The history of clients and groups', async () =>
       this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
     )
   }

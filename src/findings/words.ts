@@ -25,3 +25,7 @@ export function listed(names: Iterable<string | number>): string {
 /** Quotes a name if necessary, so that a shell reads it as a single argument. */
 export const shellWord = (name: string): string =>
   /^\w[\w.:-]*$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`
+
+/** Turns a message into a sentence, which begins with a capital letter and has one punctuation mark at its end. */
+export const sentence = (message: string): string =>
+  `${message.replace(/^[a-z]+(?= )/, (word) => word[0]!.toUpperCase() + word.slice(1))}${/[.?!]$/.test(message) ? '' : '.'}`

@@ -96,13 +96,18 @@ export class ClusterView {
     return Promise.all(Array.from({ length: partitions.size }, (_, index) => this.leaderOf(name, index)))
   }
 
+  /** Returns the node of the active controller, and ignores a former controller that has not noticed the change. */
+  findController(): NodeComponents | undefined {
+    const epoch = Math.max(...this.nodes().map(({ quorum }) => quorum.epoch))
+    return this.nodes().find(({ controller, quorum }) => controller?.role.isActive && quorum.epoch === epoch)
+  }
+
   /** Resolves with the node of the active controller. */
   controller(): Promise<NodeComponents> {
-    const look = () => {
-      const epoch = Math.max(...this.nodes().map(({ quorum }) => quorum.epoch))
-      return this.nodes().find(({ controller, quorum }) => controller?.role.isActive && quorum.epoch === epoch)
-    }
-    return this.waits.until(look, () => 'there is no active controller')
+    return this.waits.until(
+      () => this.findController(),
+      () => 'there is no active controller',
+    )
   }
 
   /** Whether any transaction has been committed or aborted, but still lacks its marker in some partitions. */

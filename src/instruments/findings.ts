@@ -1,5 +1,7 @@
+import { DescribeQuorumRequest } from '../../protocol/api/55-describe-quorum.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import type { System } from '../base/ports.ts'
-import { Client } from '../client/client.ts'
+import { Client, type Transport } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
 import { examine } from '../findings/examine.ts'
 import { FINDING_KINDS, type Finding } from '../findings/finding.ts'
@@ -12,19 +14,42 @@ import { checkOptionNames } from './waits.ts'
 /** How long to wait for a coordinator that is being elected or is loading its state. */
 const TIMEOUT_MS = 2000
 
-/** Examines the brokers of this process. @throws TypeError for an option or a kind that does not exist */
-export async function findingsOf(view: ClusterView, system: System, options: FindingsOptions = {}): Promise<Finding[]> {
+/**
+ * Examines the brokers of this process. `isWholeCluster` says that a broker which does not run here runs nowhere.
+ * @throws TypeError for an option or a kind that does not exist
+ */
+export async function findingsOf(
+  view: ClusterView,
+  system: System,
+  isWholeCluster: boolean,
+  options: FindingsOptions = {},
+): Promise<Finding[]> {
   const ignore = kindsToIgnore(options)
   const { brokers, image } = view
   const newest = view.nodes().find(({ broker, loader }) => broker && loader.image === image)?.broker ?? brokers[0]!
+  const find = (nodeId: number) => view.brokers.find((one) => one.nodeId === nodeId)
   const open = async (nodeId: number) => {
-    const broker = view.brokers.find((one) => one.nodeId === nodeId)
-    if (broker === undefined) throw new ClientError(`Broker ${nodeId} does not run in this process.`)
-    return transportTo(broker)
+    const broker = find(nodeId)
+    if (broker === undefined) throw new ClientError(`Broker ${nodeId} does not run.`)
+    return withQuorum(transportTo(broker), view, isWholeCluster)
   }
   const settings = { software: { name: 'odradek', version: VERSION }, timeoutMs: TIMEOUT_MS }
-  const { findings } = await examine(Client.over(system, transportTo(newest), open, settings), { ignore })
+  const canAsk = (nodeId: number) => isWholeCluster || find(nodeId) !== undefined
+  const { findings } = await examine(Client.over(system, transportTo(newest), open, settings), { ignore, canAsk })
   return [...findings]
+}
+
+/** A broker does not forward the requests of its own process, so this passes DescribeQuorum to the active controller. */
+function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
+  const send: Transport['send'] = async (key, body, options) => {
+    if (key !== DescribeQuorumRequest.key) return transport.send(key, body, options)
+    const leader = view.findController()
+    if (leader === undefined && isWholeCluster)
+      throw new ClientError('No controller is active.', ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    if (leader === undefined) throw new ClientError('The active controller does not run in this process.')
+    return leader.quorum.handle(key, transport.versions.get(key)![1], body, { listener: '' }) as never
+  }
+  return { ...transport, send }
 }
 
 function kindsToIgnore(options: FindingsOptions): FindingsOptions['ignore'] {

@@ -118,7 +118,8 @@ export class Instruments {
       faults: this.#faults,
       clock: testClock(view, { wallMs: () => this.#wallMs, advance: (...args) => this.#advance(...args) }),
       activity: this.#activity.activity,
-      findings: async (options) => (await import('./findings.ts')).findingsOf(view, this.#system, options),
+      findings: async (options) =>
+        (await import('./findings.ts')).findingsOf(view, this.#system, this.#options.members !== undefined, options),
       produce: (name, records) => produce(view, name, records, clock.wallMs(), this.#wallMs),
       messages: ((topic, options) => messagesOf(view, topic, options)) as TestControls['messages'],
       waitForMessages: ((topic: string, goal: number, options?: object) =>

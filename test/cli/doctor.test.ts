@@ -3,18 +3,10 @@ import { type AddressInfo, createServer } from 'node:net'
 import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { STANDARD_AUTHORIZER } from '../api/authorization.ts'
-import { consume, kindsOf, onlyFinding } from '../findings/setup.ts'
+import { consume, doctor, kindsOf, onlyFinding } from '../findings/setup.ts'
 import { start } from '../instruments/setup.ts'
 import { until } from '../until.ts'
 import { runCommand } from './command.ts'
-
-/** Runs `odradek doctor` in this process. The result has the exit code that the program would have. */
-async function doctor(bootstrap: string, ...args: string[]) {
-  const result = await runCommand(['doctor', '-b', bootstrap, ...args])
-  const code = process.exitCode || result.code
-  process.exitCode = 0
-  return { ...result, code }
-}
 
 t.test('doctor exits with 0 without findings, with 2 for findings, and with 1 if it fails', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })

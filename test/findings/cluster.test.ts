@@ -1,21 +1,16 @@
 import t from 'tap'
-import { createSystem } from '../../src/base/system/create-system.ts'
-import { Client } from '../../src/client/client.ts'
 import { clientRequests, groupEvents, seenClients } from '../../src/client/observations.ts'
 import { examine } from '../../src/findings/examine.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { clientOf } from '../instruments/setup.ts'
 import { until } from '../until.ts'
-import { consume, kindsOf, onlyFinding } from './setup.ts'
+import { connect, consume, kindsOf, onlyFinding } from './setup.ts'
 
 t.test('the findings, clients and rebalances of a cluster include those of all nodes', async (t) => {
   const cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
   t.teardown(() => cluster.stop())
   const kafka = clientOf(cluster)
-  const software = { name: 'test', version: '1' }
-  const options = { clientId: 'odradek-console', software, security: {} }
-  const client = await Client.connect(createSystem(), [{ host: '127.0.0.1', port: cluster.node(1).port }], options)
-  t.teardown(() => client.close())
+  const client = await connect(t, cluster.node(1).port)
   const consumer = await consume(t, kafka, 'orders')
   const fetching = async () =>
     (await clientRequests(client, 'kafkajs')).items.filter(({ apis }) => apis.some(({ api }) => api === 'Fetch'))
@@ -39,7 +34,11 @@ t.test('the findings, clients and rebalances of a cluster include those of all n
   t.teardown(() => admin.disconnect())
   const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
   await admin.createTopics({ topics: [{ topic: 'strict', replicationFactor: 3, configEntries }] })
-  t.match(await onlyFinding(t, cluster), { kind: 'min-insync-replicas', topic: 'strict', advice: /replicas=2$/ })
+  t.match(await onlyFinding(t, cluster), {
+    kind: 'min-insync-replicas',
+    topic: 'strict',
+    advice: /^Lower the limit: .*replicas=2$/,
+  })
   await admin.createTopics({ topics: [{ topic: 'single', replicaAssignment: [{ partition: 0, replicas: [3] }] }] })
   await admin.createTopics({ topics: [{ topic: 'strict' }] })
   const failures = (await clientRequests(client, 'kafkajs')).items.flatMap(({ failures }) => failures)
@@ -49,6 +48,6 @@ t.test('the findings, clients and rebalances of a cluster include those of all n
   )
 
   await cluster.node(3).stop()
-  await until(async () => (await kindsOf(cluster)).length === 3)
-  t.same(await kindsOf(cluster), ['partition-offline', 'too-few-in-sync', 'min-insync-replicas'])
+  await until(async () => (await kindsOf(cluster)).length === 4)
+  t.same(await kindsOf(cluster), ['partition-offline', 'too-few-in-sync', 'broker-down', 'min-insync-replicas'])
 })

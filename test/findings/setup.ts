@@ -1,7 +1,10 @@
 import type { Consumer, ConsumerConfig, EachMessageHandler, Kafka } from 'kafkajs'
 import type { Test } from 'tap'
-import type { Finding } from '../../src/findings/finding.ts'
+import { createSystem } from '../../src/base/system/create-system.ts'
+import { Client } from '../../src/client/client.ts'
+import type { Finding, FindingKind } from '../../src/findings/finding.ts'
 import type { TestControls } from '../../src/instruments/controls.ts'
+import { runCommand } from '../cli/command.ts'
 import { QUICK } from '../instruments/setup.ts'
 import { until } from '../until.ts'
 
@@ -15,6 +18,32 @@ export async function onlyFinding(t: Test, broker: TestControls): Promise<Findin
   const findings = await broker.findings()
   t.equal(findings.length, 1, findings.map(({ summary }) => summary).join(' '))
   return findings[0]!
+}
+
+/** Runs `odradek doctor` in this process. The result has the exit code that the program would have. */
+export async function doctor(bootstrap: string, ...args: string[]) {
+  const result = await runCommand(['doctor', '-b', bootstrap, ...args])
+  const code = process.exitCode || result.code
+  process.exitCode = 0
+  return { ...result, code }
+}
+
+/** Waits for a finding of one kind, and returns it. */
+export async function findingOf(broker: TestControls, kind: FindingKind): Promise<Finding> {
+  let found: Finding | undefined
+  await until(async () => {
+    found = (await broker.findings()).find((finding) => finding.kind === kind)
+    return found
+  })
+  return found!
+}
+
+/** Connects the project's own client to a broker, with the client id of the console. */
+export async function connect(t: Test, port: number): Promise<Client> {
+  const options = { clientId: 'odradek-console', software: { name: 'test', version: '1' }, security: {} }
+  const client = await Client.connect(createSystem(), [{ host: '127.0.0.1', port }], options)
+  t.teardown(() => client.close())
+  return client
 }
 
 interface ConsumerOptions extends Partial<ConsumerConfig> {

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import type { Evidence, Observations } from '../../../protocol/observations.ts'
+import type { Evidence, NodeEvidence, Observations } from '../../../protocol/observations.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/ports.ts'
@@ -20,6 +20,7 @@ export interface ObserverOptions {
   readonly clock: Clock
   readonly timers: Timers
   image(): MetadataImage
+  quorum(): NodeEvidence['quorum']
   replicas(): Pick<ReplicaManager, 'partition' | 'partitions'>
   connections(): Iterable<ClientConnection>
   isListeningOn(port: number): boolean
@@ -84,6 +85,7 @@ export class Observer {
   answer(question: keyof Observations, about: string, may: Rights): Observations[keyof Observations] {
     if (question === 'events') return may.group(about) ? this.#groups.events(about) : []
     if (question === 'evidence') return this.#evidence(may)
+    if (question === 'node') return this.#node(may)
     const clients = [...this.#clients.all(this.#options.connections())]
     if (question === 'clients') return clients.map(([client, connections]) => client.summary(connections))
     return clients.filter(([{ clientId }]) => clientId === about).map(([client]) => client.requests())
@@ -114,6 +116,18 @@ export class Observer {
         .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])
         .filter(({ topic }) => may.topic(topic)),
     }
+  }
+
+  #node(may: Rights): NodeEvidence {
+    const { clock, image, quorum } = this.#options
+    const nowMs = clock.wallMs()
+    const outOfSync: NodeEvidence['outOfSync'][number][] = []
+    for (const partition of this.#led()) {
+      const { topic, index } = partition
+      for (const [replica, sinceMs] of this.#partitions.outOfSync(partition, nowMs) ?? [])
+        if (may.topic(topic)) outOfSync.push({ topic, partition: index, replica, forMs: nowMs - sinceMs })
+    }
+    return { metadataOffset: image().offset, quorum: quorum(), outOfSync }
   }
 
   #led(): Partition[] {

@@ -23,6 +23,8 @@ class PartitionHistory {
    * The pending compaction, if any: the log has been due for compaction up to the offset `to` since the time `sinceMs`.
    */
   due: { readonly to: number; readonly sinceMs: number } | undefined = undefined
+  /** The replicas that were out of the ISR at the last look, each with the time of the first look that found it so. */
+  outOfSync: Map<number, number> | undefined = undefined
 }
 
 /**
@@ -67,6 +69,7 @@ export class PartitionHistories {
    */
   sample(partition: Partition, atMs: number, ageMs: (timestampMs: number) => number): void {
     const { log, lastStableOffset: end } = partition
+    this.outOfSync(partition, atMs)
     if (log.logEndOffset === 0) return
     const history = this.#of(partition)
     const { samples } = history
@@ -77,6 +80,20 @@ export class PartitionHistories {
       const to = dueEnd(log, ageMs)
       history.due = to === undefined ? undefined : { to, sinceMs: atMs }
     }
+  }
+
+  /** Notes which replicas are out of the ISR, and returns since when each is; undefined if all replicas are in sync. */
+  outOfSync(partition: Partition, nowMs: number): ReadonlyMap<number, number> | undefined {
+    const { replicas, isr, adding, log } = partition
+    if (isr.length === replicas.length) {
+      const history = this.#histories.get(log)
+      if (history !== undefined) history.outOfSync = undefined
+      return undefined
+    }
+    const history = this.#of(partition)
+    const missing = replicas.filter((id) => !isr.includes(id) && !adding.includes(id))
+    history.outOfSync = new Map(missing.map((id) => [id, history.outOfSync?.get(id) ?? nowMs]))
+    return history.outOfSync
   }
 
   /** Returns what was observed about a partition, for `src/findings` to diagnose; undefined if nothing was observed. */

@@ -2,7 +2,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
-import { duration, listed } from '../words.ts'
+import { duration, listed, sentence } from '../words.ts'
 
 /** The time that a client is given to connect to a broker after it has learned the broker's address. */
 const ARRIVAL_MS = 10_000
@@ -38,12 +38,13 @@ export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Find
   })
 }
 
-/** Reports the brokers to which the client that runs these checks cannot connect. */
-export const unreachableBrokers = ({ unreachable, client }: Survey): Finding[] =>
-  Array.from(unreachable, ([nodeId, reason]) => ({
+/** Reports the running brokers to which the client that runs these checks cannot connect. */
+export const unreachableBrokers = ({ client, state }: Survey): Finding[] =>
+  Array.from(state.unreachable, ([nodeId, reason]) => ({
     kind: 'advertised-address',
     severity: 'error',
     summary: `Broker ${nodeId} cannot be reached from here at its advertised ${formatHostPort(client.brokers.get(nodeId)!)}.`,
-    evidence: ['The bootstrap server answers, and lists the broker as running.', `The connection failed: ${reason}`],
-    advice: `${ADVICE} If the address is right, check that the broker runs.`,
+    evidence: ['The bootstrap server answers, and lists the broker as running.', sentence(reason)],
+    advice: `${ADVICE} If the address is right, check the firewall, and that the broker runs.`,
+    nodeId,
   }))

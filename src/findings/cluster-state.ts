@@ -1,0 +1,85 @@
+import type { Client } from '../client/client.ts'
+import { diskFindings, downNodes, isWronglyAdvertised, lostQuorum, nodeFindings } from './checks/nodes.ts'
+import { offlinePartitions, replicasOutOfSync, tooFewInSync } from './checks/replicas.ts'
+import { known, type Nodes, probeNodes, votersOf } from './nodes.ts'
+import { type Report, reportOf, Unchecked } from './report.ts'
+import { TimeLimit } from './time-limit.ts'
+
+/** The state of a cluster's nodes, quorum, disks and replicas. All is well only without findings and `unchecked`. */
+export interface ClusterState extends Report {
+  /** The ids of all registered brokers. */
+  readonly brokers: readonly number[]
+  /** The ids of the brokers and controllers that are down or cut off, also if the metadata still lists them. */
+  readonly down: readonly number[]
+  /** The ids of the brokers that have answered, and are not cut off. */
+  readonly answering: readonly number[]
+  /** The node id of the active controller. It is null if there is no active controller, or if it is unknown. */
+  readonly controllerId: number | null
+  /** The ids of the quorum's voters, which are known without an active controller too. Empty if they are unknown. */
+  readonly voters: readonly number[]
+  /** The brokers that run, but that this client cannot reach at their advertised address, with the reasons. */
+  readonly unreachable: ReadonlyMap<number, string>
+}
+
+export interface StateOptions {
+  /** The time after which nodes that have not answered count as not answering. The default is 2 seconds. */
+  readonly withinMs?: number
+  /** Says whether the client has a way to a broker. Other brokers are judged only by what the controller knows. */
+  readonly canAsk?: ((nodeId: number) => boolean) | undefined
+}
+
+/**
+ * Checks the cluster itself, but not its clients. It sends a few small requests to each broker, and answers within the
+ * time limit even if nodes are dead or hang. It throws only if the client knows no broker, and the bootstrap server fails.
+ */
+export async function clusterState(client: Client, options: StateOptions = {}): Promise<ClusterState> {
+  const { withinMs = 2000, canAsk = () => true } = options
+  const limit = new TimeLimit(client.system, withinMs)
+  const [nodes, topics] = await Promise.all([
+    probeNodes(client, limit, canAsk),
+    limit.attempt(() => client.topics(null)),
+  ])
+  const downs = downNodes(nodes)
+  const down = downs.map(({ id }) => id)
+  const noQuorum = lostQuorum(nodes, downs)
+  const unchecked = uncheckedOf(nodes, down, noQuorum.length > 0)
+  const all = unchecked.note('Partitions', topics) ?? []
+  const short = unchecked.note('In-sync replicas', await limit.attempt(() => tooFewInSync(client, all, down))) ?? []
+  const findings = [
+    ...noQuorum,
+    ...nodeFindings(downs),
+    ...nodes.brokers.flatMap(diskFindings),
+    ...offlinePartitions(all, down),
+    ...short,
+    ...replicasOutOfSync(all, nodes.brokers, down),
+  ]
+  const quorum = known(nodes.quorum)
+  const isElsewhere = (id: number) => nodes.runningElsewhere.has(id) || isWronglyAdvertised(nodes)
+  return {
+    ...reportOf(findings, unchecked),
+    brokers: nodes.brokers.map(({ id }) => id),
+    down,
+    answering: nodes.brokers.filter(({ id, registered }) => registered && !down.includes(id)).map(({ id }) => id),
+    controllerId: noQuorum.length > 0 ? null : (quorum?.leaderId ?? null),
+    voters: votersOf(nodes),
+    unreachable: new Map(
+      nodes.brokers.flatMap(({ id, failure }) =>
+        failure && !down.includes(id) && isElsewhere(id) ? [[id, failure.message] as const] : [],
+      ),
+    ),
+  }
+}
+
+function uncheckedOf({ brokers, quorum }: Nodes, down: readonly number[], isQuorumLost: boolean): Unchecked {
+  const unchecked = new Unchecked()
+  if (!isQuorumLost) unchecked.note('The metadata quorum', quorum)
+  for (const { id, failure, registered, logDirs } of brokers.filter(({ id }) => !down.includes(id))) {
+    if (registered !== undefined) unchecked.note(`The disks of broker ${id}`, logDirs)
+    else
+      unchecked.add(
+        `Broker ${id}`,
+        failure ?? 'It was not asked, since it runs in another process or has just started.',
+      )
+  }
+  return unchecked
+}

@@ -1,0 +1,161 @@
+// Finds out, within a time limit, which nodes of a cluster run and whether the cluster has an active controller.
+
+import { ErrorCode } from '../../protocol/errors.ts'
+import type { NodeEvidence } from '../../protocol/observations.ts'
+import type { Client } from '../client/client.ts'
+import { ClientError } from '../client/client-error.ts'
+import { type BrokerInfo, clusterInfo } from '../client/cluster-info.ts'
+import { observationsOf } from '../client/observations.ts'
+import { hasQuorum, type QuorumInfo, quorumInfo } from '../client/quorum-info.ts'
+import { type LogDir, logDirsOf } from '../client/replicas.ts'
+import { NoAnswer, type TimeLimit } from './time-limit.ts'
+
+/** A node that has not fetched the metadata log for this long is down, or cut off from the active controller. */
+export const SILENT_MS = 5000
+/** A running node fetches the metadata log every 500 ms. An unreachable broker counts as down after this pause. */
+const UNREACHABLE_SILENT_MS = 1200
+const ASK_AGAIN_MS = 100
+/** The share of the time limit that the bootstrap server gets, and the share by which all brokers must have answered. */
+const SHARE = { bootstrap: 0.25, brokers: 0.65 }
+
+/** A registered broker, and what it has answered. An Error takes the place of each answer that is missing. */
+export interface ProbedBroker extends BrokerInfo {
+  /** The reason why the broker did not answer. It is undefined if the broker answered, or was not asked. */
+  readonly failure?: Error
+  readonly evidence?: NodeEvidence | Error
+  readonly logDirs?: readonly LogDir[] | Error
+  /** The registered brokers according to this broker. */
+  readonly registered?: readonly BrokerInfo[]
+}
+
+export interface Nodes {
+  readonly brokers: readonly ProbedBroker[]
+  readonly hasBootstrapAnswered: boolean
+  /** The metadata quorum as its leader describes it. It is undefined for a Kafka that has no metadata quorum. */
+  readonly quorum: QuorumInfo | Error | undefined
+  /** The ids of the brokers that did not answer, although they keep fetching from the active controller. */
+  readonly runningElsewhere: ReadonlySet<number>
+}
+
+/** Returns the value of an answer, or undefined if the answer is missing. */
+export const known = <Value>(answer: Value | Error | undefined): Value | undefined =>
+  answer instanceof Error ? undefined : answer
+
+/** Returns the sorted ids of the quorum's voters, according to its leader, or else according to a broker. */
+export function votersOf({ brokers, quorum }: Nodes): number[] {
+  const ofLeader = known(quorum)?.currentVoters.map(({ replicaId }) => replicaId)
+  const [ofBroker] = brokers.flatMap(({ evidence }) => known(evidence)?.quorum ?? [])
+  return (ofLeader ?? ofBroker?.voters ?? []).toSorted((one, other) => one - other)
+}
+
+/** Asks all brokers and the active controller. `canAsk` says which brokers this client is meant to reach. */
+export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: number) => boolean): Promise<Nodes> {
+  const listed = await limit.part(SHARE.bootstrap).attempt(async () => {
+    const [{ brokers }] = await Promise.all([clusterInfo(client), client.topics([])])
+    return brokers
+  })
+  // If the bootstrap server hangs, the brokers of its last Metadata response are asked.
+  const last = Array.from(client.brokers, ([id, address]) => ({ id, ...address, rack: null, isFenced: false }))
+  const first = known(listed) ?? (last.length > 0 ? last : await limit.within(registeredBrokers(client)))
+  const ofBrokers = limit.part(known(listed) || last.length > 0 ? SHARE.brokers : 1)
+  const probed = await Promise.all(
+    first.map((broker) => (broker.isFenced || !canAsk(broker.id) ? broker : probe(client, broker, ofBrokers))),
+  )
+  // The bootstrap server may be cut off from the controller, so the broker with the newest metadata has the last word.
+  const offsetOf = ({ evidence }: ProbedBroker) => known(evidence)?.metadataOffset ?? -1
+  const [newest] = (probed as ProbedBroker[])
+    .filter(({ registered }) => registered)
+    .sort((one, other) => Number(knowsLeader(other)) - Number(knowsLeader(one)) || offsetOf(other) - offsetOf(one))
+  const byId = new Map(probed.map((broker) => [broker.id, broker]))
+  const brokers = (newest?.registered ?? first).map((broker): ProbedBroker => ({ ...byId.get(broker.id), ...broker }))
+  const hasBootstrapAnswered = !(listed instanceof Error)
+  if (newest === undefined || !hasQuorum(client)) {
+    const quorum = hasQuorum(client) ? new ClientError('No broker answered.') : undefined
+    return { brokers, hasBootstrapAnswered, quorum, runningElsewhere: new Set() }
+  }
+  return { brokers, hasBootstrapAnswered, ...(await watchQuorum(client, newest, brokers, limit)) }
+}
+
+async function registeredBrokers(client: Client): Promise<readonly BrokerInfo[]> {
+  await client.topics([])
+  return (await clusterInfo(client)).brokers
+}
+
+export const knowsLeader = ({ evidence }: ProbedBroker): boolean => (known(evidence)?.quorum.leaderId ?? -1) >= 0
+
+async function probe(client: Client, broker: BrokerInfo, limit: TimeLimit): Promise<ProbedBroker> {
+  const [info, evidence, logDirs] = await Promise.all([
+    limit.attempt(async () => clusterInfo(client, await client.broker(broker.id))),
+    limit.attempt(() => observationsOf(client, broker.id, 'node')),
+    limit.attempt(() => logDirsOf(client, broker.id)),
+  ])
+  if (info instanceof Error) return { ...broker, failure: info }
+  return { ...broker, registered: info.brokers, evidence, logDirs }
+}
+
+/** Returns for how long a node has not fetched from the quorum's leader, or undefined if the leader knows no fetch. */
+export function silenceOf(quorum: QuorumInfo, id: number): number | undefined {
+  const lastMs = lastFetchOf(quorum, id)
+  return lastMs < 0 ? undefined : lastFetchOf(quorum, quorum.leaderId) - lastMs
+}
+
+const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): number =>
+  Math.max(-1, ...[...currentVoters, ...observers].filter((one) => one.replicaId === id).map(fetchTimeOf))
+
+const fetchTimeOf = ({ lastFetchTimestamp }: QuorumInfo['observers'][number]): number => Number(lastFetchTimestamp)
+
+/**
+ * Asks the quorum's leader until it is clear, for each unreachable broker, whether the broker still fetches the metadata
+ * log. This tells a dead broker from a broker with a wrong advertised address before the controller has fenced it.
+ */
+async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly ProbedBroker[], limit: TimeLimit) {
+  const unreachable = brokers.filter(({ failure, isFenced }) => failure && !isFenced).map(({ id }) => id)
+  const voters = known(via.evidence)?.quorum.voters ?? []
+  const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
+  const runningElsewhere = new Set<number>()
+  if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
+  let first: QuorumInfo | undefined
+  let last: QuorumInfo | Error | undefined
+  do {
+    const answer = await askQuorum(client, via.id, limit)
+    if (answer instanceof Error) {
+      last ??= answer
+      if (!mayBeElecting(answer)) break
+    } else {
+      first ??= answer
+      last = answer
+      for (const id of unreachable.filter((id) => hasFetched(first!, answer, id))) runningElsewhere.add(id)
+      if (isConclusive(first, answer, brokers, runningElsewhere)) break
+    }
+    await client.pause(ASK_AGAIN_MS)
+  } while (limit.leftMs > ASK_AGAIN_MS)
+  return { quorum: last, runningElsewhere }
+}
+
+const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
+  lastFetchOf(last, id) > Math.max(0, lastFetchOf(first, id))
+
+/** Returns whether two descriptions of the quorum tell, for each doubtful node, if the node still fetches. */
+function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
+  if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
+  const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
+    !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
+  // A leader that has just been elected knows no fetch of the other voters yet.
+  const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
+  return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
+}
+
+/** Returns whether DescribeQuorum has failed as it does while the quorum has no leader. */
+export const mayBeElecting = (error: Error): boolean =>
+  error instanceof NoAnswer ||
+  (error instanceof ClientError &&
+    (error.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || error.errorCode === ErrorCode.REQUEST_TIMED_OUT))
+
+/** Without an active controller, a broker holds DescribeQuorum and all later requests of the same connection. */
+async function askQuorum(client: Client, nodeId: number, limit: TimeLimit): Promise<QuorumInfo | Error> {
+  const connection = await limit.attempt(() => client.secondConnection(nodeId))
+  if (connection instanceof Error) return new ClientError(connection.message)
+  const answer = await limit.attempt(() => quorumInfo(connection))
+  if (answer instanceof NoAnswer) connection.close()
+  return answer
+}

@@ -1,0 +1,54 @@
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import type { System } from '../base/ports.ts'
+import { ClientError } from '../client/client-error.ts'
+
+/** The error for a request that has no response at the end of a time limit. */
+export class NoAnswer extends ClientError {
+  constructor(waitedMs: number) {
+    super(`There was no answer within ${Math.round(waitedMs / 100) / 10} s.`)
+  }
+}
+
+/** A time limit that several requests share, so that a node that hangs delays the result only by this limit. */
+export class TimeLimit {
+  readonly #system: Pick<System, 'clock' | 'timers'>
+  readonly #startMs: number
+  readonly #lengthMs: number
+
+  constructor(system: Pick<System, 'clock' | 'timers'>, lengthMs: number, startMs = system.clock.monotonicMs()) {
+    this.#system = system
+    this.#startMs = startMs
+    this.#lengthMs = lengthMs
+  }
+
+  get leftMs(): number {
+    return Math.max(0, this.#startMs + this.#lengthMs - this.#system.clock.monotonicMs())
+  }
+
+  /** Returns a limit with the same start that ends after a share of this limit, such as 0.5 for the first half. */
+  part(share: number): TimeLimit {
+    return new TimeLimit(this.#system, share * this.#lengthMs, this.#startMs)
+  }
+
+  /** Settles as `answer` does, or rejects with NoAnswer at the end of the limit. */
+  within<Answer>(answer: Promise<Answer>): Promise<Answer> {
+    const { timers } = this.#system
+    // Each request gets a small share of the limit, even if earlier requests have used up the limit.
+    const waitMs = Math.max(this.leftMs, this.#lengthMs / 20)
+    return new Promise((resolve, reject) => {
+      // After a long pause of this process, the responses that have arrived meanwhile are read before the timeout counts.
+      const timer = timers.after(waitMs, () => timers.soon(() => reject(new NoAnswer(waitMs))))
+      answer.then(resolve, reject).finally(() => timer.cancel())
+    })
+  }
+
+  /** Runs a query within the limit. If the cluster refuses the query or does not answer, returns the error. */
+  async attempt<Answer>(query: () => Promise<Answer>): Promise<Answer | Error> {
+    try {
+      return await this.within(query())
+    } catch (error) {
+      if (error instanceof ExpectedError) return error
+      throw error
+    }
+  }
+}
