@@ -57,6 +57,7 @@ export const fetch = (services: Services) =>
           isolationLevel: request.isolationLevel,
           apiVersion: context.apiVersion,
           rackId: request.rackId,
+          acceptsRange: rangesFor(services, context),
         },
         partitions,
       )
@@ -85,6 +86,14 @@ export const fetch = (services: Services) =>
 
 /** Empty records are sent as an empty buffer, since clients fail to parse null. */
 const EMPTY = Buffer.alloc(0)
+
+/**
+ * Returns the function that decides whether records are sent as a range of their file. With test controls all records
+ * are buffers, because the controls read responses and may drop them.
+ */
+function rangesFor({ faults, requests }: Services, { connection }: RequestContext) {
+  return faults === undefined && requests === undefined ? connection.acceptsRange?.bind(connection) : undefined
+}
 
 /** Charges the fetched records to the client's quota. Above the quota, drops the records and returns false. */
 function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): boolean {

@@ -16,6 +16,9 @@ export interface FileRange extends ExternalBytes {
 /** A piece of a response: bytes in memory, or a range of a file. */
 export type Chunk = Uint8Array | FileRange
 
+/** Returns whether records of this size should be sent as a file range rather than in buffers. */
+export type AcceptsRange = (bytes: number) => boolean
+
 export const isFileRange = (chunk: Chunk): chunk is FileRange => !ArrayBuffer.isView(chunk)
 
 export const areInMemory = (chunks: readonly Chunk[]): chunks is readonly Uint8Array[] => !chunks.some(isFileRange)

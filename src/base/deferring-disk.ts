@@ -192,6 +192,10 @@ class Handle implements DiskFile {
     file.handles.add(this)
   }
 
+  get underlying(): DiskFile {
+    return this.stored?.underlying ?? this
+  }
+
   #real(): DiskFile {
     this.#storeDir()
     if (this.stored === undefined) throw new DiskError('ENOENT', `${this.path} was removed or closed`)

@@ -43,6 +43,8 @@ export interface Disk {
 
 export interface DiskFile {
   readonly path: string
+  /** The file of the real or simulated disk beneath all wrappers. A socket of the same system sends ranges from it. */
+  readonly underlying: DiskFile
   size(): number
   /** Writes all buffers in sequence from `position` on, completely or with an error. */
   write(position: number, buffers: readonly Uint8Array[]): void

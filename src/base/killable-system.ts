@@ -147,6 +147,7 @@ export class KillableSystem implements System {
       }
     return {
       path,
+      underlying: file.underlying,
       size: checked(() => file.size()),
       write: checked((position: number, buffers: readonly Uint8Array[]) => file.write(position, buffers)),
       read: checked((position: number, into: Uint8Array) => file.read(position, into)),
@@ -197,6 +198,10 @@ class KillableSocket implements Socket {
 
   write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     return this.#isAlive() ? this.#socket.write(chunks, onTaken) : true
+  }
+
+  acceptsRange(bytes: number): boolean {
+    return this.#socket.acceptsRange?.(bytes) ?? false
   }
 
   get queuedBytes(): number {

@@ -106,6 +106,11 @@ export interface Socket {
    * closed. The caller releases a file range after `onTaken` or `onClose`.
    */
   write(chunks: readonly Chunk[], onTaken?: () => void): boolean
+  /**
+   * Returns whether a file range of this size is sent at less cost than a buffer. If the method is missing or returns
+   * false, records are read into buffers.
+   */
+  acceptsRange?(bytes: number): boolean
   /** Queued bytes that the operating system has not taken yet. */
   readonly queuedBytes: number
   pause(): void

@@ -33,6 +33,8 @@ export interface ClientConnection {
   readonly isOpen?: boolean
   /** Throttles the connection: none of its further requests is handled for this time (KIP-219). */
   mute?(durationMs: number): void
+  /** Returns whether records of this size should be a file range in a response. See `Socket.acceptsRange`. */
+  acceptsRange?(bytes: number): boolean
   /** Calls `task` when the connection has closed. */
   whenClosed?(task: () => void): void
 }

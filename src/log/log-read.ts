@@ -30,8 +30,8 @@ export interface AbortedTransaction {
 }
 
 /** The result of a fetch from a log: bytes of one segment, as they are stored. */
-export interface FetchSlice {
-  records: Buffer[]
+export interface FetchSlice<Piece = Buffer> {
+  records: Piece[]
   bytes: number
   /** True if not even the first batch fits into the result completely. Clients cannot use such a response. */
   firstBatchIncomplete: boolean
@@ -42,8 +42,8 @@ export interface FetchSlice {
 }
 
 /** The bytes that were read from one segment, with their position in the segment file. */
-export interface SegmentSlice {
-  records: Buffer[]
+export interface SegmentSlice<Piece = Buffer> {
+  records: Piece[]
   bytes: number
   segment: Segment
   position: number

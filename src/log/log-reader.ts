@@ -1,5 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
+import type { AcceptsRange, FileRange } from '../base/chunks.ts'
 import { DiskError } from '../base/disk.ts'
 import { giveBack } from '../base/slabs.ts'
 import { eachBatch, type Reading } from './disk-reader.ts'
@@ -15,10 +16,14 @@ import {
   type SegmentSlice,
 } from './log-read.ts'
 import type { LogState } from './log-state.ts'
+import { findExtent, isCommitted, mayBeRange } from './range-read.ts'
 import type { Segment } from './segment.ts'
 
 /** Number of bytes that `batches` reads ahead. */
 const BATCHES_AT_A_TIME_BYTES = 1024 * 1024
+
+/** The result of a read whose records may be a range of a segment file. */
+export type SliceToSend = FetchSlice<Buffer | FileRange>
 
 /** Reads a log: recent batches from memory, older ones from disk without blocking the event loop. */
 export class LogReader {
@@ -28,7 +33,7 @@ export class LogReader {
     this.#log = log
   }
 
-  read(options: ReadOptions): FetchSlice | Promise<FetchSlice> {
+  read(options: ReadOptions, acceptsRange?: AcceptsRange): SliceToSend | Promise<SliceToSend> {
     const { logStartOffset, logEndOffset, writtenEndOffset, tail } = this.#log
     const { offset } = options
     if (offset < logStartOffset || offset > logEndOffset) {
@@ -39,19 +44,20 @@ export class LogReader {
     if (offset >= upTo) return this.#nothing(options)
     const slice = tail.read(offset, options.maxBytes, upTo, options.minOneBatch)
     if (slice !== undefined) return this.#fetched(slice, options)
-    return this.#readFromDisk({ ...options, upTo })
+    return this.#readFromDisk({ ...options, upTo }, acceptsRange)
   }
 
-  async #readFromDisk(options: ReadOptions): Promise<FetchSlice> {
+  async #readFromDisk(options: ReadOptions, acceptsRange: AcceptsRange | undefined): Promise<SliceToSend> {
     const { segments } = this.#log
     let segment = segments.holding(options.offset)
     while (segment !== undefined) {
       const { truncations } = segment
-      const slice = await this.#readBatches(segment, options)
+      const mayUseRange = acceptsRange !== undefined && mayBeRange(this.#log, segment, options, acceptsRange)
+      const slice = await (mayUseRange ? this.#readRange(segment, options) : this.#readBatches(segment, options))
       // The log was truncated meanwhile; the bytes read may no longer be valid.
       if (segment.truncations !== truncations || segment.isRemoved) {
         if (slice !== undefined) giveBack(slice.records)
-        return this.read(options)
+        return this.read(options, acceptsRange)
       }
       if (slice !== undefined) {
         this.#prepareNextRead(slice, options)
@@ -66,7 +72,7 @@ export class LogReader {
    * Prepares the next sequential read. It must not be called if the log was truncated during this read, since the
    * position would then point into other batches.
    */
-  #prepareNextRead({ segment, next }: SegmentSlice, { offset, maxBytes }: ReadOptions): void {
+  #prepareNextRead({ segment, next }: SegmentSlice<unknown>, { offset, maxBytes }: ReadOptions): void {
     if (next === undefined || this.#log.isClosed) return
     const isSequential = segment.readMark(offset) !== undefined
     segment.markRead(next.offset, next.position)
@@ -76,6 +82,21 @@ export class LogReader {
   #readBatches(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {
     const { slabs, readAhead } = this.#log.environment
     return this.#unlessRemoved(segment, () => segment.readLending(readBatches(segment, options), slabs, readAhead))
+  }
+
+  /** Returns the batches as a range of the segment's file, or in buffers if a range is not possible after all. */
+  #readRange(segment: Segment, options: ReadOptions): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
+    const { slabs } = this.#log.environment
+    const { truncations } = segment
+    return this.#unlessRemoved(segment, async () => {
+      const extent = await segment.readLending(findExtent(segment, options), slabs)
+      if (extent === undefined || segment.isRemoved || segment.truncations !== truncations) return undefined
+      const { position, bytes } = extent
+      const isAllowed = !this.#log.isClosed && isCommitted(this.#log, segment, position + bytes, options.upTo)
+      const range = isAllowed ? segment.range(position, bytes) : undefined
+      if (range !== undefined) return { ...extent, segment, records: [range] }
+      return segment.readLending(readBatches(segment, options), slabs)
+    })
   }
 
   #readSegment<T>(segment: Segment, reading: Reading<T>): Promise<T | undefined> {
@@ -105,9 +126,9 @@ export class LogReader {
     }
   }
 
-  #fetched(slice: SegmentSlice, options: ReadOptions): FetchSlice {
+  #fetched(slice: SegmentSlice<Buffer | FileRange>, options: ReadOptions): SliceToSend {
     const { records, bytes, segment, position, firstBatchBytes } = slice
-    const result: FetchSlice = {
+    const result: SliceToSend = {
       records,
       bytes,
       firstBatchIncomplete: bytes < firstBatchBytes,

@@ -5,6 +5,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { assert } from '../base/assert.ts'
+import type { AcceptsRange } from '../base/chunks.ts'
 import { type DiskError, isBusy } from '../base/disk.ts'
 import {
   type AppendInfo,
@@ -22,7 +23,7 @@ import { Flusher } from './flusher.ts'
 import type { EpochEnd, LeaderEpochs } from './leader-epochs.ts'
 import { type LoadedLog, loadLog } from './loader.ts'
 import type { FetchSlice, FoundRecord, ReadOptions } from './log-read.ts'
-import { LogReader } from './log-reader.ts'
+import { LogReader, type SliceToSend } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { LogTruncator } from './log-truncator.ts'
 import type { ProducerState } from './producer-state.ts'
@@ -463,8 +464,16 @@ export class Log {
    * @throws ProtocolError OFFSET_OUT_OF_RANGE
    */
   read(options: ReadOptions): FetchSlice | Promise<FetchSlice> {
+    return this.readToSend(options, undefined) as FetchSlice | Promise<FetchSlice>
+  }
+
+  /**
+   * Like `read`, but committed records on disk are returned as a range of their file if `acceptsRange` returns true for
+   * their size. The range holds the file open until it is passed to `giveBack`.
+   */
+  readToSend(options: ReadOptions, acceptsRange: AcceptsRange | undefined): SliceToSend | Promise<SliceToSend> {
     this.#state.ensureOnline()
-    return this.#reader.read(options)
+    return this.#reader.read(options, acceptsRange)
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from '../base/disk.ts'
+import { type Disk, DiskError, type DiskFile } from '../base/disk.ts'
 
 /** Limit of open segment files over all logs. The least recently used one is closed first. */
 const MAX_OPEN_FILES = 10_000
@@ -8,6 +8,8 @@ interface OpenFile {
   users: number
   /** True if the file was renamed, removed or replaced. It is then closed when its last user is done. */
   dropped: boolean
+  /** The number of users that have a lease on the file. */
+  leases: number
 }
 
 /**
@@ -19,6 +21,8 @@ export class OpenFiles {
   readonly #limit: number
   /** The open files by path, least recently used first. */
   readonly #files = new Map<string, OpenFile>()
+  /** The number of files with a lease, dropped files included. */
+  #leasedFiles = 0
 
   constructor(disk: Disk, limit = Math.min(MAX_OPEN_FILES, disk.maxOpenFiles ?? MAX_OPEN_FILES)) {
     this.#disk = disk
@@ -27,6 +31,11 @@ export class OpenFiles {
 
   get size(): number {
     return this.#files.size
+  }
+
+  /** The number of files that responses hold open. */
+  get leasedFiles(): number {
+    return this.#leasedFiles
   }
 
   /** Runs `action` with the open file at `path`. The action must not keep a reference to the file after it returns. */
@@ -48,6 +57,24 @@ export class OpenFiles {
     }
   }
 
+  /**
+   * Keeps the file at `path` open until `release` is called, even if it is renamed or removed. Slow clients decide how
+   * long that takes, so at most half of the open files are leased; above that the result is undefined.
+   */
+  lease(path: string): { file: DiskFile; release(): void } | undefined {
+    if (!this.#files.get(path)?.leases && this.#leasedFiles >= this.#limit / 2) return undefined
+    const open = this.#take(path, false)
+    if (open.leases++ === 0) this.#leasedFiles++
+    let isReleased = false
+    const release = () => {
+      if (isReleased) return
+      isReleased = true
+      if (--open.leases === 0) this.#leasedFiles--
+      this.#leaveQuietly(open)
+    }
+    return { file: open.file, release }
+  }
+
   /** Closes the file at `path` as soon as it is unused. Call it before a rename or removal. */
   drop(path: string): void {
     const open = this.#files.get(path)
@@ -61,7 +88,7 @@ export class OpenFiles {
     let open = this.#files.get(path)
     if (open === undefined) {
       this.#makeRoom()
-      open = { file: this.#disk.open(path, { create }), users: 0, dropped: false }
+      open = { file: this.#disk.open(path, { create }), users: 0, dropped: false, leases: 0 }
     } else {
       this.#files.delete(path)
     }
@@ -73,6 +100,15 @@ export class OpenFiles {
   #leave(open: OpenFile): void {
     open.users--
     if (open.dropped && open.users === 0) open.file.close()
+  }
+
+  /** Like `leave`, for a socket, which cannot report a failed close. The descriptor is freed in any case. */
+  #leaveQuietly(open: OpenFile): void {
+    try {
+      this.#leave(open)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+    }
   }
 
   #makeRoom(): void {

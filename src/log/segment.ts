@@ -1,4 +1,5 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
+import type { FileRange } from '../base/chunks.ts'
 import { type Disk, isDiskFull } from '../base/disk.ts'
 import type { SlabPool } from '../base/slabs.ts'
 import {
@@ -44,6 +45,9 @@ export interface SegmentOptions {
 /** Number of positions kept for sequential readers: the next offset of each, and where it is in the file. */
 const MAX_READ_MARKS = 16
 
+/** The number of bytes that are copied at a time when a file is replaced by its beginning. */
+const COPY_BYTES = 1024 * 1024
+
 /**
  * One segment of a log: its file and indexes. Tracks sizes and positions and applies the index rules. `Log` decides
  * what may be appended, when to write and when to roll.
@@ -86,6 +90,10 @@ export class Segment {
   #indexesTrimmed = true
   /** True while the file is longer than its content. */
   #preallocated = false
+  /** The end of the furthest range that `range` has returned. The file's bytes below it must never change. */
+  #sharedBytes = 0
+  /** True after a range could not be sent. Later reads use buffers, and so report the cause. */
+  isUnreadable = false
 
   constructor(options: SegmentOptions) {
     const { disk, dir, baseOffset, maxIndexBytes, fresh } = options
@@ -296,6 +304,17 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs, take))
   }
 
+  /** Returns written bytes as a range of the file, or undefined if too many files are held open by ranges. */
+  range(position: number, length: number): FileRange | undefined {
+    const lease = this.#files.lease(this.path)
+    if (lease === undefined) return undefined
+    this.#sharedBytes = Math.max(this.#sharedBytes, position + length)
+    const onUnreadable = () => {
+      this.isUnreadable = true
+    }
+    return { isExternal: true, file: lease.file, position, length, onUnreadable, release: lease.release }
+  }
+
   /** Returns the number of bytes read, which is below the length of `into` only at the end of the file. */
   readInto(position: number, into: Buffer): Promise<number> {
     return this.#files.useAsync(this.path, (file) => file.readAsync(position, into))
@@ -404,10 +423,7 @@ export class Segment {
     this.#readMarks.clear()
     this.#bytesSinceIndexEntry = 0
     if (position < this.sizeBytes) {
-      this.#files.use(this.path, (file) => {
-        file.truncate(position)
-        file.sync()
-      })
+      this.#truncateFile(position)
       this.sizeBytes = position
       this.writtenBytes = position
       this.flushedBytes = Math.min(this.flushedBytes, position)
@@ -425,6 +441,42 @@ export class Segment {
     this.#max = this.#readMaxTimestamp()
     this.#indexesTrimmed = true
     this.preallocateIndexes()
+  }
+
+  /**
+   * Truncates the file and syncs it. If bytes above `size` were sent as a range, a socket may still refer to their pages,
+   * which a truncation in place would fill with zeros and then with other records. So the file is replaced (ADR 21).
+   */
+  #truncateFile(size: number): void {
+    if (size < this.#sharedBytes) {
+      this.#replaceFile(size)
+      return
+    }
+    this.#files.use(this.path, (file) => {
+      file.truncate(size)
+      file.sync()
+    })
+  }
+
+  /** Replaces the file with a copy of its first bytes. After a crash, the next start removes an unfinished copy. */
+  #replaceFile(size: number): void {
+    const copyPath = this.path + DELETED_SUFFIX
+    this.#disk.remove(copyPath)
+    const copy = this.#disk.open(copyPath, { create: true })
+    try {
+      const buffer = Buffer.allocUnsafeSlow(Math.min(size, COPY_BYTES))
+      for (let at = 0; at < size; at += buffer.length) {
+        const read = this.#files.use(this.path, (file) => file.read(at, buffer.subarray(0, size - at)))
+        copy.write(at, [buffer.subarray(0, read)])
+      }
+      copy.sync()
+    } finally {
+      copy.close()
+    }
+    this.closeFile()
+    this.#disk.rename(copyPath, this.path)
+    this.#disk.syncDir(this.#dir)
+    this.#sharedBytes = 0
   }
 
   /** Returns the file position after the last whole batch. A closed segment may have been cut short since. */

@@ -1,4 +1,4 @@
-import { type ConfigOf, configTable, enumeration, int, list, long, string } from '../base/config.ts'
+import { boolean, type ConfigOf, configTable, enumeration, int, list, long, string } from '../base/config.ts'
 
 const INT_MAX = 2 ** 31 - 1
 
@@ -82,6 +82,10 @@ export const netConfig = configTable({
   'queued.max.request.bytes': long({
     default: -1,
     doc: 'Memory for the requests of all connections; at the limit the broker reads no further request. Not positive: no limit.',
+  }),
+  'odradek.sendfile.enable': boolean({
+    default: true,
+    doc: 'Whether fetched records go from the page cache to the socket without a copy. It applies on Linux, to listeners without TLS.',
   }),
   'num.network.threads': int({
     default: 3,

@@ -31,6 +31,8 @@ export interface ConnectionOptions {
   clock: Clock
   timers: Timers
   maxRequestBytes: number
+  /** Whether responses may contain file ranges, if the socket accepts them. */
+  sendsFiles?: boolean
   budget: RequestBudget
   unsent: UnsentBytes
   /** The pool of buffers into which large requests are read. */
@@ -150,6 +152,10 @@ export class Connection implements ClientConnection {
 
   whenClosed(task: () => void): void {
     this.#closeTasks.push(task)
+  }
+
+  acceptsRange(bytes: number): boolean {
+    return this.#options.sendsFiles === true && (this.#socket.acceptsRange?.(bytes) ?? false)
   }
 
   get isMuted(): boolean {

@@ -299,6 +299,7 @@ export class NetServer {
       clock: system.clock,
       timers: system.timers,
       maxRequestBytes: this.#config['socket.request.max.bytes'],
+      sendsFiles: this.#config['odradek.sendfile.enable'],
       budget: this.#budget,
       unsent: this.#unsent,
       slabs,

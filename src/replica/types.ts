@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Int64 } from '../../protocol/records/integers.ts'
-import type { FileRange } from '../base/chunks.ts'
+import type { AcceptsRange, FileRange } from '../base/chunks.ts'
 import type { AppendInfo } from '../log/append.ts'
 import type { Verification } from '../log/verifications.ts'
 import type { Partition } from './partition.ts'
@@ -90,6 +90,8 @@ export interface FetchRequest {
   apiVersion: number
   /** Rack of the consumer; '' if not sent (KIP-392). */
   rackId?: string
+  /** Returns whether records of this size may be a range of their file. If it is unset, all records are buffers. */
+  acceptsRange?: AcceptsRange | undefined
 }
 
 export interface FetchPartition extends PartitionName {
@@ -120,7 +122,7 @@ export interface FetchPartitionResult extends PartitionName {
   abortedTransactions: readonly AbortedTransaction[] | null
   /** The replica that the consumer should read from instead, or -1 for none. */
   preferredReadReplica: number
-  /** Slices of the stored batches, in order; empty if there are no records. */
+  /** Slices of the stored batches, in order; empty if there are no records. Return them with `giveBack`. */
   records: readonly (Buffer | FileRange)[]
   divergingEpoch?: { epoch: number; endOffset: number }
   /** The current leader, which is set if the error is NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH. */

@@ -435,6 +435,10 @@ class FileNode {
     return length
   }
 
+  pages(position: number, length: number): Buffer {
+    return this.#data.subarray(position, Math.min(this.size, position + length))
+  }
+
   truncate(size: number, change = 0): void {
     this.#cutChange = Math.min(this.#cutChange, change)
     if (size < this.#data.length) {
@@ -509,8 +513,10 @@ class FileNode {
   }
 }
 
-class MemoryFile implements DiskFile {
+/** An open file of a `MemoryDisk`. */
+export class MemoryFile implements DiskFile {
   readonly path: string
+  readonly underlying: DiskFile = this
   readonly #disk: MemoryDisk
   readonly #node: FileNode
   readonly life: number
@@ -544,6 +550,12 @@ class MemoryFile implements DiskFile {
   read(position: number, into: Uint8Array): number {
     this.#check()
     return this.#node.read(position, into)
+  }
+
+  /** Returns bytes of the file without copying them. Like the pages that sendfile queues, they change with the file. */
+  pages(position: number, length: number): Buffer {
+    this.#check()
+    return this.#node.pages(position, length)
   }
 
   async readAsync(position: number, into: Uint8Array): Promise<number> {

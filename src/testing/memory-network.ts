@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts'
-import { buffersOf, type Chunk } from '../base/chunks.ts'
+import type { AcceptsRange, Chunk } from '../base/chunks.ts'
 import {
   type HostPort,
   type Listening,
@@ -9,6 +9,7 @@ import {
   type SocketHandlers,
 } from '../base/network.ts'
 import type { Timers } from '../base/time.ts'
+import { QueuedWrite } from './queued-write.ts'
 
 /** Limit of bytes in transit or unread by the peer, like a TCP window. */
 const WINDOW_BYTES = 65536
@@ -24,6 +25,8 @@ export interface MemoryNetworkOptions {
   latencyMs?: (from: string, to: string) => number
   /** Returns how many of the `available` bytes are delivered as the next chunk, at least 1. Default: all of them. */
   chunkBytes?: (available: number) => number
+  /** Decides which records are sent as a range of their file, as with sendfile. By default none are. */
+  acceptsRange?: AcceptsRange
 }
 
 /**
@@ -34,6 +37,7 @@ export class MemoryNetwork {
   readonly #timers: Timers
   readonly #latencyMs: (from: string, to: string) => number
   readonly #chunkBytes: (available: number) => number
+  readonly #acceptsRange: AcceptsRange
   readonly #listeners = new Map<string, MemoryListening>()
   /** For each sending host, the hosts to which its link is cut. */
   readonly #cut = new Map<string, Set<string>>()
@@ -44,10 +48,16 @@ export class MemoryNetwork {
   readonly #connections = new Set<MemoryConnection>()
   #nextPort = FIRST_FREE_PORT
 
-  constructor({ timers, latencyMs = () => 0, chunkBytes = (available) => available }: MemoryNetworkOptions) {
+  constructor({
+    timers,
+    latencyMs = () => 0,
+    chunkBytes = (available) => available,
+    acceptsRange = () => false,
+  }: MemoryNetworkOptions) {
     this.#timers = timers
     this.#latencyMs = latencyMs
     this.#chunkBytes = chunkBytes
+    this.#acceptsRange = acceptsRange
   }
 
   /**
@@ -217,6 +227,7 @@ export class MemoryNetwork {
       timers: this.#timers,
       latencyMs: () => this.#latencyMs(from, to),
       chunkBytes: this.#chunkBytes,
+      acceptsRange: this.#acceptsRange,
       isCut: () => this.#isCut(from, to),
     }
   }
@@ -259,32 +270,8 @@ interface Link {
   readonly timers: Timers
   latencyMs(): number
   chunkBytes(available: number): number
+  readonly acceptsRange: AcceptsRange
   isCut(): boolean
-}
-
-/** Holds the bytes of one `write` call that have not been sent yet. */
-class QueuedWrite {
-  readonly onTaken: (() => void) | undefined
-  bytes = 0
-  #chunks: readonly Uint8Array[]
-
-  constructor(chunks: readonly Uint8Array[], onTaken: (() => void) | undefined) {
-    this.#chunks = chunks
-    this.onTaken = onTaken
-    for (const chunk of chunks) this.bytes += chunk.length
-  }
-
-  /** Removes and returns the next bytes, up to `limit`. */
-  copy(limit: number): Buffer {
-    const part = Buffer.concat(this.#chunks, Math.min(limit, this.bytes))
-    this.bytes -= part.length
-    let gone = part.length
-    let first = 0
-    while (first < this.#chunks.length && gone >= this.#chunks[first]!.length) gone -= this.#chunks[first++]!.length
-    const [next, ...rest] = this.#chunks.slice(first)
-    this.#chunks = next === undefined ? [] : [next.subarray(gone), ...rest]
-    return part
-  }
 }
 
 /**
@@ -315,7 +302,7 @@ class Pipe {
   }
 
   /** As in a real system, the writer's buffer is read only when the window has room. */
-  write(chunks: readonly Uint8Array[], onTaken?: () => void): void {
+  write(chunks: readonly Chunk[], onTaken?: () => void): void {
     const write = new QueuedWrite(chunks, onTaken)
     if (write.bytes === 0) return
     this.#queued.push(write)
@@ -357,7 +344,12 @@ class Pipe {
     const hadQueued = this.queuedBytes > 0
     while (this.#queued.length > 0 && this.#unreadBytes < WINDOW_BYTES) {
       const first = this.#queued[0]!
-      const part = first.copy(WINDOW_BYTES - this.#unreadBytes)
+      // The owner of a closed socket has released its files.
+      if (first.hasRanges && this.#source.isClosed) {
+        this.abandon()
+        return
+      }
+      const part = first.take(WINDOW_BYTES - this.#unreadBytes)
       if (first.bytes === 0) {
         this.#queued.shift()
         if (first.onTaken !== undefined) this.link.timers.soon(first.onTaken)
@@ -452,6 +444,14 @@ class MemorySocket implements Socket {
     return this.#closed || (this.#handlers !== undefined && !this.#paused)
   }
 
+  get isClosed(): boolean {
+    return this.#closed
+  }
+
+  acceptsRange(bytes: number): boolean {
+    return this.#out?.link.acceptsRange(bytes) ?? false
+  }
+
   get queuedBytes(): number {
     return this.#out?.queuedBytes ?? 0
   }
@@ -465,7 +465,7 @@ class MemorySocket implements Socket {
 
   write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     if (this.#ending || this.#closed) return true
-    this.#out?.write(buffersOf(chunks), onTaken)
+    this.#out?.write(chunks, onTaken)
     const keepsUp = this.queuedBytes < QUEUED_BYTES_MARK
     if (!keepsUp) this.#wantsDrain = true
     return keepsUp
@@ -501,9 +501,10 @@ class MemorySocket implements Socket {
     if (this.#closed || this.#handlers === undefined) return
     const space = this.#space
     if (space === undefined) {
-      this.#handlers.onData(chunk)
+      const copy = Buffer.from(chunk)
+      this.#handlers.onData(copy)
       // The buffer was valid only during the call; overwriting it exposes receivers that kept it.
-      chunk.fill(STALE)
+      copy.fill(STALE)
     } else {
       chunk.copy(space)
       this.#handlers.onData(space.subarray(0, chunk.length))

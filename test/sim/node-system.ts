@@ -92,6 +92,10 @@ class PausableSocket implements Socket {
     return this.#socket.local
   }
 
+  acceptsRange(bytes: number): boolean {
+    return this.#socket.acceptsRange?.(bytes) ?? false
+  }
+
   get queuedBytes(): number {
     return this.#socket.queuedBytes
   }
@@ -161,6 +165,7 @@ function slowDisk({ disk, host, renaming }: NodeSystemOptions, wait: () => Promi
 function slowFile(file: DiskFile, wait: () => Promise<void>): DiskFile {
   return {
     path: file.path,
+    underlying: file.underlying,
     size: () => file.size(),
     write: (position, buffers) => file.write(position, buffers),
     read: (position, into) => file.read(position, into),

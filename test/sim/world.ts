@@ -9,6 +9,9 @@ import { SimNode, type SimNodeOptions } from './sim-node.ts'
 import { Trace } from './trace.ts'
 import { Violation } from './violation.ts'
 
+/** Reads from the disk of at least this size are sent as file ranges, and smaller reads in buffers, so both occur. */
+const MIN_RANGE_BYTES = 512
+
 /** The simulated time that passes between two iterations of the real event loop. */
 const SLICE_MS = 250
 
@@ -58,7 +61,11 @@ export class World {
     this.random = new SeededRandom(seed)
     this.#latency = this.random.fork()
     this.trace = new Trace(() => this.time.monotonicMs(), { keepAll })
-    this.network = new MemoryNetwork({ timers: this.time, latencyMs: (from, to) => this.#latencyMs(from, to) })
+    this.network = new MemoryNetwork({
+      timers: this.time,
+      latencyMs: (from, to) => this.#latencyMs(from, to),
+      acceptsRange: (bytes) => bytes >= MIN_RANGE_BYTES,
+    })
   }
 
   addNode(id: number, flags: Readonly<Record<string, string>>, options?: SimNodeOptions): SimNode {

@@ -152,10 +152,14 @@ function isDirectory(file: string): boolean {
   return fs.statSync(file, { throwIfNoEntry: false })?.isDirectory() ?? false
 }
 
-class SystemFile implements DiskFile {
+/** An open file of the operating system. */
+export class SystemFile implements DiskFile {
   readonly path: string
+  readonly underlying: DiskFile = this
   readonly #fd: number
   #closed = false
+  /** The number of operations on the thread pool that use the descriptor. `close` takes effect after the last. */
+  #running = 0
 
   constructor(file: string, fd: number) {
     this.path = file
@@ -205,7 +209,22 @@ class SystemFile implements DiskFile {
     })
   }
 
+  /** Runs an operation on the thread pool. The descriptor stays open until it ends, even if the file is closed. */
+  async whileOpen<T>(operation: (fd: number) => Promise<T>): Promise<T> {
+    if (this.#closed) throw new DiskError('EBADF', `${this.path} is closed: EBADF`)
+    this.#running++
+    try {
+      return await operation(this.#fd)
+    } finally {
+      if (--this.#running === 0 && this.#closed) this.#closeDescriptor()
+    }
+  }
+
   readAsync(position: number, into: Uint8Array): Promise<number> {
+    return this.whileOpen(() => this.#readInSteps(position, into))
+  }
+
+  #readInSteps(position: number, into: Uint8Array): Promise<number> {
     return new Promise((resolve, reject) => {
       const step = (done: number, waitedMs: number): void => {
         const startedMs = performance.now()
@@ -230,14 +249,21 @@ class SystemFile implements DiskFile {
 
   syncAsync(): Promise<void> {
     if (isTemporary(this.path)) return loopTurn()
-    return new Promise((resolve, reject) => {
-      fs.fdatasync(this.#fd, (error) => (error ? reject(diskError('sync', this.path, error)) : resolve()))
-    })
+    return this.whileOpen(
+      (fd) =>
+        new Promise((resolve, reject) => {
+          fs.fdatasync(fd, (error) => (error ? reject(diskError('sync', this.path, error)) : resolve()))
+        }),
+    )
   }
 
   close(): void {
     if (this.#closed) return
     this.#closed = true
+    if (this.#running === 0) this.#closeDescriptor()
+  }
+
+  #closeDescriptor(): void {
     attempt('close', this.path, () => fs.closeSync(this.#fd))
   }
 }

@@ -1,6 +1,6 @@
-import fs from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
+import { usesMusl } from './libc.ts'
 
 interface Binding {
   /** Locks a range of a file without waiting. Throws an error with the code EAGAIN if another process has the lock. */
@@ -44,7 +44,7 @@ function loadBinding(): Binding | null {
   // first call.
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
-    if (process.platform === 'linux' && fs.readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')) return null
+    if (usesMusl()) return null
     const require = createRequire(import.meta.url)
     const root = path.dirname(require.resolve('fs-native-extensions/package'))
     const target = `${process.platform}-${process.arch}`

@@ -2,12 +2,16 @@ import { writeSync, writevSync } from 'node:fs'
 import type net from 'node:net'
 import { areInMemory, bytesOf, type Chunk, type FileRange, isFileRange } from '../chunks.ts'
 import { sendRange } from './range-sender.ts'
+import { hasSendfile } from './sendfile.ts'
 import { MIN_STEP_BYTES } from './steps.ts'
 
 /**
  * Data up to this size is written at once, because splitting it into two steps would not shorten the delay for others.
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
+
+/** A file range below this size costs more than its copy, because each call of sendfile is passed to a thread. */
+export const MIN_RANGE_BYTES = 128 * 1024
 
 /** A part of the backlog: bytes to send, or the callback of the write whose bytes precede it. */
 type Part = Chunk | (() => void)
@@ -67,6 +71,11 @@ export class SocketWriter {
     return this.queuedBytes < this.#socket.writableHighWaterMark
   }
 
+  /** Returns whether a file range of this size is sent with sendfile, and at less cost than a buffer. */
+  acceptsRange(bytes: number): boolean {
+    return this.#fd !== undefined && bytes >= MIN_RANGE_BYTES && hasSendfile()
+  }
+
   /** Sends all queued bytes, then closes. */
   end(): void {
     this.#isEnding ||= this.#backlog.some(isRange)
@@ -103,7 +112,7 @@ export class SocketWriter {
 
   /** Sends the range at the head of the backlog. It stays there meanwhile, so that later writes queue behind it. */
   async #sendRange(range: FileRange): Promise<void> {
-    await sendRange(this.#socket, range, (bytes) => {
+    await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
     // An empty callback takes the place of the range, so that the next step also runs if nothing follows.

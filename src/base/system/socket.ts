@@ -85,6 +85,10 @@ export class SystemSocket implements Socket {
     return this.#writer.write(chunks, onTaken)
   }
 
+  acceptsRange(bytes: number): boolean {
+    return this.#writer.acceptsRange(bytes)
+  }
+
   get queuedBytes(): number {
     return this.#writer.queuedBytes
   }

@@ -20,8 +20,8 @@ export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 
 /**
- * Limits the memory of Fetch responses. Apache Kafka sends from the page cache; here a response stays in memory from
- * the read until the client has received it, and the client decides how much it requests and how fast it reads.
+ * Limits the memory of Fetch responses. Records in buffers stay in memory from the read until the client has received
+ * them, and the client decides how much it requests and how fast it reads. File ranges are counted like buffers.
  *
  * A connection has one Fetch response at a time, so a limit per response is a limit per connection. The limit is a part
  * of the free memory: clients that request much and read slowly leave most of it to others. A Fetch response may always

@@ -4,7 +4,7 @@ import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import { assert } from '../../base/assert.ts'
 import type { Offset } from '../../base/brand.ts'
-import { bytesOf } from '../../base/chunks.ts'
+import { buffersOf, bytesOf, type FileRange, isFileRange } from '../../base/chunks.ts'
 import { giveBack } from '../../base/slabs.ts'
 import type { FetchSlice } from '../../log/log-read.ts'
 import { errorCodeOf } from '../error-code.ts'
@@ -13,7 +13,13 @@ import type { ReplicaManager } from '../replica-manager.ts'
 import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../types.ts'
 import { downConvertResult } from './fetch-convert.ts'
 import { MIN_OLD_FETCH_BYTES } from './fetch-memory.ts'
-import { divergenceAtStart, lacksLogStart, missesDeletions, noteEmptyFollower } from './missed-deletions.ts'
+import {
+  divergenceAtStart,
+  lacksLogStart,
+  mayMissDeletions,
+  missesDeletions,
+  noteEmptyFollower,
+} from './missed-deletions.ts'
 import { NO_PREFERENCE, preferredReadReplica, REPLICA_SELECTOR } from './preferred-replica.ts'
 
 /** First Fetch version with each behaviour. */
@@ -34,6 +40,8 @@ const SINCE = {
 } as const
 
 export const READ_COMMITTED = 1
+
+type Slice = FetchSlice<Buffer | FileRange>
 
 /** Result of reading the partitions of a fetch once. */
 export interface ReadOutcome {
@@ -283,10 +291,11 @@ class ReadPass {
       const unfit = this.#check(partition, asked)
       return this.#refuse(asked, unfit === ErrorCode.NONE ? code : unfit)
     }
-    const fill = (slice: FetchSlice): FetchPartitionResult => {
-      if (isFollower(this.#request) && missesDeletions(partition, this.#request.replicaId, asked, slice.records)) {
+    const fill = (slice: Slice): FetchPartitionResult => {
+      const replacement = this.#checkDeletions(partition, asked, slice, result)
+      if (replacement !== undefined) {
         giveBack(slice.records)
-        return { ...result, divergingEpoch: divergenceAtStart(asked) }
+        return replacement
       }
       const blank = slice.firstBatchIncomplete && this.#request.apiVersion >= SINCE.wholeBatch
       if (blank) giveBack(slice.records)
@@ -295,18 +304,14 @@ class ReadPass {
       return result
     }
     try {
-      const read = partition.log.read({
-        offset: asked.fetchOffset,
-        maxBytes,
-        upTo,
-        minOneBatch,
-        isolated: committed,
-      })
+      const options = { offset: asked.fetchOffset, maxBytes, upTo, minOneBatch, isolated: committed }
+      const needsBytes = this.#request.apiVersion < SINCE.storedBytes || this.#mayMissDeletions(partition, asked)
+      const read = partition.log.readToSend(options, needsBytes ? undefined : this.#request.acceptsRange)
       if (!(read instanceof Promise)) return fill(read)
       this.#takenBytes += maxBytes
       this.#manager.fetchMemory.take(maxBytes)
       const { truncations } = partition
-      const arrived = (slice: FetchSlice): FetchPartitionResult => {
+      const arrived = (slice: Slice): FetchPartitionResult => {
         // The log was truncated during the read. The records may come from a new leader, so `upTo` and the epoch check
         // do not hold for them.
         if (partition.truncations !== truncations) {
@@ -323,6 +328,25 @@ class ReadPass {
     } catch (error) {
       return failed(error)
     }
+  }
+
+  #mayMissDeletions(partition: Partition, asked: FetchPartition): boolean {
+    return isFollower(this.#request) && mayMissDeletions(partition, this.#request.replicaId, asked)
+  }
+
+  /** Returns a result without records if a follower must not get these records (ADR 14), and undefined otherwise. */
+  #checkDeletions(
+    partition: Partition,
+    asked: FetchPartition,
+    { records }: Slice,
+    empty: FetchPartitionResult,
+  ): FetchPartitionResult | undefined {
+    if (!this.#mayMissDeletions(partition, asked)) return undefined
+    // A compaction during the read has made the check necessary. The follower's next Fetch gets buffers to check.
+    if (records.some(isFileRange)) return empty
+    return missesDeletions(asked, buffersOf(records))
+      ? { ...empty, divergingEpoch: divergenceAtStart(asked) }
+      : undefined
   }
 
   #room(): number {

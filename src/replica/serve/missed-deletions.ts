@@ -14,15 +14,18 @@ export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: nu
   if (remote !== undefined) remote.copyBeganAt = log.purge
 }
 
-/** Returns whether the records read for a follower may lack a tombstone or transaction marker that it needs. */
-export function missesDeletions(
+/** Returns whether a follower fetches from offsets at which compaction may have removed tombstones or markers. */
+export function mayMissDeletions(
   { leaderState, log }: Partition,
   replicaId: number,
   { fetchOffset }: FetchPartition,
-  records: readonly Buffer[],
 ): boolean {
   if (fetchOffset >= log.purge.to || leaderState?.remote(replicaId)?.copyBeganAt === log.purge) return false
-  if (!isCompacted(log.config) && log.compactedTo === undefined) return false
+  return isCompacted(log.config) || log.compactedTo !== undefined
+}
+
+/** Returns whether the records read for such a follower may lack a tombstone or transaction marker that it needs. */
+export function missesDeletions({ fetchOffset }: FetchPartition, records: readonly Buffer[]): boolean {
   return hasGaps(batches(records.length === 1 ? records[0]! : Buffer.concat(records)), fetchOffset)
 }
 

@@ -1,16 +1,19 @@
-import { randomBytes } from 'node:crypto'
+import { pbkdf2, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { fstatSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import fc from 'fast-check'
 import t from 'tap'
 import type { FileRange } from '../../../src/base/chunks.ts'
-import { createSystemDisk } from '../../../src/base/system/disk.ts'
+import type { DiskFile } from '../../../src/base/disk.ts'
+import { createSystemDisk, type SystemFile } from '../../../src/base/system/disk.ts'
+import { hasSendfile, sendfile } from '../../../src/base/system/sendfile.ts'
 import { descriptorOf } from '../../../src/base/system/socket-handle.ts'
 import { SocketWriter } from '../../../src/base/system/socket-writer.ts'
 import { MIN_STEP_BYTES } from '../../../src/base/system/steps.ts'
+import { loopTurn } from '../../../src/base/system/time.ts'
 
 const CONTENT = randomBytes(1 << 20)
 const path = join(t.testdir(), 'content')
@@ -61,4 +64,41 @@ t.test('a range that ends beyond its file is reported as unreadable, and the con
   const received = await buffer(peer)
   t.same(received, CONTENT.subarray(-100).subarray(0, received.length))
   t.equal(reports, 1)
+})
+
+t.test('a range that is larger than the socket buffers is sent whole, and little of it is copied', async (t) => {
+  const { writer, peer } = await connected()
+  let copiedBytes = 0
+  const readAsync = (position: number, into: Uint8Array) => {
+    copiedBytes += into.length
+    return file.readAsync(position, into)
+  }
+  const counting = { path, underlying: file, readAsync } as DiskFile
+  writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: counting })))
+  writer.end()
+  while (copiedBytes === 0) await loopTurn()
+  t.ok((await buffer(peer)).equals(Buffer.concat(Array(12).fill(CONTENT))))
+  t.equal(copiedBytes < 3 * CONTENT.length, hasSendfile())
+})
+
+t.test('a file that is closed during a read on the thread pool keeps its descriptor until the read ends', async (t) => {
+  const closing = createSystemDisk().open(path) as SystemFile
+  const descriptor = await closing.whileOpen(async (fd) => {
+    closing.close()
+    t.equal(fstatSync(fd).size, CONTENT.length)
+    return fd
+  })
+  t.throws(() => fstatSync(descriptor), { code: 'EBADF' })
+  await t.rejects(closing.readAsync(0, Buffer.alloc(1)), { code: 'EBADF' })
+})
+
+t.test('sendfile reaches the right peer even if the socket is closed before the thread runs', async (t) => {
+  if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
+  const { socket, peer } = await connected()
+  // Key derivations occupy all threads of the pool, so that the call of sendfile has to wait.
+  for (let i = 0; i < 8; i++) pbkdf2('secret', 'salt', 5000, 8, 'sha256', () => {})
+  const sent = (file as SystemFile).whileOpen((fd) => sendfile(descriptorOf(socket)!, fd, 0, 1000))
+  socket.destroy()
+  t.equal(await sent, 1000)
+  t.same(await buffer(peer), CONTENT.subarray(0, 1000))
 })

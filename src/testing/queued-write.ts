@@ -1,0 +1,54 @@
+import { assert } from '../base/assert.ts'
+import { buffersOf, bytesOf, type Chunk, type FileRange, isFileRange } from '../base/chunks.ts'
+import { MemoryFile } from './memory-disk.ts'
+
+/** Holds the bytes of one `write` call on a simulated socket that have not been sent yet. */
+export class QueuedWrite {
+  readonly onTaken: (() => void) | undefined
+  readonly hasRanges: boolean
+  bytes: number
+  #chunks: readonly Chunk[]
+
+  constructor(chunks: readonly Chunk[], onTaken: (() => void) | undefined) {
+    this.#chunks = chunks
+    this.onTaken = onTaken
+    this.hasRanges = chunks.some(isFileRange)
+    this.bytes = bytesOf(chunks)
+  }
+
+  /**
+   * Removes and returns the next bytes, up to `limit`. Buffers are copied. As with sendfile, the bytes of a file range
+   * are not copied, so they change if the file is overwritten before they arrive.
+   */
+  take(limit: number): Buffer {
+    const [first] = this.#chunks
+    const part = isFileRange(first!) ? pagesOf(first, limit) : this.#copy(limit)
+    this.bytes -= part.length
+    let gone = part.length
+    let whole = 0
+    while (whole < this.#chunks.length && gone >= this.#chunks[whole]!.length) gone -= this.#chunks[whole++]!.length
+    const [next, ...rest] = this.#chunks.slice(whole)
+    this.#chunks = next === undefined ? [] : [withoutFirst(next, gone), ...rest]
+    return part
+  }
+
+  /** Copies up to `limit` bytes of the buffers before the next file range. */
+  #copy(limit: number): Buffer {
+    const range = this.#chunks.findIndex(isFileRange)
+    const buffers = buffersOf(range < 0 ? this.#chunks : this.#chunks.slice(0, range))
+    return Buffer.concat(buffers, Math.min(limit, bytesOf(buffers)))
+  }
+}
+
+/** Returns the first bytes of a range. It fails if the file has been closed or has become shorter. */
+function pagesOf({ file, position, length }: FileRange, limit: number): Buffer {
+  assert(file.underlying instanceof MemoryFile, 'a simulated socket sends only simulated files')
+  const pages = file.underlying.pages(position, Math.min(limit, length))
+  assert(pages.length === Math.min(limit, length), `${file.path} was truncated while it was being sent`)
+  return pages
+}
+
+const withoutFirst = (chunk: Chunk, bytes: number): Chunk =>
+  isFileRange(chunk)
+    ? { ...chunk, position: chunk.position + bytes, length: chunk.length - bytes }
+    : chunk.subarray(bytes)
