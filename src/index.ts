@@ -2,6 +2,8 @@
 export type { Fault, FaultOptions, Faults, HitOptions } from './api/faults/fault.ts'
 export type { ApiName, ErrorName } from './api/faults/names.ts'
 export type { LogLevel } from './base/logger.ts'
+export type * from './chaos/controls.ts'
+export type { Verdict } from './chaos/verdicts/verdict.ts'
 export type { Finding, FindingKind } from './findings/finding.ts'
 export type * from './instruments/controls.ts'
 export { ConfigError, DiskError, NetworkError, WaitTimeout } from './library/errors.ts'

@@ -1,5 +1,6 @@
 """Tests the installed wheel. The tests of a fixture depend on their order: each leaves a mess for the next."""
 
+import itertools
 import json
 import multiprocessing
 import os
@@ -7,6 +8,7 @@ import re
 import socket
 import subprocess
 import sys
+import threading
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
@@ -168,6 +170,29 @@ def test_the_fixture_has_brought_all_nodes_back(odradek_cluster):
     assert [node.is_running for node in odradek_cluster.nodes] == [True] * 3
     send(odradek_cluster, b"a")
     assert values(odradek_cluster) == [b"a"]
+
+
+def test_chaos_finds_a_send_that_is_stored_twice(odradek_cluster):
+    assert odradek_cluster.chaos(seed=1, duration=8) == 1
+    stopping = threading.Event()
+
+    def place_orders():
+        producer = Producer({"bootstrap.servers": odradek_cluster.bootstrap_servers, "client.id": "shop"})
+        for number in itertools.count():
+            producer.produce("orders", str(number))
+            if stopping.wait(0.05):
+                break
+        producer.flush(60)
+
+    shop = threading.Thread(target=place_orders)
+    shop.start()
+    try:
+        odradek_cluster.processed([])
+        report = odradek_cluster.verdict()
+    finally:
+        stopping.set()
+        shop.join()
+    assert ("doubled", "shop") in [(one["kind"], one["client_id"]) for one in report["verdicts"]], report["text"]
 
 
 def test_the_tests_above_have_called_every_route(odradek_broker):

@@ -18,6 +18,12 @@ def _ms(seconds: float | None) -> int | None:
     return None if seconds is None else round(seconds * 1000)
 
 
+def _duration_text(duration: str | float | timedelta | None) -> str | None:
+    if isinstance(duration, timedelta):
+        duration = duration.total_seconds()
+    return duration if duration is None or isinstance(duration, str) else f"{_ms(duration)}ms"
+
+
 class Fault:
     def __init__(self, http: Http, fields: Fields) -> None:
         self._http = http
@@ -80,10 +86,7 @@ class Clock:
 
     def advance(self, duration: str | float | timedelta, *, keep_sessions: bool = False) -> None:
         """Sets the clock forward, by seconds or by a text such as "8d". Whatever is too old then expires at once."""
-        if isinstance(duration, timedelta):
-            duration = duration.total_seconds()
-        text = duration if isinstance(duration, str) else f"{_ms(duration)}ms"
-        self._http.post("clock", advance=text, keep_sessions=keep_sessions)
+        self._http.post("clock", advance=_duration_text(duration), keep_sessions=keep_sessions)
 
 
 class Activity:
@@ -172,6 +175,38 @@ class Controls:
 
     def move_leader(self, topic: str, partition: int, node_id: int) -> None:
         self._http.post("topics", topic, "leader", partition=partition, node_id=node_id)
+
+    def chaos(
+        self,
+        *,
+        seed: int | None = None,
+        duration: str | float | timedelta | None = None,
+        expect: str | Iterable[str] = (),
+        exactly_once: bool = False,
+        patience: str | float | timedelta | None = None,
+    ) -> int:
+        """Begins a chaos run in a cluster, and returns its seed. The failures begin with the first traffic.
+
+        `expect` has pairs such as "orders:invoices": each key of the first topic must reach the second topic.
+        """
+        return self._http.post(
+            "chaos",
+            seed=seed,
+            duration=_duration_text(duration),
+            expect=[expect] if isinstance(expect, str) else list(expect),
+            exactly_once=exactly_once,
+            patience=_duration_text(patience),
+        )["seed"]
+
+    def verdict(self) -> Fields:
+        """Waits until the failures are over and the application has caught up, and returns the report of the run."""
+        return self._http.get("verdict")
+
+    def processed(self, records: Iterable[Mapping[str, Any]]) -> None:
+        """Reports input records as processed. Each is a dict of topic and key, or of topic, partition and offset."""
+        if isinstance(records, Mapping):
+            raise TypeError("records must be a list: put a single record in brackets")
+        self._http.post("processed", records=[dict(record) for record in records])
 
     def reset(self) -> None:
         """Deletes topics, groups, open transactions and faults, and creates the topics of the start again."""

@@ -7,11 +7,14 @@ const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
 /** The options whose numbers need not be whole. */
 const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
 
-/** Turns `help COMMAND` into `COMMAND --help`, and keeps yargs from reading a duration such as `-2h` as options. */
+/**
+ * Turns `help COMMAND` into `COMMAND --help`, and keeps yargs from reading a duration such as `-2h` as options. The
+ * words after `--` stay as they are.
+ */
 export function prepareWords(words: readonly string[]): string[] {
   const prepared: string[] = []
   for (const word of words[0] === 'help' ? [...words.slice(1), '--help'] : words) {
-    if (!NEGATIVE_DURATION.test(word)) prepared.push(word)
+    if (!NEGATIVE_DURATION.test(word) || prepared.includes('--')) prepared.push(word)
     else if (OPTION_WITHOUT_VALUE.test(prepared.at(-1) ?? '')) prepared.push(`${prepared.pop()}=${word}`)
     else prepared.push(` ${word}`)
   }

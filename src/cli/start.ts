@@ -17,7 +17,7 @@ const MAX_BROKERS = 16
 const MAX_PROCESSES = 64
 const CONSOLE_KEY = 'odradek.console.listener'
 
-interface StartArguments {
+export interface StartArguments {
   port: number | undefined
   host: string | undefined
   dataDir: string | undefined
@@ -43,7 +43,7 @@ interface StartArguments {
   logFormat: 'text' | 'json' | undefined
 }
 
-const START_OPTIONS = {
+export const START_OPTIONS = {
   port: { alias: 'p', type: 'number', describe: 'port to listen on; 0 for any free port [default: 9092]' },
   host: { type: 'string', describe: 'address to listen on [default: 127.0.0.1 and ::1]' },
   'data-dir': {
@@ -148,8 +148,22 @@ function nameVariables(error: unknown): never {
 
 /** Starts the broker from the command-line arguments, and resolves when it is ready. */
 async function start(args: StartArguments): Promise<void> {
+  if (args.child) return startChild()
+  const options = await processOptions(args)
+  if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
+  // Imported here, so that the other commands start without loading the broker.
+  const { startClusterProcess, startProcess } = await import('../process/process.ts')
+  await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
+}
+
+async function startChild(): Promise<void> {
+  if (process.send === undefined) throw new CommandError('--child is only for processes that --processes starts.')
+  return (await machineProcesses()).startChildProcess()
+}
+
+/** Checks the flags of `start`, reads the files that they name, and returns the options that they stand for. */
+export async function processOptions(args: StartArguments): Promise<ProcessOptions> {
   check(args)
-  if (args.child) return (await machineProcesses()).startChildProcess()
   const { file, environment } = args.config === undefined ? { file: {}, environment: {} } : readNodeConfig(args.config)
   const given = <T>(value: T | undefined, key: string) => (value === undefined ? {} : { [key]: value })
   const plain = {
@@ -170,11 +184,7 @@ async function start(args: StartArguments): Promise<void> {
     ...given(args.logLevel, 'logLevel'),
     ...given(args.logFormat, 'logFormat'),
   }
-  const options = await secured(await withRegistry(plain, args), args)
-  if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
-  // Imported here, so that the other commands start without loading the broker.
-  const { startClusterProcess, startProcess } = await import('../process/process.ts')
-  await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
+  return secured(await withRegistry(plain, args), args)
 }
 
 /** Applies --schema-registry and --schema. Reads all schema files, so that a missing file is found before the start. */
@@ -234,7 +244,7 @@ function httpSettings({ metrics, controls }: StartArguments): Record<string, str
   }
 }
 
-function check({ port, brokers, processes, nodeId, child, dataDir }: StartArguments): void {
+function check({ port, brokers, processes, nodeId, dataDir }: StartArguments): void {
   if (dataDir === '') throw new CommandError('--data-dir is empty: name a directory, or . for the current one.')
   checkRange('port', port, 0, 65_535)
   checkRange('brokers', brokers, 1, MAX_BROKERS)
@@ -243,8 +253,6 @@ function check({ port, brokers, processes, nodeId, child, dataDir }: StartArgume
     throw new CommandError('--node-id cannot be combined with --brokers: leave out --node-id.')
   if (brokers > 1 && processes !== undefined)
     throw new CommandError('--processes cannot be combined with --brokers: leave out one of them.')
-  if (child && process.send === undefined)
-    throw new CommandError('--child is only for processes that --processes starts.')
 }
 
 function checkRange(option: string, value: number | undefined, least: number, most: number): void {

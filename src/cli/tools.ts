@@ -1,5 +1,6 @@
 import type { Argv } from 'yargs'
 import { aclsCommand } from './acls.ts'
+import { chaosCommand } from './chaos.ts'
 import { clusterCommand } from './cluster.ts'
 import { composeCommand } from './compose/command.ts'
 import { configsCommand } from './configs.ts'
@@ -46,6 +47,7 @@ export function addTools(program: Argv): void {
     .command(dumpLogCommand)
     .command(consoleCommand)
     .command(controlCommand)
+    .command(chaosCommand)
     .command(composeCommand)
     .command(doctorCommand)
     .command(healthcheckCommand)

@@ -45,18 +45,31 @@ export async function findOffsets(view: ClusterView, groupId: string): Promise<C
 export async function deleteAllGroups(broker: BrokerPart): Promise<void> {
   const groupIds = await groupIdsOf(broker)
   if (groupIds.length === 0) return
-  await Promise.all(groupIds.map((groupId) => removeAllMembers(broker, groupId)))
+  await Promise.all(groupIds.map((groupId) => removeMembersAt(broker, groupId, RESET)))
   for (const { groupId, errorCode } of await deleteGroups(connectionTo(broker), groupIds))
     if (!HARMLESS.includes(errorCode)) expectNone(errorCode, `group ${groupId} could not be deleted`)
 }
 
-async function removeAllMembers(broker: BrokerPart, groupId: string): Promise<void> {
+/**
+ * Removes one member from a group, or all members if `memberId` is not given. A streams group always loses all its
+ * members.
+ */
+export async function evictMembers(
+  view: ClusterView,
+  groupId: string,
+  reason: string,
+  memberId?: string,
+): Promise<void> {
+  await Promise.all(view.brokers.map((broker) => removeMembersAt(broker, groupId, reason, memberId)))
+}
+
+async function removeMembersAt(broker: BrokerPart, groupId: string, reason: string, onlyId?: string): Promise<void> {
   const coordinator = connectionTo(broker)
   const { type, members } = await tryDescribeGroup(coordinator, groupId)
-  const memberIds = members.map(({ memberId }) => memberId)
+  const memberIds = members.map(({ memberId }) => memberId).filter((id) => id === (onlyId ?? id))
   if (memberIds.length === 0) return
   // The protocol has no request with which an administrator removes the members of a streams group.
-  if (type === 'streams') await broker.groups.streams.removeAll(groupId, RESET)
+  if (type === 'streams') await broker.groups.streams.removeAll(groupId, reason)
   else if (type === 'share') await Promise.all(memberIds.map((id) => removeShareMember(coordinator, groupId, id)))
-  else await removeMembers(coordinator, groupId, memberIds, RESET)
+  else await removeMembers(coordinator, groupId, memberIds, reason)
 }

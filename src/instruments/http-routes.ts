@@ -7,6 +7,7 @@ import { checkEmbeddedJson } from '../http/body.ts'
 import { type Endpoint, endpointsOf } from '../http/endpoint.ts'
 import { type InputOf, optional, required } from '../http/fields.ts'
 import { list } from '../http/shape.ts'
+import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
 import type { RecordFields, RecordToProduce, RunningNode, TestControls } from './controls.ts'
 import { ref } from './http-schemas.ts'
 import { DEFAULT_TIMEOUT_MS } from './waits.ts'
@@ -16,6 +17,8 @@ export interface Controlled {
   readonly controls: TestControls
   /** Returns the nodes of a cluster in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
+  /** The chaos controls of a cluster in this process. */
+  readonly chaos?: HttpChaos | undefined
 }
 
 export type ControlEndpoint = Endpoint<Controlled>
@@ -361,11 +364,12 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
 ]
 
 /**
- * All HTTP routes of the test controls: those that `odradek control` calls, plus the route that writes records, whose
- * command-line counterpart is `odradek produce`.
+ * All HTTP routes of the test controls: those that `odradek control` calls, plus the routes that write records and
+ * run chaos, whose command-line counterparts are `odradek produce` and `odradek chaos`.
  */
 export const ALL_ROUTES: readonly ControlEndpoint[] = [
   ...ROUTES,
+  ...CHAOS_ROUTES,
   endpoint({
     method: 'POST',
     path: '/topics/{topic}/messages',

@@ -1,7 +1,19 @@
 // The JSON Schemas of the requests and responses of the test controls.
 import { FINDING_KINDS } from '../findings/finding.ts'
 import { schemaRef } from '../http/openapi.ts'
-import { boolean, doc, integer, list, number, object, oneOf, type Shape, type TypeOf, text } from '../http/shape.ts'
+import {
+  boolean,
+  doc,
+  integer,
+  list,
+  number,
+  object,
+  oneOf,
+  orNull,
+  type Shape,
+  type TypeOf,
+  text,
+} from '../http/shape.ts'
 
 /** The schema of a date, which JSON represents as an ISO 8601 string. */
 const TIME: Shape<Date> = { type: 'string', format: 'date-time' }
@@ -15,6 +27,7 @@ const PLACE = { topic: text, partition: integer, offset: integer }
 const ENCODINGS = { keyEncoding: ENCODING, valueEncoding: ENCODING }
 const HEADERS = list(object({ key: text, value: NULLABLE_TEXT }, { valueEncoding: ENCODING }))
 const PRODUCER = { producerId: integer, epoch: integer }
+const CHAOS_FAILURE = { kind: text, text, atMs: number }
 
 export const SCHEMAS = {
   Nothing: object({}),
@@ -81,6 +94,40 @@ export const SCHEMAS = {
   }),
   Transaction: object({ transactionalId: text, state: text, ...PRODUCER, partitions: list(text) }),
   Node: object({ id: integer, port: integer, bootstrapServers: text, isRunning: boolean }),
+  ChaosSeed: object({ seed: integer }),
+  ProcessedRecord: { oneOf: [object(PLACE), object({ topic: text, key: text })] },
+  ChaosReport: object({
+    seed: integer,
+    verdicts: doc(
+      list(
+        object({
+          kind: oneOf('lost', 'doubled', 'reordered', 'skipped', 'gave up', 'stalled', 'exited', 'missing', 'twice'),
+          text,
+          remedy: text,
+          clientId: NULLABLE_TEXT,
+          library: NULLABLE_TEXT,
+          groupId: NULLABLE_TEXT,
+          atMs: orNull(number),
+          cause: orNull(object(CHAOS_FAILURE)),
+          count: integer,
+          records: list(object({ ...PLACE, offset: NULLABLE_INTEGER, key: NULLABLE_TEXT })),
+        }),
+      ),
+      'Empty if nothing was found.',
+    ),
+    provedNothing: doc(boolean, 'True if no failure met any traffic.'),
+    notes: list(text),
+    failures: list(object({ ...CHAOS_FAILURE, endMs: orNull(number), metTraffic: boolean })),
+    counts: object({
+      sent: integer,
+      acknowledged: integer,
+      stored: integer,
+      delivered: integer,
+      redelivered: integer,
+      processed: integer,
+    }),
+    text: doc(text, 'The report as odradek chaos prints it.'),
+  }),
 }
 
 export const ref = <Name extends keyof typeof SCHEMAS>(name: Name): Shape<TypeOf<(typeof SCHEMAS)[Name]>> =>

@@ -8,6 +8,7 @@ import type { NodeHooks } from '../node/hooks.ts'
 import type { NodeComponents } from '../node/node-components.ts'
 import type { StartSchema } from '../registry/schema-files.ts'
 import { ActivityLog } from './activity.ts'
+import type { HttpChaos } from './chaos-routes.ts'
 import { moveLeader, prepareRegistry, replaceTopics } from './cluster-admin.ts'
 import { ClusterView } from './cluster-view.ts'
 import type { RunningNode, TestControls } from './controls.ts'
@@ -36,6 +37,8 @@ export interface InstrumentsOptions {
   nodes(): readonly NodeComponents[]
   /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
   members?(): readonly RunningNode[]
+  /** The chaos run of a cluster in this process: its controls, and the function that ends it before a reset. */
+  readonly chaos?: { readonly controls: HttpChaos; reset(): Promise<void> }
 }
 
 /** The clock and timers of a node. `alive` is false once a node of a cluster has ended. */
@@ -79,7 +82,7 @@ export class Instruments {
     const groupTime = new AdjustableTime(system, this.#shift, 'sessions')
     for (const known of this.#times.keys()) if (known.alive === false) this.#times.delete(known)
     this.#times.set(system, [time, groupTime])
-    const context = { controls: this.controls, members: this.#options.members }
+    const context = { controls: this.controls, members: this.#options.members, chaos: this.#options.chaos?.controls }
     return {
       faults: this.#faults,
       time,
@@ -130,7 +133,8 @@ export class Instruments {
       reset: () => this.#inTurn(() => this.#reset()),
       snapshot: (name = DEFAULT_SNAPSHOT) => this.#inTurn(() => snapshots.take(name)),
       restore: (name = DEFAULT_SNAPSHOT) =>
-        this.#inTurn(() => {
+        this.#inTurn(async () => {
+          await this.#options.chaos?.reset()
           this.#endTest()
           return snapshots.restore(name)
         }),
@@ -144,6 +148,7 @@ export class Instruments {
 
   async #reset(): Promise<void> {
     const topics = this.#options.topics()
+    await this.#options.chaos?.reset()
     this.#endTest()
     this.#shift.steps = REAL_TIME
     await replaceTopics(this.#view, topics)

@@ -17,6 +17,7 @@ import { movedAdminListeners } from '../node/metrics/admin-server.ts'
 import type { NodeComponents } from '../node/node-components.ts'
 import { nodeDirectory, refuseSingleNode } from '../node/storage/data-dirs.ts'
 import type { StartSchema } from '../registry/schema-files.ts'
+import { ClusterChaos } from './cluster-chaos.ts'
 import { ClusterMember, type Ports } from './cluster-member.ts'
 import { NodeLinks } from './node-links.ts'
 
@@ -29,6 +30,16 @@ export const CONTROLLER_LISTENER = 'CONTROLLER'
 export const NODE_LISTENER = 'NODES'
 /** The default replication factor. A cluster with fewer brokers uses its number of brokers. */
 const DEFAULT_REPLICATION_FACTOR = 3
+
+/**
+ * These timeouts are shorter than Apache Kafka's defaults, so that a test need not wait nine seconds until a killed
+ * broker is fenced.
+ */
+export const TEST_TIMES = {
+  'broker.session.timeout.ms': '3000',
+  'broker.heartbeat.interval.ms': '500',
+  'controller.quorum.election.timeout.ms': '300',
+}
 
 export interface ClusterSetup {
   /** Number of nodes, each a broker and a controller. Their ids are 1 to N. */
@@ -58,6 +69,8 @@ export class Cluster {
   readonly #freshClusterId: string
   readonly nodes: readonly ClusterMember[]
   readonly dataDirs: readonly string[]
+  /** The chaos run of this cluster. It needs the test controls. */
+  readonly chaos: ClusterChaos
   readonly #system: System
   readonly #warnings: Logger
   readonly #instruments: Instruments | undefined
@@ -76,9 +89,15 @@ export class Cluster {
     this.#freshClusterId = randomUuid(system.random)
     refuseSingleNode(setup.dataDir)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
-    const common = resolveConfig(setup.options).values
+    const { values: common, given } = resolveConfig(setup.options)
     this.#common = common
     const links = new NodeLinks(system.network, system.timers)
+    this.chaos = new ClusterChaos(() => ({
+      observed: this.observed!,
+      faults: this.controls!.faults,
+      nodes: this.nodes.map((node) => node.forTests()),
+      hasOwnMinIsr: given.has('min.insync.replicas'),
+    }))
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
       this.#instruments = new Instruments(system, {
         logger: this.#warnings,
@@ -86,6 +105,7 @@ export class Cluster {
         schemas: () => this.#schemas,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),
+        chaos: this.chaos,
       })
     }
     this.nodes = Array.from({ length: setup.brokers }, (_, i) => {
@@ -168,6 +188,7 @@ export class Cluster {
    * controllers stop last.
    */
   async stop(): Promise<void> {
+    await this.chaos.close()
     this.#instruments?.close()
     await this.#console?.close()
     await Promise.all(this.nodes.map((node) => node.broker?.stopBroker({ handOver: false })))

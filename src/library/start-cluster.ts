@@ -2,10 +2,11 @@ import { resolve } from 'node:path'
 import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { makeTemporaryDirectory, removeTemporaryDirectory } from '../base/system/temporary-directory.ts'
+import type { ChaosControls } from '../chaos/controls.ts'
 import type { RunningNode } from '../instruments/controls.ts'
 import { resolveConfig } from '../node/config/config.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
-import { Cluster } from './cluster.ts'
+import { Cluster, TEST_TIMES } from './cluster.ts'
 import { COMMON_OPTIONS, type CommonOptions, type Running } from './common.ts'
 import { checkOptions, commonSetup, controlsUrlOf, securityOf, topicsToCreate, warnOnce } from './library-options.ts'
 
@@ -19,19 +20,9 @@ export interface ClusterOptions extends CommonOptions {
 const OPTIONS = ['brokers', 'racks', ...COMMON_OPTIONS]
 
 /** A handle to a cluster whose nodes all run in this process. */
-export interface RunningCluster extends Running {
+export interface RunningCluster extends Running, ChaosControls {
   /** Returns the node with this id, 1 to N. @throws RangeError */
   node(id: number): RunningNode
-}
-
-/**
- * These timeouts are shorter than Apache Kafka's defaults, so that a test need not wait nine seconds until a killed
- * broker is fenced.
- */
-const TEST_TIMES = {
-  'broker.session.timeout.ms': '3000',
-  'broker.heartbeat.interval.ms': '500',
-  'controller.quorum.election.timeout.ms': '300',
 }
 
 /**
@@ -94,6 +85,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Runnin
       return node
     },
     ...cluster.controls!,
+    ...cluster.chaos.controls,
     stop,
     [Symbol.asyncDispose]: stop,
   }

@@ -45,7 +45,7 @@ export class ProcessShutdown {
    * @param flushedLogs number of logs that `stop` has flushed: the limit is extended while it grows
    */
   stopWith(
-    starting: Promise<void>,
+    starting: Promise<unknown>,
     stop: () => Promise<void>,
     withinMs: number,
     flushedLogs: () => number | undefined,
@@ -86,7 +86,7 @@ function exitUnlessProgress(withinMs: number, flushedLogs: () => number | undefi
   }, withinMs).unref()
 }
 
-async function stopInOrder(starting: Promise<void>, stop: () => Promise<void>): Promise<void> {
+async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>): Promise<void> {
   try {
     // The start may never end if no controller can be reached.
     await Promise.race([starting, new Promise((resolve) => setTimeout(resolve, START_WITHIN_MS))])

@@ -21,7 +21,7 @@ import { withContainerDefaults } from './image/defaults.ts'
 import { inContainer, withSecondPort } from './image/network.ts'
 import { awaitedLogLines, noteListener } from './image/readiness.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
-import { nodeAddresses, readyLine } from './ready-line.ts'
+import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
 import { refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
 export interface ProcessOptions extends StartOptions {
@@ -121,9 +121,32 @@ export async function runNode(
 }
 
 /** Runs a cluster as this process. Each node has its own directory in the data directory. */
-export async function startClusterProcess(given: ProcessOptions & { brokers: number }): Promise<void> {
-  const options = withContainerDefaults(given, true)
+export async function startClusterProcess(options: ProcessOptions & { brokers: number }): Promise<void> {
   const end = new ProcessShutdown(options)
+  const { cluster, data, start } = await prepareCluster(options)
+  const starting = start()
+  end.stopWith(
+    starting,
+    () => cluster.stop(),
+    HAND_OVER_WITHIN_MS,
+    () => cluster.flushedLogs,
+  )
+  const nodes = await starting
+  const { clusterId } = cluster
+  announce(options.owned ? readyLine(clusterId, nodes, options.clientDir) : clusterBanner(clusterId, nodes, data))
+}
+
+/** A cluster of this process that has not been started yet. */
+export interface PreparedCluster {
+  readonly cluster: Cluster
+  readonly data: { readonly dataDirs: string[]; readonly temporary: boolean; readonly clientDir: string | undefined }
+  /** Resolves with the addresses of the nodes when they serve clients. */
+  start(): Promise<NodeAddresses[]>
+}
+
+/** Creates a cluster from the options of the command line. A failure of one of its nodes ends the process. */
+export async function prepareCluster(given: ProcessOptions & { brokers: number }): Promise<PreparedCluster> {
+  const options = withContainerDefaults(given, true)
   const { dataDir, temporary, warnings, clusterId, topics, logLevel, logFormat } = setUpCluster(options)
   const logger = createLogger({ level: logLevel, format: logFormat })
   for (const warning of warnings) logger.warn(warning)
@@ -142,32 +165,26 @@ export async function startClusterProcess(given: ProcessOptions & { brokers: num
     logger.error(`${node} stops`, { error: error.stack ?? error.message })
     process.exit(1)
   }
-  process.on('uncaughtException', (error) => fail(error, 'the cluster'))
+  // A process that runs several clusters in a row, as chaos does, needs only one listener.
+  if (process.listenerCount('uncaughtException') === 0)
+    process.on('uncaughtException', (error) => fail(error, 'the cluster'))
   const { values } = resolveConfig(setup.options)
   const system = inContainer(createSystem(), values, logger)
   const cluster = new Cluster(system, setup, logger, (error, nodeId) => fail(error, `node ${nodeId}`))
   await awaitDataDirs(cluster.dataDirs, logger)
-  const starting = cluster.start(topics)
-  end.stopWith(
-    starting,
-    () => cluster.stop(),
-    HAND_OVER_WITHIN_MS,
-    () => cluster.flushedLogs,
-  )
-  await starting
-  noteListener(cluster.nodes[0]!.broker!, logger, clientDir)
-  warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
-  const nodes = cluster.nodes.map(({ broker }, place) =>
-    nodeAddresses(
-      broker!,
-      { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) },
-      cluster.consoleUrl,
-    ),
-  )
-  const data = { dataDirs: [dataDir], temporary, clientDir }
-  announce(
-    options.owned ? readyLine(cluster.clusterId, nodes, clientDir) : clusterBanner(cluster.clusterId, nodes, data),
-  )
+  const start = async () => {
+    await cluster.start(topics)
+    noteListener(cluster.nodes[0]!.broker!, logger, clientDir)
+    warnOfOtherTopics(cluster.nodes[0]!.broker!, topics, logger)
+    return cluster.nodes.map(({ broker }, place) =>
+      nodeAddresses(
+        broker!,
+        { ...values, ...movedAdminListeners(values, (first) => formatShifted(first, place)) },
+        cluster.consoleUrl,
+      ),
+    )
+  }
+  return { cluster, data: { dataDirs: [dataDir], temporary, clientDir }, start }
 }
 
 /** Warns if an advertised host cannot be resolved: clients would connect to the bootstrap address and then fail. */

@@ -142,10 +142,10 @@ export class LeaderState {
   }
 
   /** Proposes to remove all lagging members from the ISR, if there are any and no other change is pending. */
-  proposeShrink(): IsrProposal | undefined {
+  proposeShrink(maxLagMs = this.#context.maxLagMs): IsrProposal | undefined {
     const { isr, log } = this.#partition
     if (this.#proposal !== undefined || isr.length <= 1) return undefined
-    const { brokerId, maxLagMs, monotonicMs } = this.#context
+    const { brokerId, monotonicMs } = this.#context
     const lagging = laggingMembers(isr, brokerId, this.#remotes, {
       leaderEndOffset: log.logEndOffset,
       nowMs: monotonicMs(),

@@ -68,8 +68,9 @@ export class IsrUpdates {
     if (proposal !== undefined) this.#submit(partition, proposal)
   }
 
-  maybeShrink(partition: Partition): void {
-    const proposal = partition.leaderState?.proposeShrink()
+  /** Proposes to remove lagging followers from the ISR. A chaos run passes a shorter `maxLagMs` than the config has. */
+  maybeShrink(partition: Partition, maxLagMs?: number): void {
+    const proposal = partition.leaderState?.proposeShrink(maxLagMs)
     if (proposal !== undefined) this.#submit(partition, proposal)
   }
 

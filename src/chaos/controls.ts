@@ -1,0 +1,49 @@
+import type { Judgement } from './verdicts/verdict.ts'
+
+// This file declares the types of chaos for users' tests. They are published with the package, so the file must not
+// import other parts of the broker.
+
+export interface ChaosOptions {
+  /** The number from which the failures are drawn. The same seed gives the same failures. Default: a random seed. */
+  readonly seed?: number | undefined
+  /** About how long the failures go on, such as `60s`, or in milliseconds. Default: 20 seconds. */
+  readonly duration?: string | number | undefined
+  /** Pairs of topics, such as `orders:invoices`. Each key of the first topic must reach the second topic. */
+  readonly expect?: readonly string[] | undefined
+  /** If true, a key that reaches the output twice, or a record that is reported as processed twice, is a verdict. */
+  readonly exactlyOnce?: boolean | undefined
+  /**
+   * How long the application may make no progress after the last failure, before it counts as stalled. Default: 60
+   * seconds.
+   */
+  readonly patience?: string | number | undefined
+}
+
+/** An input record that the application has processed, named by its position or by its key. */
+export type ProcessedRecord =
+  | { readonly topic: string; readonly partition: number; readonly offset: number }
+  | { readonly topic: string; readonly key: string }
+
+/** The outcome of a chaos run. If `verdicts` is empty, nothing was found. */
+export interface ChaosReport extends Judgement {
+  /** The seed that repeats the failures. */
+  readonly seed: number
+  /** The report as `odradek chaos` prints it, for the message of a failed assertion. */
+  readonly text: string
+}
+
+/** Lets a test run failures against a cluster, and learn what they did to the records of its application. */
+export interface ChaosControls {
+  /**
+   * Begins to record what clients send and receive, and resolves at once with the seed. The failures begin with the
+   * first traffic of a client. The cluster needs at least three nodes.
+   */
+  chaos(options?: ChaosOptions): Promise<{ seed: number }>
+  /**
+   * Waits until the failures are over and the application has caught up, and then judges the run. Keep the application
+   * running until this promise resolves.
+   */
+  verdict(): Promise<ChaosReport>
+  /** Reports input records whose effect is outside of Kafka, such as a row in a database. */
+  processed(records: readonly ProcessedRecord[]): Promise<void>
+}

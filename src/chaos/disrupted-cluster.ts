@@ -1,0 +1,118 @@
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import type { Faults } from '../api/faults/fault.ts'
+import { pause } from '../base/time.ts'
+import { Client } from '../client/client.ts'
+import { alterConfigs } from '../client/configs.ts'
+import { applied } from '../instruments/cluster-admin.ts'
+import { type ClusterView, expectNone } from '../instruments/cluster-view.ts'
+import type { RunningNode } from '../instruments/controls.ts'
+import { transportTo } from '../instruments/local-connection.ts'
+import type { ObservedCluster } from '../instruments/observed-cluster.ts'
+import { type MetadataImage, RESOURCE } from '../metadata/image.ts'
+import { VERSION } from '../node/version.ts'
+
+const LOOK_AGAIN_MS = 50
+/** The time limit for the cluster to elect a leader, or to have all replicas in sync again. */
+const RECOVERY_MS = 120_000
+const MIN_ISR = 'min.insync.replicas'
+
+/** A chaos run could not be carried out. This error says nothing about the application. */
+export class ChaosError extends ExpectedError {
+  override name = 'ChaosError'
+}
+
+/** The parts of a cluster in this process that a chaos run needs. */
+export interface ChaosTarget {
+  readonly observed: ObservedCluster
+  readonly faults: Faults
+  readonly nodes: readonly RunningNode[]
+  /** Whether the user's configuration sets min.insync.replicas. */
+  readonly hasOwnMinIsr: boolean
+}
+
+/** The cluster of a chaos run: its nodes and faults, the waits for its state, and its recovery after a failure. */
+export class DisruptedCluster {
+  readonly view: ClusterView
+  readonly faults: Faults
+  readonly nodes: readonly RunningNode[]
+  readonly #target: ChaosTarget
+  #isClosed = false
+
+  constructor(target: ChaosTarget) {
+    if (target.nodes.length < 3)
+      throw new RangeError(`chaos needs at least 3 nodes to survive the loss of a node, got ${target.nodes.length}`)
+    this.#target = target
+    this.view = target.observed.view
+    this.faults = target.faults
+    this.nodes = target.nodes
+  }
+
+  node(id: number): RunningNode {
+    return this.nodes[id - 1]!
+  }
+
+  /** Returns the id of the leader of a partition, or undefined if it has no leader or does not exist. */
+  leaderOf(topic: string, partition: number): number | undefined {
+    const { leader = -1 } = this.view.findTopic(topic)?.partitions.get(partition) ?? {}
+    return leader < 0 ? undefined : leader
+  }
+
+  /** Makes all waits of this object throw, so that no failure touches a cluster that is stopping. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  async pause(ms: number): Promise<void> {
+    await pause(this.#target.observed.system.timers, ms)
+    if (this.#isClosed) throw new ChaosError('the cluster was stopped during the chaos run')
+  }
+
+  /**
+   * Resolves with true when a condition holds, or with false after `limitMs`. Only the pauses between the checks count
+   * towards the limit, so a machine that stalls does not use it up.
+   */
+  async holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>): Promise<boolean> {
+    for (let waitedMs = 0; !(await holds()); waitedMs += LOOK_AGAIN_MS) {
+      if (waitedMs >= limitMs) return false
+      await this.pause(LOOK_AGAIN_MS)
+    }
+    return true
+  }
+
+  /** Waits for something that the cluster must do by itself. @throws ChaosError if it does not happen */
+  async until(what: string, holds: () => boolean): Promise<void> {
+    if (!(await this.holdsWithin(RECOVERY_MS, holds)))
+      throw new ChaosError(`the cluster did not ${what} within ${RECOVERY_MS / 1000} s, so there is no verdict`)
+  }
+
+  /** Reconnects and starts all nodes, and resolves when each partition has all its replicas in sync. */
+  async recover(): Promise<void> {
+    await this.pause(0)
+    for (const node of this.nodes) node.heal()
+    await Promise.all(this.nodes.map((node) => (node.isRunning ? undefined : node.start())))
+    await this.until('get all replicas in sync again', () => isHealthy(this.view.image))
+  }
+
+  /**
+   * Sets the cluster-wide default of min.insync.replicas to 2, unless the user has chosen a value. With Kafka's default
+   * of 1, acks=all would promise no more than acks=1 while the followers lag.
+   */
+  async requireTwoInSync(): Promise<void> {
+    const minIsrOf = ({ configs }: MetadataImage) => Number(configs.of(RESOURCE.BROKER, '').get(MIN_ISR) ?? 1)
+    if (this.#target.hasOwnMinIsr || minIsrOf(this.view.image) > 1) return
+    const { broker } = await this.view.controller()
+    const change = { resourceType: RESOURCE.BROKER, resourceName: '', configs: [{ name: MIN_ISR, value: '2' }] }
+    const transport = transportTo(broker!)
+    const settings = { software: { name: 'odradek', version: VERSION }, timeoutMs: RECOVERY_MS }
+    const client = Client.over(this.#target.observed.system, transport, async () => transport, settings)
+    for (const { errorCode } of await alterConfigs(client, [change])) expectNone(errorCode, `${MIN_ISR} was not set`)
+    await applied(this.view, (image) => minIsrOf(image) > 1)
+  }
+}
+
+function isHealthy({ cluster, topics }: MetadataImage): boolean {
+  if ([...cluster.brokers.values()].some(({ fenced }) => fenced)) return false
+  return [...topics.byName.values()].every(({ partitions }) =>
+    [...partitions.values()].every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length),
+  )
+}

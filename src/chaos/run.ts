@@ -1,0 +1,121 @@
+import type { ChaosOptions, ChaosReport } from './controls.ts'
+import { type ChaosTarget, DisruptedCluster } from './disrupted-cluster.ts'
+import { Recorder } from './evidence/recorder.ts'
+import { FAILURES, type FailureContext, type KillableApplication } from './failures.ts'
+import { type ChaosSettings, chaosSettings } from './options.ts'
+import { failureLine, verdictText } from './report.ts'
+import { drawSchedule, type PlannedFailure } from './schedule.ts'
+
+/** How often a run asks whether the application has caught up. */
+const CATCH_UP_CHECK_MS = 250
+
+export interface RunHooks {
+  /** If this is set, the schedule also kills the application and starts it again. */
+  readonly application?: KillableApplication | undefined
+  /** Receives the line of the report for each failure, when the cluster has recovered from it. */
+  readonly onFailure?: ((line: string) => void) | undefined
+}
+
+/** One chaos run: it waits for traffic, causes the failures of its seed, lets the application catch up, and judges. */
+export class ChaosRun {
+  readonly recorder: Recorder
+  readonly #cluster: DisruptedCluster
+  readonly settings: ChaosSettings
+  readonly #hooks: RunHooks
+  #failures: Promise<void> = Promise.resolve()
+  #isCancelled = false
+
+  /** Begins to record. Create the run before the application connects. */
+  constructor(target: ChaosTarget, options: ChaosOptions, hooks: RunHooks = {}) {
+    const settings = chaosSettings(options, target.observed.system.random)
+    this.#cluster = new DisruptedCluster(target)
+    this.settings = settings
+    this.#hooks = hooks
+    const { expect, exactlyOnce, patienceMs } = settings
+    // The recorder calls the application stalled one check before `finish` stops waiting for it.
+    this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
+  }
+
+  /** Resolves when the cluster is prepared. The failures then begin in the background, with the first traffic. */
+  async start(): Promise<void> {
+    await this.#cluster.recover()
+    await this.#cluster.requireTwoInSync()
+    this.#failures = this.#runSchedule()
+    // An error of the schedule is thrown later, by `finish`.
+    this.#failures.catch(() => {})
+  }
+
+  /** Resolves with whether a client has produced, fetched or committed within `limitMs`, or before `cancel`. */
+  async awaitTraffic(limitMs: number): Promise<boolean> {
+    await this.#cluster.holdsWithin(limitMs, () => this.recorder.hasTraffic || this.#isCancelled)
+    return this.recorder.hasTraffic
+  }
+
+  /** Makes the current failure the last failure, and ends all waits for the application. */
+  cancel(): void {
+    this.#isCancelled = true
+  }
+
+  /** Resolves when the failures are over, and the application has caught up or has stopped making progress. */
+  async finish(): Promise<void> {
+    await this.#failures
+    const { recorder } = this
+    let { progress } = recorder
+    let idleMs = 0
+    while (!this.#isCancelled && idleMs < this.settings.patienceMs && recorder.pending().length > 0) {
+      await this.#cluster.pause(CATCH_UP_CHECK_MS)
+      idleMs = recorder.progress > progress ? 0 : idleMs + CATCH_UP_CHECK_MS
+      progress = recorder.progress
+    }
+    recorder.stopping()
+  }
+
+  /** Judges the run. `notes` are added to the notes of the report. */
+  async report(notes: readonly string[] = []): Promise<ChaosReport> {
+    const judged = await this.recorder.judge()
+    const report = { seed: this.settings.seed, ...judged, notes: [...judged.notes, ...notes] }
+    return { ...report, text: report.failures.map(failureLine).join('') + verdictText(report) }
+  }
+
+  /** Ends the recording and the failures at once. Nodes that are down stay down. */
+  close(): void {
+    this.cancel()
+    this.#cluster.close()
+    this.recorder.stop()
+  }
+
+  async #runSchedule(): Promise<void> {
+    await this.awaitTraffic(Number.POSITIVE_INFINITY)
+    this.recorder.startClock()
+    let leftMs = this.settings.durationMs
+    let hasRested = false
+    for (const planned of drawSchedule(this.settings.seed, this.#hooks.application !== undefined)) {
+      if (leftMs <= 0 || this.#isCancelled) break
+      if (!hasRested) await this.#cluster.pause(planned.quietMs)
+      if (this.#isCancelled) break
+      // A failure that finds no target takes no time, so the next failure follows at once.
+      hasRested = !(await this.#cause(planned))
+      if (!hasRested) leftMs -= planned.costMs
+    }
+    this.recorder.healed()
+  }
+
+  /** Causes a failure and waits for the recovery of the cluster. Resolves with false if the failure had no target. */
+  async #cause(planned: PlannedFailure): Promise<boolean> {
+    const { recorder } = this
+    const { application, onFailure } = this.#hooks
+    let end: ((outcome: string) => void) | undefined
+    const begin: FailureContext['begin'] = (text, aim) => {
+      const atMs = recorder.nowMs
+      const noted = recorder.failure({ kind: planned.kind, text, ...aim })
+      end = (outcome) => {
+        noted.end(text + outcome)
+        onFailure?.(failureLine({ atMs, text: text + outcome }))
+      }
+    }
+    const outcome = await FAILURES[planned.kind]({ ...planned, cluster: this.#cluster, recorder, application, begin })
+    await this.#cluster.recover()
+    end?.(outcome ?? '')
+    return end !== undefined
+  }
+}

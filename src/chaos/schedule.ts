@@ -1,0 +1,61 @@
+// Draws the failures of a chaos run from its seed. Nothing here depends on the clock or on the cluster.
+import { SeededRandom } from '../testing/seeded-random.ts'
+
+/**
+ * The kinds of failures, each with the milliseconds that the cluster usually needs to notice it and to recover. The
+ * schedule counts these times instead of reading the clock, so a slow machine runs the same failures as a fast machine.
+ */
+const USUAL_MS = {
+  'leader cut off': 4500,
+  'leader killed': 1000,
+  'answer lost': 0,
+  'followers lag': 1500,
+  'coordinator moved': 0,
+  'controller killed': 2000,
+  'member evicted': 0,
+  'rolling restart': 3000,
+  'application killed': 1500,
+} as const
+
+export type FailureKind = keyof typeof USUAL_MS
+
+const ALL_KINDS = Object.keys(USUAL_MS) as FailureKind[]
+/** Every schedule begins with these failures, in a random order, since they reveal the most common mistakes. */
+const FIRST_KINDS: readonly FailureKind[] = ['leader cut off', 'answer lost', 'application killed']
+
+export interface PlannedFailure {
+  readonly kind: FailureKind
+  /** How long the cluster stays healthy before this failure. */
+  readonly quietMs: number
+  /** How long the failure stays in effect after the cluster has noticed it. */
+  readonly holdMs: number
+  /** How much of the duration of the run this failure uses up. */
+  readonly costMs: number
+  /** Chooses a target. The seed decides the choice, so the same list gives the same item in each run. */
+  choose<Item>(items: readonly Item[]): Item | undefined
+}
+
+/**
+ * Yields failures without end. After the first few, they come in rounds that have each kind once.
+ * @param killsApplication whether the schedule includes kills of the application
+ */
+export function* drawSchedule(seed: number, killsApplication: boolean): Generator<PlannedFailure, never> {
+  const random = new SeededRandom(seed)
+  const isWanted = (kind: FailureKind) => killsApplication || kind !== 'application killed'
+  const others = ALL_KINDS.filter((kind) => !FIRST_KINDS.includes(kind))
+  let round = [...shuffled(FIRST_KINDS, random), ...shuffled(others, random)]
+  for (; ; round = shuffled(ALL_KINDS, random)) for (const kind of round.filter(isWanted)) yield plan(kind, random)
+}
+
+function plan(kind: FailureKind, random: SeededRandom): PlannedFailure {
+  const quietMs = 800 + random.below(700)
+  const holdMs = 300 + random.below(1200)
+  const choices = random.fork()
+  const choose = <Item>(items: readonly Item[]) => items[choices.below(Math.max(items.length, 1))]
+  return { kind, quietMs, holdMs, costMs: quietMs + holdMs + USUAL_MS[kind], choose }
+}
+
+function shuffled<Item>(items: readonly Item[], random: SeededRandom): Item[] {
+  const left = [...items]
+  return items.flatMap(() => left.splice(random.below(left.length), 1))
+}

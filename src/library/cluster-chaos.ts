@@ -1,0 +1,83 @@
+import type { ChaosControls, ChaosOptions, ChaosReport } from '../chaos/controls.ts'
+import type { ChaosTarget } from '../chaos/disrupted-cluster.ts'
+import type { ChaosRun, RunHooks } from '../chaos/run.ts'
+
+/** How long `verdict` waits for the first traffic of an application that has sent nothing yet. */
+const FIRST_TRAFFIC_MS = 10_000
+
+/** Holds the chaos run of a cluster in this process. The code of chaos is loaded only when a run begins. */
+export class ClusterChaos {
+  readonly #target: () => ChaosTarget
+  #run: Promise<ChaosRun> | undefined
+  #report: Promise<ChaosReport> | undefined
+  #isUnderWay = false
+
+  constructor(target: () => ChaosTarget) {
+    this.#target = target
+  }
+
+  readonly controls: ChaosControls = {
+    chaos: async (options = {}) => ({ seed: (await this.begin(options)).settings.seed }),
+    verdict: async () => {
+      this.#report ??= this.#judge(this.#current('verdict'))
+      return this.#report
+    },
+    processed: async (records) => (await this.#current('processed')).recorder.processed(records),
+  }
+
+  /** Begins a run, and resolves with it when it is recording. */
+  async begin(options: ChaosOptions, hooks?: RunHooks): Promise<ChaosRun> {
+    if (this.#isUnderWay) throw new Error('a chaos run is under way: wait for its verdict before you begin another run')
+    this.#isUnderWay = true
+    this.#report = undefined
+    this.#run = this.#start(options, hooks)
+    try {
+      return await this.#run
+    } catch (error) {
+      this.#isUnderWay = false
+      this.#run = undefined
+      throw error
+    }
+  }
+
+  /** Lets the current failure end, so that all nodes run again, and forgets the run. */
+  async reset(): Promise<void> {
+    const run = await this.#run?.catch(() => undefined)
+    run?.cancel()
+    if (this.#isUnderWay) await run?.finish().catch(() => {})
+    await this.close()
+  }
+
+  /** Ends the run at once. Call it before the nodes stop. */
+  async close(): Promise<void> {
+    const run = this.#run
+    this.#run = undefined
+    this.#report = undefined
+    this.#isUnderWay = false
+    ;(await run?.catch(() => undefined))?.close()
+  }
+
+  #current(caller: string): Promise<ChaosRun> {
+    if (this.#run === undefined) throw new Error(`${caller} needs a chaos run: begin one with chaos`)
+    return this.#run
+  }
+
+  async #start(options: ChaosOptions, hooks: RunHooks | undefined): Promise<ChaosRun> {
+    const { ChaosRun } = await import('../chaos/run.ts')
+    const run = new ChaosRun(this.#target(), options, hooks)
+    await run.start()
+    return run
+  }
+
+  async #judge(starting: Promise<ChaosRun>): Promise<ChaosReport> {
+    const run = await starting
+    try {
+      if (!(await run.awaitTraffic(Math.min(FIRST_TRAFFIC_MS, run.settings.patienceMs)))) run.cancel()
+      await run.finish()
+      return await run.report()
+    } finally {
+      run.close()
+      if (this.#run === starting) this.#isUnderWay = false
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import spawn from 'cross-spawn'
+import { ignoreWriteErrors } from '../../base/system/output.ts'
+import { ChaosError } from '../../chaos/disrupted-cluster.ts'
+import type { KillableApplication } from '../../chaos/failures.ts'
+import { type ProcessTree, processTree } from './process-tree.ts'
+
+const LOOK_AGAIN_MS = 50
+/** How long to wait for killed processes to disappear. A process of another user, such as root, cannot be killed. */
+const KILLED_WITHIN_MS = 5000
+/** How many characters of the newest output of the command are kept for the report. */
+const KEPT_OUTPUT = 1000
+
+/** Describes how the command has ended by itself. */
+export interface Exit {
+  readonly code: number | null
+  readonly signal: string | null
+  readonly command: string
+  /** The end of what the command has printed. */
+  readonly output: string
+}
+
+/** Runs the user's command. Its output goes to standard error, so that standard output holds only the report. */
+export class Application implements KillableApplication {
+  readonly name: string
+  readonly #command: readonly string[]
+  readonly #variables: Readonly<Record<string, string>>
+  readonly #onExit: (exit: Exit) => void
+  #tree: ProcessTree | undefined
+  /** Whether the running command was sent a signal, so that its exit is expected. */
+  #isSignalled = false
+
+  /** Prepares the command. `onExit` is called if it ends although it was sent no signal. */
+  constructor(command: readonly string[], variables: Readonly<Record<string, string>>, onExit: (exit: Exit) => void) {
+    this.name = command.join(' ')
+    this.#command = command
+    this.#variables = variables
+    this.#onExit = onExit
+  }
+
+  /** Starts the command. @throws ChaosError if it cannot be started */
+  async start(): Promise<void> {
+    const [program = '', ...words] = this.#command
+    // cross-spawn also finds and starts batch files on Windows, such as npm.cmd and mvn.cmd.
+    const child = spawn(program, words, {
+      env: { ...process.env, ...this.#variables },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: process.platform !== 'win32',
+    })
+    let output = ''
+    for (const stream of [child.stdout!, child.stderr!])
+      stream.on('data', (chunk: Buffer) => {
+        ignoreWriteErrors(process.stderr).write(chunk)
+        output = (output + chunk.toString()).slice(-KEPT_OUTPUT)
+      })
+    const hasExited = () => child.exitCode !== null || child.signalCode !== null
+    const tree = child.pid === undefined ? undefined : processTree(child.pid, hasExited)
+    this.#tree = tree
+    this.#isSignalled = false
+    await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
+      throw new ChaosError(`The command ${program} ${whyNotStarted(error)}`, { cause: error })
+    })
+    const exited = (code: number | null, signal: string | null) => {
+      if (this.#tree === tree && !this.#isSignalled) this.#onExit({ code, signal, command: this.name, output })
+    }
+    child.on('exit', exited)
+    // On Windows, cross-spawn reports a missing program only after cmd.exe has exited, and as an error instead of an exit.
+    child.on('error', () => exited(1, null))
+    // A daemon that the command has left behind may hold the pipes open. That must not keep this process alive.
+    for (const stream of [child.stdout, child.stderr]) (stream as unknown as { unref(): void }).unref()
+  }
+
+  /** Sends SIGTERM, and kills what is left after `graceMs`. Resolves with false if something had to be killed. */
+  async stop(graceMs: number): Promise<boolean> {
+    if (await this.#end('SIGTERM', graceMs)) return true
+    await this.kill()
+    return false
+  }
+
+  async kill(): Promise<void> {
+    await this.#end('SIGKILL', KILLED_WITHIN_MS)
+  }
+
+  /** Kills all processes without waiting, for the moment when this process exits. */
+  readonly killNow = (): void => this.#tree?.signal('SIGKILL')
+
+  async #end(signal: 'SIGTERM' | 'SIGKILL', withinMs: number): Promise<boolean> {
+    const tree = this.#tree
+    this.#isSignalled = true
+    tree?.signal(signal)
+    for (let waitedMs = 0; tree?.isAlive; waitedMs += LOOK_AGAIN_MS) {
+      if (waitedMs >= withinMs) return false
+      await sleep(LOOK_AGAIN_MS)
+    }
+    return true
+  }
+}
+
+function whyNotStarted({ code, message }: NodeJS.ErrnoException): string {
+  if (code === 'ENOENT') return 'does not exist: check its name and PATH. A command line with pipes or && needs sh -c.'
+  return code === 'EACCES' ? 'is not executable: check its permissions.' : `could not be started: ${message}.`
+}

@@ -1,0 +1,85 @@
+import { spawnSync } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+import { isAlive } from '../../base/system/lock-holder.ts'
+
+interface LivingProcess {
+  readonly pid: number
+  readonly parent: number
+  readonly group: number
+}
+
+/** A child process together with all processes that it has started, such as the shell and the script of `npm run`. */
+export interface ProcessTree {
+  readonly isAlive: boolean
+  /** Sends a signal to all processes. Windows has no SIGTERM, so there both signals kill the processes. */
+  signal(name: 'SIGTERM' | 'SIGKILL'): void
+}
+
+/**
+ * Returns the tree of a child process. Except on Windows, the child must lead a process group of its own.
+ * @param hasExited returns whether the child has exited, after which its pid may belong to another process
+ */
+export const processTree = (pid: number, hasExited: () => boolean): ProcessTree =>
+  process.platform === 'win32' ? windowsTree(pid, hasExited) : unixTree(pid)
+
+const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
+  get isAlive() {
+    return !hasExited() && isAlive(pid)
+  },
+  signal() {
+    if (!hasExited()) spawnSync('taskkill', ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore', windowsHide: true })
+  },
+})
+
+/**
+ * The tree consists of process groups: the group of the child, and the groups that its descendants have created. A
+ * group is remembered while it has members, because its processes lose their parent when that parent exits first.
+ */
+function unixTree(pid: number): ProcessTree {
+  let groups = new Set([pid])
+  const livingGroups = (): Set<number> => {
+    const all = livingProcesses()
+    const members = new Set(all.filter(({ group }) => groups.has(group)))
+    // The loop also visits the members that it adds.
+    for (const member of members)
+      for (const other of all) if (other.parent === member.pid || other.group === member.group) members.add(other)
+    groups = new Set([...members].map(({ group }) => group))
+    return groups
+  }
+  return {
+    get isAlive() {
+      return livingGroups().size > 0
+    },
+    signal(name) {
+      for (const group of livingGroups()) {
+        try {
+          process.kill(-group, name)
+        } catch {
+          // The group has ended in the meantime, or belongs to another user.
+        }
+      }
+    },
+  }
+}
+
+/** Lists the processes of this machine, without those that have exited and wait for their parent (zombies). */
+function livingProcesses(): LivingProcess[] {
+  const lines =
+    process.platform === 'linux'
+      ? readdirSync('/proc').flatMap(statLine)
+      : spawnSync('ps', ['-A', '-o', 'pid=,state=,ppid=,pgid='], { encoding: 'utf8' }).stdout.trim().split('\n')
+  return lines.flatMap((line) => {
+    const [pid, state = 'Z', parent, group] = line.trim().split(/\s+/, 4)
+    return state.startsWith('Z') ? [] : [{ pid: Number(pid), parent: Number(parent), group: Number(group) }]
+  })
+}
+
+/** Reads a line that begins with the pid, the state, the parent and the group of a process from /proc. */
+function statLine(name: string): string[] {
+  if (!/^\d+$/.test(name)) return []
+  try {
+    return [readFileSync(`/proc/${name}/stat`, 'utf8').replace(/\(.*\)/s, '')]
+  } catch {
+    return []
+  }
+}

@@ -1,0 +1,71 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
+import t, { type Test } from 'tap'
+import { type RunningCluster, startCluster } from '../../src/library/start-cluster.ts'
+import { until } from '../until.ts'
+
+/** Sends records with acks=1 until the returned function is called. That function resolves with the acknowledged keys. */
+async function startShop({ bootstrapServers }: RunningCluster): Promise<() => Promise<string[]>> {
+  const retry = { retries: 20, initialRetryTime: 50, maxRetryTime: 300 }
+  const kafka = new Kafka({ clientId: 'shop', brokers: bootstrapServers.split(','), logLevel: logLevel.NOTHING, retry })
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
+  await producer.connect()
+  const acknowledged: string[] = []
+  let isRunning = true
+  const sending = (async () => {
+    for (let key = 0; isRunning; key++) {
+      const sent = producer.send({ topic: 'orders', acks: 1, messages: [{ key: String(key), value: 'a book' }] })
+      if (await sent.catch(() => false)) acknowledged.push(String(key))
+      await pause(50)
+    }
+    await producer.disconnect()
+    return acknowledged
+  })()
+  return () => {
+    isRunning = false
+    return sending
+  }
+}
+
+async function cluster(t: Test): Promise<RunningCluster> {
+  const running = await startCluster({ topics: { orders: 1 } })
+  t.teardown(() => running.stop())
+  return running
+}
+
+const areAllRunning = (running: RunningCluster) => [1, 2, 3].every((id) => running.node(id).isRunning)
+
+t.test('a chaos run names exactly the records that a producer with acks=1 has lost', async (t) => {
+  const running = await cluster(t)
+  await running.chaos({ seed: 1, duration: '8s' })
+  const stop = await startShop(running)
+  const { verdicts, text } = await running.verdict()
+  const acknowledged = await stop()
+  const stored = (await running.messages('orders')).map(({ key }) => key)
+  const lost = acknowledged.filter((key) => !stored.includes(key))
+  t.ok(lost.length > 0, 'the leader that was cut off has lost records')
+  t.same(
+    verdicts.flatMap(({ kind, records }) => (kind === 'lost' ? records.map(({ key }) => key) : [])),
+    lost,
+  )
+  t.match(text, /s {2}broker \d, the leader of orders-0, was cut off and then killed; broker \d took over/)
+  t.ok(areAllRunning(running))
+})
+
+t.test(
+  'a reset during a failure brings all nodes back, and a stop during a failure starts no node again',
+  async (t) => {
+    const running = await cluster(t)
+    const stop = await startShop(running)
+    await running.chaos({ seed: 1, duration: '1h' })
+    await until(() => !areAllRunning(running))
+    await running.reset()
+    t.ok(areAllRunning(running))
+
+    await running.chaos({ seed: 1, duration: '1h' })
+    const refused = t.rejects(running.verdict(), /the cluster was stopped during the chaos run/)
+    await until(() => !areAllRunning(running))
+    await Promise.all([stop(), running.stop(), refused])
+    t.notOk([1, 2, 3].some((id) => running.node(id).isRunning))
+  },
+)

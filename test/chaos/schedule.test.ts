@@ -1,0 +1,40 @@
+import t from 'tap'
+import { FAILURES } from '../../src/chaos/failures.ts'
+import { drawSchedule } from '../../src/chaos/schedule.ts'
+
+/** Returns the failures that begin within `durationMs`, each with the target that it chooses from ten. */
+function failuresOf(seed: number, durationMs: number, killsApplication = false) {
+  const failures = []
+  let usedMs = 0
+  for (const { choose, ...planned } of drawSchedule(seed, killsApplication)) {
+    if (usedMs >= durationMs) break
+    usedMs += planned.costMs
+    failures.push({ ...planned, target: choose([...'0123456789']) })
+  }
+  return failures
+}
+
+const kindsOf = (...args: Parameters<typeof failuresOf>) => failuresOf(...args).map(({ kind }) => kind)
+
+t.test('the same seed gives the same failures and targets, and another seed gives other failures', async (t) => {
+  t.same(failuresOf(7, 60_000), failuresOf(7, 60_000))
+  t.notSame(kindsOf(7, 60_000), kindsOf(8, 60_000))
+  const short = failuresOf(7, 20_000)
+  t.same(failuresOf(7, 60_000).slice(0, short.length), short, 'a longer run begins with the failures of a shorter run')
+})
+
+t.test('every seed loses a leader, loses an answer and kills the application in its first 15 seconds', async (t) => {
+  const lacking = Array.from({ length: 500 }, (_, seed) => seed).filter((seed) => {
+    const kinds = kindsOf(seed, 15_000, true)
+    return !(['leader cut off', 'answer lost', 'application killed'] as const).every((kind) => kinds.includes(kind))
+  })
+  t.same(lacking, [])
+})
+
+t.test('a run of a minute has every kind of failure, and kills the application only if asked', async (t) => {
+  const all = Object.keys(FAILURES).sort()
+  for (const seed of [0, 1, 2 ** 31 - 1]) {
+    t.same([...new Set(kindsOf(seed, 60_000, true))].sort(), all)
+    t.notOk(kindsOf(seed, 600_000).includes('application killed'))
+  }
+})
