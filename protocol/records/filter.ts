@@ -12,6 +12,8 @@ export interface FilterOptions {
    * current delete horizon, if it has any.
    */
   deleteHorizonMs?: number | undefined
+  /** The new last offset of the batch, to cut off its end. No record that is kept may come after this offset. */
+  lastOffset?: number | undefined
 }
 
 /**
@@ -36,6 +38,7 @@ export function* filterRecords(
   return writer.finish({
     baseOffset: baseOffset!,
     ...(batch.magic === 2 && { lastOffsetDelta: batch.lastOffsetDelta }),
+    ...(options.lastOffset !== undefined && { lastOffsetDelta: options.lastOffset - baseOffset! }),
     leaderEpoch: batch.partitionLeaderEpoch,
     timestampType: batch.timestampType,
     ...producerFields(batch),

@@ -94,7 +94,8 @@ class Cluster(Broker):
 def start_broker(**options: Any) -> Broker:
     """Returns a broker when it serves clients. Raises StartError with the message of the broker.
 
-    The options are topics, seeds, schema_registry, schemas, config, port, data_dir, as_version, log_level and flags.
+    The options are topics, seeds, load, schema_registry, schemas, config, port, data_dir, as_version, log_level and
+    flags.
     """
     return Broker(*_start(1, **options))
 
@@ -112,6 +113,7 @@ def _start(
     *,
     topics: str | Iterable[str] | Mapping[str, int] = (),
     seeds: Mapping[str, str | PathLike[str]] | None = None,
+    load: str | PathLike[str] | None = None,
     schema_registry: bool = False,
     schemas: Mapping[str, str | PathLike[str]] | None = None,
     config: Mapping[str, object] | None = None,
@@ -134,6 +136,7 @@ def _start(
         ("controls", 0),
         ("schema-registry", 0 if needs_registry_port else None),
         ("data-dir", data_dir and fspath(data_dir)),
+        ("load", None if load is None else fspath(load)),
         ("as-version", as_version),
         ("log-level", log_level),
         *(("topic", topic) for topic in topics),

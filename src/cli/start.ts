@@ -1,6 +1,7 @@
 import type { CommandModule, Options } from 'yargs'
 import type { LogLevel } from '../base/logger.ts'
 import { LOG_LEVELS } from '../base/logger.ts'
+import { maybeOpenDump } from '../instruments/load/start-load.ts'
 import { brokerConfig } from '../node/config/config.ts'
 import { readNodeConfig } from '../node/config/config-files.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
@@ -26,6 +27,7 @@ export interface StartArguments {
   set: string[] | undefined
   topic: string[] | undefined
   seed: string[] | undefined
+  load: string | undefined
   schemaRegistry: string | undefined
   schema: string[] | undefined
   nodeId: number | undefined
@@ -75,6 +77,11 @@ export const START_OPTIONS = {
     array: true,
     nargs: 1,
     describe: 'topic=file with records as consume --json prints them, for a topic that never had any; may be repeated',
+  },
+  load: {
+    type: 'string',
+    requiresArg: true,
+    describe: 'a directory from odradek dump: its records, groups and schemas get their offsets and ids',
   },
   'schema-registry': {
     type: 'string',
@@ -177,6 +184,7 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
       ...given(args.console || undefined, CONSOLE_KEY),
     },
     topics: await startTopics(args),
+    dump: await maybeOpenDump(args.load),
     ...given(args.port, 'port'),
     ...given(args.host, 'host'),
     ...given(args.dataDir, 'dataDir'),

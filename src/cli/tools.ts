@@ -8,6 +8,7 @@ import { consoleCommand } from './console.ts'
 import { consumeCommand } from './consume.ts'
 import { controlCommand } from './control.ts'
 import { doctorCommand } from './doctor.ts'
+import { dumpCommand } from './dump/command.ts'
 import { dumpLogCommand } from './dump-log.ts'
 import { electCommand } from './elect.ts'
 import { featuresCommand } from './features.ts'
@@ -44,6 +45,7 @@ export function addTools(program: Argv): void {
     .command(reassignCommand)
     .command(electCommand)
     .command(storageCommand)
+    .command(dumpCommand)
     .command(dumpLogCommand)
     .command(consoleCommand)
     .command(controlCommand)

@@ -18,7 +18,7 @@ const RECONNECT_MS = 250
 /** Codes of PeerError that mean wrong settings of the client, so that another attempt would fail too. */
 const LASTING_FAILURES: readonly string[] = ['EAUTH', 'ETLS', 'EPROTOCOL', 'EVERSION']
 /** Temporary errors: the coordinator is being elected, or loads its groups or transactions. */
-const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
+export const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
@@ -230,7 +230,14 @@ export class Client {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
       const { closedHint } = this.#options
-      if (closedHint === undefined || !(error instanceof PeerError) || error.code !== 'ECLOSED') throw error
+      // A server that has answered Metadata has accepted this client, so the hint would mislead.
+      if (
+        closedHint === undefined ||
+        this.#brokers.size > 0 ||
+        !(error instanceof PeerError) ||
+        error.code !== 'ECLOSED'
+      )
+        throw error
       throw new ClientError(`${error.message}. ${closedHint}`)
     }
   }
@@ -253,7 +260,7 @@ export class Client {
 
   async #connection(nodeId: number, key: string): Promise<Connection> {
     const address = this.#brokers.get(nodeId)
-    if (!address) throw new ClientError(`Broker ${nodeId} is not available.`)
+    if (!address) throw new ClientError(`Broker ${nodeId} is not available.`, ErrorCode.BROKER_NOT_AVAILABLE)
     const known = this.#connections.get(key)
     if (known !== undefined) return known
     const connection = this.#open(nodeId, address).then((transport) => new Connection(transport, this.timeoutMs))
@@ -343,7 +350,8 @@ export const errorText = (about: string, errorCode: number, message?: string | n
   // Some responses have an empty error message.
   `${about}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`
 
-const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)
+/** Returns whether an error is a failure of a connection that another attempt may overcome. */
+export const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)
 
 async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Peer> {
   const { clientId, software, security, timeoutMs } = options

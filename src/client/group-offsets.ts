@@ -36,9 +36,7 @@ type Group = Pick<GroupInfo, 'groupId' | 'type'>
 
 /** Returns the committed offsets of groups that one broker coordinates. Share groups have none. */
 export async function committedOffsets(coordinator: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {
-  const request = { groups: groupIds.map((groupId) => ({ groupId, topics: null })) }
-  const { groups } = await coordinator.send(API_KEY.OFFSET_FETCH, request, { version: FETCH_VERSION })
-  return groups.map(({ groupId, errorCode, topics }) => {
+  return (await fetchOffsets(coordinator, groupIds)).map(({ groupId, errorCode, topics }) => {
     const offsets = topics.flatMap(({ name: topic, partitions }) =>
       partitions.flatMap(({ partitionIndex: partition, committedOffset: offset, metadata }) =>
         offset < 0 ? [] : { topic, partition, offset, metadata },
@@ -46,6 +44,17 @@ export async function committedOffsets(coordinator: Connection, groupIds: readon
     )
     return { about: `Group ${groupId}`, errorCode, groupId, offsets }
   })
+}
+
+/** Sends OffsetFetch. A broker before Kafka 3.0 takes only one group in a request (KIP-709). */
+async function fetchOffsets(coordinator: Connection, groupIds: readonly string[]) {
+  const wanted = groupIds.map((groupId) => ({ groupId, topics: null }))
+  const [, newest = FETCH_VERSION] = coordinator.versions.get(API_KEY.OFFSET_FETCH) ?? []
+  if (newest >= FETCH_VERSION)
+    return (await coordinator.send(API_KEY.OFFSET_FETCH, { groups: wanted }, { version: FETCH_VERSION })).groups
+  const groups = []
+  for (const group of wanted) groups.push({ ...group, ...(await coordinator.send(API_KEY.OFFSET_FETCH, group)) })
+  return groups
 }
 
 async function shareStartOffsets(coordinator: Connection, groupIds: readonly string[]): Promise<GroupOffsets[]> {

@@ -4,7 +4,14 @@ import { groupBy } from '../base/group-by.ts'
 import { type Client, errorText } from './client.ts'
 import { ClientError } from './client-error.ts'
 import { inParts } from './in-parts.ts'
-import { type LedPartition, NO_LEADER, nestedInTopics, partitionKey, partitionText } from './topic-partitions.ts'
+import {
+  type LedPartition,
+  NO_LEADER,
+  nestedInTopics,
+  partitionKey,
+  partitionText,
+  type TopicPartition,
+} from './topic-partitions.ts'
 
 /** Special timestamps of ListOffsets. */
 export const OFFSET_OF = { LATEST: -1, EARLIEST: -2, MAX_TIMESTAMP: -3 } as const
@@ -28,23 +35,27 @@ export async function offsetsAt(
   timestamp: number,
   isolationLevel?: IsolationLevel,
 ): Promise<Map<string, FoundOffset>> {
-  const { found, failed } = await tryOffsetsAt(client, partitions, timestamp, isolationLevel)
-  if (failed.length > 0) throw new ClientError(failed.join('\n'))
+  const { found, failed, firstError } = await tryOffsetsAt(client, partitions, timestamp, isolationLevel)
+  if (failed.length > 0) throw new ClientError(failed.join('\n'), firstError)
   return found
 }
 
-/** Like `offsetsAt`, but returns a message for each partition that fails. */
+/** Like `offsetsAt`, but returns a message for each partition that fails, and the first error code. */
 export async function tryOffsetsAt(
   client: Client,
   partitions: readonly LedPartition[],
   timestamp: number,
   isolationLevel: IsolationLevel = ISOLATION.READ_UNCOMMITTED,
-): Promise<{ found: Map<string, FoundOffset>; failed: string[] }> {
+): Promise<{ found: Map<string, FoundOffset>; failed: string[]; firstError: number | undefined }> {
   const found = new Map<string, FoundOffset>()
   const failed: string[] = []
+  let firstError: number | undefined
+  const fail = (partition: TopicPartition, errorCode: number) => {
+    firstError ??= errorCode
+    failed.push(errorText(partitionText(partition), errorCode))
+  }
   const leaders = groupBy(partitions, ({ leaderId }) => leaderId)
-  for (const partition of leaders.get(NO_LEADER) ?? [])
-    failed.push(errorText(partitionText(partition), ErrorCode.LEADER_NOT_AVAILABLE))
+  for (const partition of leaders.get(NO_LEADER) ?? []) fail(partition, ErrorCode.LEADER_NOT_AVAILABLE)
   leaders.delete(NO_LEADER)
   const ask = async (leaderId: number, led: LedPartition[]) => {
     const leader = await client.broker(leaderId)
@@ -57,7 +68,7 @@ export async function tryOffsetsAt(
       for (const { partitionIndex: partition, errorCode, offset, timestamp } of partitions) {
         if (errorCode === ErrorCode.NONE)
           found.set(partitionKey({ topic, partition }), { offset, timestamp: Number(timestamp) })
-        else failed.push(errorText(partitionText({ topic, partition }), errorCode))
+        else fail({ topic, partition }, errorCode)
       }
     }
   }
@@ -66,5 +77,5 @@ export async function tryOffsetsAt(
       for await (const part of inParts(client, led)) await ask(leaderId, part)
     }),
   )
-  return { found, failed }
+  return { found, failed, firstError }
 }

@@ -2,9 +2,9 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { AbortedTransactions } from '../../protocol/records/aborted-transactions.ts'
 import { type BatchView, batches } from '../../protocol/records/batch.ts'
-import { type Client, check } from './client.ts'
+import { type Client, type Connection, check } from './client.ts'
 import { ISOLATION, type IsolationLevel } from './offsets.ts'
-import { type LedPartition, NO_LEADER, partitionText } from './topic-partitions.ts'
+import { type LedPartition, NO_LEADER, nestedInTopics, partitionText, type TopicPartition } from './topic-partitions.ts'
 
 /** Fetch version that names topics instead of topic ids. */
 const FETCH_VERSION = 11
@@ -55,4 +55,49 @@ export async function readBatches(
     const isAborted = aborted.has(batch)
     return { batch, transaction: isAborted ? 'aborted' : batch.isTransactional ? 'committed' : null }
   })
+}
+
+export interface CommittedBatches extends TopicPartition {
+  readonly errorCode: number
+  /** The batches that are not aborted, including transaction markers. The first may begin before the fetch offset. */
+  readonly batches: readonly BatchView[]
+  /** The offset that follows the last fetched batch, aborted or not. It is undefined if no batch was fetched. */
+  readonly next: number | undefined
+  /** The size of all fetched records. */
+  readonly bytes: number
+}
+
+/**
+ * Fetches several partitions from their leader with read_committed, and does not wait for new records. A consumer above
+ * its quota gets no partitions.
+ *
+ * @throws ClientError or PeerError
+ */
+export async function fetchCommitted(
+  leader: Connection,
+  positions: readonly (TopicPartition & { readonly offset: number })[],
+  maxBytes: number,
+): Promise<{ partitions: CommittedBatches[]; throttleTimeMs: number }> {
+  const topics = nestedInTopics(positions, ({ partition, offset }) => {
+    return { partition, fetchOffset: offset, partitionMaxBytes: maxBytes }
+  }).map(({ name, partitions }) => ({ topic: name, partitions }))
+  const request = { maxWaitMs: 0, minBytes: 0, maxBytes, isolationLevel: ISOLATION.READ_COMMITTED, topics }
+  const response = await leader.send(API_KEY.FETCH, { ...request, forgottenTopicsData: [] }, { version: FETCH_VERSION })
+  check(response.errorCode, 'Fetch')
+  const partitions = response.responses.flatMap(({ topic, partitions }) =>
+    partitions.map(({ partitionIndex: partition, errorCode, records, abortedTransactions }) => {
+      const all = [...batches(records ?? Buffer.alloc(0))]
+      const aborted = new AbortedTransactions(abortedTransactions ?? [])
+      const committed = all.filter((batch) => !aborted.has(batch))
+      return {
+        topic,
+        partition,
+        errorCode,
+        batches: committed,
+        next: all.at(-1)?.nextOffset,
+        bytes: records?.length ?? 0,
+      }
+    }),
+  )
+  return { partitions, throttleTimeMs: response.throttleTimeMs }
 }

@@ -18,7 +18,7 @@ const RETRY_MS = 200
 const FETCH_VERSION = 11
 
 /** Errors after which another broker leads the partition, now or soon. */
-const LEADER_CHANGED: ReadonlySet<number> = new Set([
+export const LEADER_CHANGED: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.LEADER_NOT_AVAILABLE,
   ErrorCode.FENCED_LEADER_EPOCH,

@@ -31,7 +31,7 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
 }
 
 /** Creates `_schemas` if the nodes run a schema registry, and registers the schemas that the start options give. */
-export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[] = []): Promise<void> {
+export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
   if (view.nodes().every(({ registry }) => registry === undefined)) return
   const { registry } = await view.controller()
   await registry!.prepare(schemas, true)

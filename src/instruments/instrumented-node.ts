@@ -3,8 +3,8 @@ import type { System } from '../base/ports.ts'
 import type { NodeSetup } from '../node/config/options.ts'
 import { Node } from '../node/node.ts'
 import type { TestControls } from './controls.ts'
+import { withInitialData } from './initial-data.ts'
 import { Instruments } from './instruments.ts'
-import { withSeeds } from './seeds.ts'
 
 export interface InstrumentedNodeOptions {
   readonly logger: Logger
@@ -31,12 +31,11 @@ export function instrumentedNode(
 ): InstrumentedNode {
   const instruments = new Instruments(system, {
     logger: warnings,
-    topics: () => setup.topics,
-    schemas: () => setup.schemas,
+    initialData: () => setup,
     nodes: () => (node.components ? [node.components] : []),
   })
   const hooks = instruments.hooksOf(system)
-  const node: Node = new Node(system, { ...withSeeds(setup, system, warnings), hooks }, logger, onFatal)
+  const node: Node = new Node(system, { ...withInitialData(setup, system, warnings), hooks }, logger, onFatal)
   const stop = () => {
     instruments.close()
     return node.stop()

@@ -3,20 +3,18 @@ import { AdjustableTime, ClockShift, REAL_TIME } from '../base/adjustable-time.t
 import { type Logger, silentLogger } from '../base/logger.ts'
 import { OrderedTasks } from '../base/ordered-tasks.ts'
 import type { System } from '../base/ports.ts'
-import type { TopicToCreate } from '../node/config/config-sources.ts'
 import type { NodeHooks } from '../node/hooks.ts'
 import type { NodeComponents } from '../node/node-components.ts'
-import type { StartSchema } from '../registry/schema-files.ts'
 import { ActivityLog } from './activity.ts'
 import type { HttpChaos } from './chaos-routes.ts'
-import { moveLeader, prepareRegistry, replaceTopics } from './cluster-admin.ts'
+import { moveLeader, replaceTopics } from './cluster-admin.ts'
 import { ClusterView } from './cluster-view.ts'
 import type { RunningNode, TestControls } from './controls.ts'
 import { waitForGroup, waitForNoLag } from './group-waits.ts'
+import { type InitialData, writeInitialData } from './initial-data.ts'
 import { messagesOf, waitForMessages } from './message-waits.ts'
 import type { ObservedCluster } from './observed-cluster.ts'
 import { produce } from './produce.ts'
-import { writeSeeds } from './seeds.ts'
 import { Snapshots } from './snapshots.ts'
 import { testClock } from './test-clock.ts'
 import { checkOptionNames, Waits } from './waits.ts'
@@ -29,10 +27,8 @@ export interface InstrumentsOptions {
    * pending.
    */
   readonly logger: Logger
-  /** Returns the topics that the start options give, which a reset creates again. */
-  topics(): readonly TopicToCreate[]
-  /** Returns the schemas that the start options give, which a reset registers again. */
-  schemas?(): readonly StartSchema[] | undefined
+  /** Returns the topics, the schemas and the dump that the start options give. A reset returns to them. */
+  initialData(): InitialData
   /** Returns the running nodes. */
   nodes(): readonly NodeComponents[]
   /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
@@ -147,13 +143,12 @@ export class Instruments {
   }
 
   async #reset(): Promise<void> {
-    const topics = this.#options.topics()
+    const { topics, schemas = [], dump } = this.#options.initialData()
     await this.#options.chaos?.reset()
     this.#endTest()
     this.#shift.steps = REAL_TIME
     await replaceTopics(this.#view, topics)
-    await prepareRegistry(this.#view, this.#options.schemas?.())
-    await writeSeeds(this.#view, topics, this.#wallMs, silentLogger)
+    await writeInitialData(this.#view, this.#system, { topics, schemas, dump }, silentLogger)
     this.#activity.clear()
   }
 

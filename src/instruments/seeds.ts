@@ -1,15 +1,12 @@
 import { readFileSync } from 'node:fs'
 import type { Logger } from '../base/logger.ts'
-import type { System } from '../base/ports.ts'
 import { type PlacedRecord, parseRecordFile } from '../base/record-file.ts'
 import { RecordJsonError } from '../base/record-json.ts'
 import { isDeleted, type TopicConfig } from '../log/topic-config.ts'
 import { ConfigError, type TopicToCreate } from '../node/config/config-sources.ts'
-import type { NodeSetup } from '../node/config/options.ts'
-import { ClusterView } from './cluster-view.ts'
+import type { ClusterView } from './cluster-view.ts'
 import { inSteps, recordsToWrite } from './given-records.ts'
 import { prepareWrite, type Write } from './produce.ts'
-import { Waits } from './waits.ts'
 
 /** A topic with the records that it has at the start and after each reset. */
 interface SeededTopic extends TopicToCreate {
@@ -87,22 +84,3 @@ function firstExpired(seed: readonly PlacedRecord[], config: TopicConfig, nowMs:
   if (limit < 0 || !isDeleted(config) || config['message.timestamp.type'] !== 'CreateTime') return undefined
   return seed.find(({ timestamp = -1 }) => timestamp >= 0 && nowMs - timestamp > limit)
 }
-
-/** Returns a view of the cluster that is used only to write the topics' initial records. */
-export const seedingView = ({ timers }: System, nodes: ClusterView['nodes']): ClusterView =>
-  new ClusterView(nodes, new Waits(timers, () => {}))
-
-/**
- * Makes a node write the initial records of its topics before it serves clients. The node must lead all their
- * partitions.
- */
-export const withSeeds = (setup: NodeSetup, system: System, logger: Logger): NodeSetup => ({
-  ...setup,
-  beforeServing: (node) =>
-    writeSeeds(
-      seedingView(system, () => [node]),
-      setup.topics,
-      system.clock.wallMs(),
-      logger,
-    ),
-})

@@ -8,6 +8,7 @@ import type { TopicToCreate } from '../node/config/config-sources.ts'
 import type { Partition } from '../replica/partition.ts'
 import { replaceTopics } from './cluster-admin.ts'
 import type { ClusterView } from './cluster-view.ts'
+import { fillPartition } from './fill-partition.ts'
 import { findOffsets, groupIdsOf } from './groups.ts'
 import { connectionTo } from './local-connection.ts'
 import { committedBatches } from './messages.ts'
@@ -80,7 +81,7 @@ export class Snapshots {
       taken.bytes += batch.sizeInBytes
       if (taken.bytes > this.#maxBytes)
         throw new RangeError(`a snapshot holds up to ${this.#maxBytes / 1024 / 1024} MiB of records`)
-      copied.push(withoutProducer(batch))
+      copied.push(Buffer.from(batch.bytes))
     }
     return { index, logStartOffset: log.logStartOffset, batches: copied }
   }
@@ -106,15 +107,10 @@ export class Snapshots {
     for (const [groupId, progress] of snapshot.shareGroups) await restoreShareProgress(this.#view, groupId, progress)
   }
 
-  async #fill(topic: string, { index, logStartOffset, batches: stored }: StoredPartition): Promise<void> {
-    const { partition, broker } = await this.#view.leaderOf(topic, index)
-    if (stored.length === 0 && logStartOffset === 0) return
-    partition.fill(stored, logStartOffset)
-    broker.replicas.writer.add(partition)
-    const end = partition.log.logEndOffset
-    const isCommitted = () => (partition.highWatermark >= end ? true : undefined)
-    await this.#view.waits.until(isCommitted, () => `${topic}-${index} is not replicated`)
-    partition.log.advanceLogStart(logStartOffset)
+  async #fill(topic: string, { index, logStartOffset, batches }: StoredPartition): Promise<void> {
+    // The log gets copies, since the snapshot may be restored again.
+    const chunks = [batches.map((bytes) => BatchView.at(Buffer.from(bytes)))]
+    await fillPartition(this.#view, { topic, partition: index, startOffset: logStartOffset, chunks })
   }
 
   async #commit(groupId: string, offsets: readonly CommittedOffset[]): Promise<void> {
@@ -128,18 +124,8 @@ export class Snapshots {
   }
 }
 
-/**
- * Returns a copy without producer id and sequence. Otherwise the restored partition would refuse the next sequence of a
- * producer that has written since the snapshot.
- */
-function withoutProducer(batch: BatchView): Buffer {
-  const copy = Buffer.from(batch.bytes)
-  new BatchView(copy, 0, copy.length).clearProducer()
-  return copy
-}
-
 /** Returns the settings with which a topic is created again. */
-const creationOf = ({ name, partitions }: TopicImage, { configs }: MetadataImage): TopicToCreate => ({
+export const creationOf = ({ name, partitions }: TopicImage, { configs }: MetadataImage): TopicToCreate => ({
   name,
   partitions: partitions.size,
   replicationFactor: partitions.get(0)!.replicas.length,

@@ -4,11 +4,11 @@ import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
 import { randomUuid } from '../base/random.ts'
 import { maybeOpenConsole, type OpenConsole } from '../console/open.ts'
-import { prepareRegistry } from '../instruments/cluster-admin.ts'
 import type { TestControls } from '../instruments/controls.ts'
+import { type InitialData, startView, writeInitialData } from '../instruments/initial-data.ts'
 import { Instruments } from '../instruments/instruments.ts'
+import { refuseUnfinishedLoad } from '../instruments/load/start-load.ts'
 import type { ObservedCluster } from '../instruments/observed-cluster.ts'
-import { seedingView, writeSeeds } from '../instruments/seeds.ts'
 import { formatHostPort, formatShifted, parseListeners } from '../net/listener.ts'
 import { type BrokerConfig, ConfigError, resolveConfig } from '../node/config/config.ts'
 import type { TopicToCreate } from '../node/config/config-sources.ts'
@@ -57,6 +57,8 @@ export interface ClusterSetup {
   readonly racks?: readonly string[]
   /** The schemas to register at the start. */
   readonly schemas?: readonly StartSchema[] | undefined
+  /** The dump to load at the start. */
+  readonly dump?: InitialData['dump']
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
   readonly logLevel: LogLevel
@@ -74,21 +76,20 @@ export class Cluster {
   readonly #system: System
   readonly #warnings: Logger
   readonly #instruments: Instruments | undefined
-  readonly #schemas: ClusterSetup['schemas']
   readonly #common: BrokerConfig
   /** All nodes share one console, which keeps running when a node stops. */
   #console: OpenConsole | undefined
-  /** The topics to create at the start. */
-  #topics: readonly TopicToCreate[] = []
+  #initialData: InitialData
 
   constructor(system: System, setup: ClusterSetup, logger: Logger, onFatal: (error: Error, nodeId: number) => void) {
     if (!(setup.brokers > 0)) throw new RangeError(`brokers must be at least 1, got ${setup.brokers}`)
     this.#system = system
-    this.#schemas = setup.schemas
     this.#warnings = setup.controlsLogger ?? logger
     this.#freshClusterId = randomUuid(system.random)
     refuseSingleNode(setup.dataDir)
     this.dataDirs = Array.from({ length: setup.brokers }, (_, i) => nodeDirectory(setup.dataDir, i + 1))
+    refuseUnfinishedLoad(this.dataDirs[0]!, setup.dump)
+    this.#initialData = { topics: [], schemas: setup.schemas ?? [], dump: setup.dump, dataDir: this.dataDirs[0] }
     const { values: common, given } = resolveConfig(setup.options)
     this.#common = common
     const links = new NodeLinks(system.network, system.timers)
@@ -101,8 +102,7 @@ export class Cluster {
     if (setup.controlsLogger !== undefined || common['odradek.controls.enable']) {
       this.#instruments = new Instruments(system, {
         logger: this.#warnings,
-        topics: () => this.#topics,
-        schemas: () => this.#schemas,
+        initialData: () => this.#initialData,
         nodes: () => this.#components,
         members: () => this.nodes.map((node) => node.forTests()),
         chaos: this.chaos,
@@ -157,7 +157,7 @@ export class Cluster {
 
   /** Starts the cluster. Resolves when all nodes serve clients, and the topics exist with their initial records. */
   async start(topics: readonly TopicToCreate[]): Promise<void> {
-    this.#topics = topics
+    this.#initialData = { ...this.#initialData, topics }
     try {
       // Bind the ports of all nodes first, since each node needs the controller ports of all nodes when it starts.
       for (const node of this.nodes) await node.bind()
@@ -167,9 +167,8 @@ export class Cluster {
       await Promise.all(this.nodes.map((node) => node.start(voters)))
       await this.nodes[0]!.broker!.createTopics(topics)
       await Promise.all(this.nodes.map((node) => node.hasTopics(topics)))
-      const view = seedingView(this.#system, () => this.#components)
-      await prepareRegistry(view, this.#schemas)
-      await writeSeeds(view, topics, this.#system.clock.wallMs(), this.#warnings)
+      const view = startView(this.#system, () => this.#components)
+      await writeInitialData(view, this.#system, this.#initialData, this.#warnings)
       const members = () => this.nodes.map((node) => node.forTests())
       const running = () => this.nodes.flatMap(({ broker }) => broker ?? [])
       this.#console = await maybeOpenConsole(

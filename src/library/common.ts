@@ -25,6 +25,11 @@ export interface CommonOptions {
    * brokers if there are fewer.
    */
   topics?: Topics
+  /**
+   * A directory that `odradek dump` has written. When the start resolves, and after each `reset`, its records are at
+   * their offsets, its groups at their positions, and its schemas at their ids. The schemas need `schemaRegistry`.
+   */
+  load?: string
   /** The release of Apache Kafka whose APIs, features and defaults clients get, such as '3.9'. Default: the newest. */
   asVersion?: string
   /**
@@ -49,6 +54,7 @@ export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'dataDir',
   'config',
   'topics',
+  'load',
   'asVersion',
   'controls',
   'schemaRegistry',

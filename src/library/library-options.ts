@@ -2,6 +2,7 @@ import { KAFKA_RELEASES } from '../../protocol/kafka-releases.ts'
 import { LOG_LEVELS, type Logger } from '../base/logger.ts'
 import { nearestName } from '../base/nearest-name.ts'
 import { httpUrl } from '../http/address.ts'
+import { maybeOpenDump } from '../instruments/load/start-load.ts'
 import { seededTopic } from '../instruments/seeds.ts'
 import { ConfigError, parseTopicSpec, type TopicToCreate } from '../node/config/config-sources.ts'
 import type { CommonOptions } from './common.ts'
@@ -14,7 +15,7 @@ const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
  * Checks the options that a broker and a cluster share. Returns them as config keys with the precedence of command-line
- * flags, together with the schemas to register and the log level.
+ * flags, together with the schemas to register, the verified dump and the log level.
  *
  * @throws ConfigError
  */
@@ -30,7 +31,7 @@ export async function commonSetup(options: CommonOptions) {
     ...registry?.flags,
     ...consoleSetting(options.console, config),
   }
-  return { flags, schemas: registry?.schemas, logLevel }
+  return { flags, schemas: registry?.schemas, dump: await maybeOpenDump(options.load), logLevel }
 }
 
 /** Throws a ConfigError unless `level` is a known log level. */

@@ -4,6 +4,7 @@ import { createLogger } from '../base/system/logger.ts'
 import { removeTemporaryDirectory } from '../base/system/temporary-directory.ts'
 import { maybeOpenConsole, type OpenConsole } from '../console/open.ts'
 import { instrumentedNode } from '../instruments/instrumented-node.ts'
+import { refuseUnfinishedLoad } from '../instruments/load/start-load.ts'
 import { formatHostPort } from '../net/listener.ts'
 import { setUp } from '../node/config/options.ts'
 import { awaitDataDirs } from '../node/storage/data-dirs.ts'
@@ -30,7 +31,7 @@ export interface RunningBroker extends Running {
  */
 export async function startBroker(options: BrokerOptions = {}): Promise<RunningBroker> {
   checkOptions('startBroker', options, OPTIONS)
-  const { flags, schemas, logLevel } = await commonSetup(options)
+  const { flags, schemas, dump, logLevel } = await commonSetup(options)
   const { host, dataDir, config = {}, topics = {}, nodeId } = options
   const port = options.port ?? (host === undefined && config.listeners !== undefined ? undefined : 0)
   const security = await securityOf(
@@ -43,6 +44,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
     logLevel,
     topics: topicsToCreate(topics),
     schemas,
+    dump,
     ...(port === undefined ? {} : { port }),
     ...(host === undefined ? {} : { host }),
     ...(dataDir === undefined ? {} : { dataDir }),
@@ -62,6 +64,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<RunningB
   let webConsole: OpenConsole | undefined
   try {
     await awaitDataDirs(setup.dataDirs, logger)
+    refuseUnfinishedLoad(setup.dataDirs[0]!, dump)
     await broker.start()
     webConsole = await maybeOpenConsole(setup.config.values, () => [broker], { controls, members: undefined })
   } catch (error) {

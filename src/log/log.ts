@@ -359,16 +359,21 @@ export class Log {
    * Appends batches fetched from the leader; their offsets and epochs stay. An incomplete last batch is ignored. They
    * may exceed the segment size: compaction can enlarge batches, and `segment.bytes` may have been larger.
    *
+   * @param isFilling true if a leader fills a new log. Gaps then hide no deletion from its followers, which never had
+   *   the missing records, so they need not copy the log anew (ADR 14).
    * @throws ProtocolError CORRUPT_MESSAGE and others
    */
-  appendAsFollower(records: Buffer, { leaderEpoch }: { leaderEpoch: number }): AppendInfo {
+  appendAsFollower(
+    records: Buffer,
+    { leaderEpoch, isFilling }: { leaderEpoch: number; isFilling?: boolean },
+  ): AppendInfo {
     const state = this.#state
     state.ensureOnline()
     const batches = validateForFollower(records, state.logEndOffset, leaderEpoch)
     if (batches.length === 0) return appended(state.logStartOffset, -1, -1)
     return state.guard(() => {
       const bytes = this.#prepare(batches)
-      if (hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
+      if (!isFilling && hasGaps(batches, state.logEndOffset)) state.purged(batches.at(-1)!.nextOffset)
       this.#appendAll(batches)
       return appended(state.logStartOffset, batches[0]!.baseOffset, state.logEndOffset - 1, { sizeBytes: bytes })
     })

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createLogger } from '../base/system/logger.ts'
+import { refuseUnfinishedLoad } from '../instruments/load/start-load.ts'
 import { machineNodes } from '../node/config/machine-nodes.ts'
 import { type NodeSetup, setUp } from '../node/config/options.ts'
 import { banner } from './banner.ts'
@@ -9,7 +10,7 @@ import { noteListener } from './image/readiness.ts'
 import { announce, type ProcessOptions, runNode } from './process.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { nodeAddresses, readyLine } from './ready-line.ts'
-import { warnOfOtherTopics } from './start-topics.ts'
+import { loadWhileServing, warnOfOtherTopics } from './start-topics.ts'
 
 const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
   createLogger({ level: logLevel, format: logFormat }).child({ node: config.values['node.id'] })
@@ -21,7 +22,8 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)
   const { first, others, unused } = machineNodes(withContainerDefaults(options, false), count)
-  const { clientDir } = options
+  const { clientDir, dump } = options
+  refuseUnfinishedLoad(first.dataDirs[0]!, dump)
   const logger = loggerOf(first)
   for (const warning of first.config.warnings) logger.warn(warning)
   for (const name of unused) logger.warn(`no process uses the directory ${name}: the replicas in it are offline`)
@@ -39,6 +41,7 @@ export async function startProcesses(options: ProcessOptions, count: number): Pr
     end.begin()
     throw error
   })
+  await loadWhileServing(node, { ...first, dump }, logger, end)
   warnOfOtherTopics(node, first.topics, logger)
   const own = nodeAddresses(node, first.config.values, await openConsole())
   const all = [own, ...reports.map(({ addresses }) => addresses)]

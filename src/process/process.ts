@@ -6,8 +6,9 @@ import { createSystem } from '../base/system/create-system.ts'
 import { createLogger } from '../base/system/logger.ts'
 import { ignoreWriteErrors } from '../base/system/output.ts'
 import { maybeOpenConsole } from '../console/open.ts'
+import { withInitialData } from '../instruments/initial-data.ts'
 import { instrumentedNode } from '../instruments/instrumented-node.ts'
-import { withSeeds } from '../instruments/seeds.ts'
+import { refuseUnfinishedLoad } from '../instruments/load/start-load.ts'
 import { Cluster } from '../library/cluster.ts'
 import { formatShifted } from '../net/listener.ts'
 import { resolveConfig } from '../node/config/config.ts'
@@ -22,7 +23,7 @@ import { inContainer, withSecondPort } from './image/network.ts'
 import { awaitedLogLines, noteListener } from './image/readiness.ts'
 import { ProcessShutdown } from './process-shutdown.ts'
 import { type NodeAddresses, nodeAddresses, readyLine } from './ready-line.ts'
-import { refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
+import { isWholeCluster, loadWhileServing, refuseRemoteSeeds, warnOfOtherTopics } from './start-topics.ts'
 
 export interface ProcessOptions extends StartOptions {
   /**
@@ -46,9 +47,12 @@ export async function startProcess(options: ProcessOptions): Promise<void> {
   const completed = withContainerDefaults(options, false)
   const setup = setUp(completed)
   refuseRemoteSeeds(setup)
+  refuseUnfinishedLoad(setup.dataDirs[0]!, setup.dump)
   const logger = createLogger({ level: setup.logLevel, format: setup.logFormat })
   for (const warning of setup.config.warnings) logger.warn(warning)
-  const { node, openConsole } = await runNode(setup, logger, end, completed.secondPort)
+  const ofNode = isWholeCluster(setup) ? setup : { ...setup, dump: undefined }
+  const { node, openConsole } = await runNode(ofNode, logger, end, completed.secondPort)
+  if (ofNode !== setup) await loadWhileServing(node, setup, logger, end)
   noteListener(node, logger, options.clientDir)
   warnOfOtherTopics(node, setup.topics, logger)
   const addresses = nodeAddresses(node, setup.config.values, await openConsole())
@@ -92,7 +96,7 @@ export async function runNode(
   const system = inContainer(withSecondPort(createSystem(), secondPort, logger), setup.config.values, logger)
   const { node: broker, controls } = setup.config.values['odradek.controls.enable']
     ? instrumentedNode(system, setup, { logger, onFatal: fail })
-    : { node: new Node(system, withSeeds(setup, system, logger), logger, fail), controls: undefined }
+    : { node: new Node(system, withInitialData(setup, system, logger), logger, fail), controls: undefined }
   const starting = broker.start()
   const withinMs = broker.hasOtherNodes ? HAND_OVER_WITHIN_MS : STOP_WITHIN_MS
   end.stopWith(
@@ -158,6 +162,7 @@ export async function prepareCluster(given: ProcessOptions & { brokers: number }
     logLevel,
     clusterId,
     schemas: options.schemas,
+    dump: options.dump,
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),
   }

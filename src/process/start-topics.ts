@@ -1,18 +1,43 @@
 import type { Logger } from '../base/logger.ts'
+import { createSystem } from '../base/system/create-system.ts'
+import { startView, writeInitialData } from '../instruments/initial-data.ts'
 import { ConfigError, type TopicToCreate } from '../node/config/config-sources.ts'
 import type { NodeSetup } from '../node/config/options.ts'
 import type { Node } from '../node/node.ts'
+import type { ProcessShutdown } from './process-shutdown.ts'
+
+/** Returns whether the node is the only broker and the only controller of its cluster. */
+export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
+  const quorum = Math.max(
+    values['controller.quorum.voters'].length,
+    values['controller.quorum.bootstrap.servers'].length,
+  )
+  return quorum <= 1 && values['process.roles'].length === 2
+}
+
+/**
+ * Loads the dump of the setup, if it has one, into a cluster that has nodes in other processes. The node must serve
+ * already, since the followers fetch the records from it. A failure stops the process.
+ */
+export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
+  if (setup.dump === undefined) return
+  const system = createSystem()
+  const view = startView(system, () => (node.components ? [node.components] : []))
+  try {
+    if (!node.components?.broker) throw new ConfigError('--load needs a broker, but process.roles lacks broker.')
+    await writeInitialData(view, system, { topics: [], dump: setup.dump, dataDir: setup.dataDirs[0] }, logger)
+  } catch (error) {
+    end.begin()
+    throw error
+  }
+}
 
 /**
  * Throws if topics are to be filled with initial records (seeds) although this process does not lead all partitions.
  * Seeds are written directly into the local logs.
  */
-export function refuseRemoteSeeds({ topics, config: { values } }: NodeSetup): void {
-  const quorum = Math.max(
-    values['controller.quorum.voters'].length,
-    values['controller.quorum.bootstrap.servers'].length,
-  )
-  if (topics.some((topic) => 'seed' in topic) && (quorum > 1 || values['process.roles'].length < 2))
+export function refuseRemoteSeeds(setup: NodeSetup): void {
+  if (setup.topics.some((topic) => 'seed' in topic) && !isWholeCluster(setup))
     throw new ConfigError(
       '--seed needs all nodes in this process: write the records with odradek produce --json instead.',
     )

@@ -3,6 +3,7 @@ import type { System } from '../base/ports.ts'
 import type { Guard, RouteTable } from '../http/routes.ts'
 import type { RegistryConfig } from './config.ts'
 import { RegistryError, schemaNotFound } from './errors.ts'
+import { type ImportedVersion, importVersions } from './import.ts'
 import { JobRunner } from './jobs/runner.ts'
 import type { JobThread, SchemasTopic } from './ports.ts'
 import type { SchemaLookup } from './records/lookup.ts'
@@ -64,6 +65,11 @@ export class Registry {
         throw error
       }
     }
+  }
+
+  /** Adds versions of another registry with their ids. @throws RegistryError */
+  import(versions: readonly ImportedVersion[]): Promise<void> {
+    return importVersions(this.#store, versions)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../protocol/errors.ts'
-import { batches } from '../../protocol/records/batch.ts'
+import type { BatchView } from '../../protocol/records/batch.ts'
 import { assert } from '../base/assert.ts'
 import type { BrokerEpoch, LeaderEpoch, Offset, PartitionEpoch } from '../base/brand.ts'
 import type { Log } from '../log/log.ts'
@@ -304,25 +304,26 @@ export class Partition {
   }
 
   /**
-   * Fills the new log of a leader with stored batches, which keep their offsets. The log must be written afterwards.
-   * @param start offset of the first record; the first batch may begin earlier or later
+   * Appends stored batches, which keep their offsets, to the log of a leader. The batches get this leader's epoch and
+   * lose their producer, whose id, sequence numbers and transactions mean nothing here. The log must be written
+   * afterwards.
+   *
+   * @param start the offset at which a new log begins, unless the first batch begins earlier
    */
-  fill(stored: readonly Buffer[], start: Offset): void {
-    assert(
-      this.isLeader && this.log.logEndOffset === 0,
-      `${this.topic}-${this.index} is not new, or has another leader`,
-    )
-    const epoch = this.#leaderEpoch
-    const copies = stored.map((records) => Buffer.from(records))
-    const all = copies.flatMap((records) => [...batches(records)])
-    const begin = Math.min(all[0]?.baseOffset ?? start, start) as Offset
-    if (begin > 0) {
+  fill(stored: readonly BatchView[], start: Offset): void {
+    assert(this.isLeader, `${this.topic}-${this.index} has another leader`)
+    const leaderEpoch = this.#leaderEpoch
+    const begin = Math.min(stored[0]?.baseOffset ?? start, start) as Offset
+    if (this.log.logEndOffset === 0 && begin > 0) {
       this.restartAt(begin)
       this.#epochStartOffset = begin
-      this.log.assignEpoch(epoch, begin)
+      this.log.assignEpoch(leaderEpoch, begin)
     }
-    for (const batch of all) if (batch.magic === 2) batch.setPartitionLeaderEpoch(epoch)
-    for (const records of copies) this.log.appendAsFollower(records, { leaderEpoch: epoch })
+    for (const batch of stored) {
+      if (batch.magic === 2) batch.setPartitionLeaderEpoch(leaderEpoch)
+      batch.clearProducer()
+      this.log.appendAsFollower(batch.bytes, { leaderEpoch, isFilling: true })
+    }
   }
 
   /**

@@ -2,8 +2,8 @@ import t from 'tap'
 import { ClockShift } from '../../src/base/adjustable-time.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
+import { startView } from '../../src/instruments/initial-data.ts'
 import { instrumentedNode } from '../../src/instruments/instrumented-node.ts'
-import { seedingView } from '../../src/instruments/seeds.ts'
 import { Snapshots } from '../../src/instruments/snapshots.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { start, valuesOf } from './setup.ts'
@@ -13,7 +13,7 @@ t.test('taking a snapshot fails if a partition exceeds the size limit for snapsh
   const setup = setUp({ port: 0, dataDir: t.testdir() })
   const { node, controls, stop } = instrumentedNode(system, setup, { logger: silentLogger, onFatal: t.threw })
   await node.start()
-  const view = seedingView(system, () => [node.components!])
+  const view = startView(system, () => [node.components!])
   const snapshots = new Snapshots(view, new ClockShift(), 1024 * 1024)
   const large = 'x'.repeat(600_000)
   await controls.produce('a', [large])

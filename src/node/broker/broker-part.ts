@@ -15,6 +15,7 @@ import { type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import { DIRECTORY } from '../../metadata/directory-id.ts'
 import { FEATURE, SUPPORTED_FEATURES } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import type { Peer } from '../../net/peer.ts'
 import { NetServer } from '../../net/server.ts'
 import { FetchSessionCache } from '../../replica/fetch-session/fetch-session.ts'
 import { ProducerIdManager } from '../../replica/producer-id-manager.ts'
@@ -29,7 +30,7 @@ import { reportFailedAssertions } from '../failed-assertions.ts'
 import type { Measurements } from '../metrics/measurements.ts'
 import type { NodeResources } from '../node-resources.ts'
 import { noteVersion } from '../sent-versions.ts'
-import { BrokerClient } from './broker-client.ts'
+import { BrokerClient, brokerAddress } from './broker-client.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { brokerLinks } from './broker-links.ts'
 import { BrokerMetadataPublisher } from './broker-metadata-publisher.ts'
@@ -185,6 +186,13 @@ export class BrokerPart {
     version?: number,
   ): Promise<ApiOf<Key>['response']['T']> {
     return (await this.#api.call(key, request, version)) as ApiOf<Key>['response']['T']
+  }
+
+  /** Opens a connection to the inter-broker listener of another broker, as this node. The caller closes it. */
+  connectTo(brokerId: number): Promise<Peer> {
+    const { connectors, listeners, quorum } = this.#resources
+    const address = brokerAddress(quorum.loader.image, brokerId, listeners.interBroker)
+    return connectors.toBrokers.connect(address, { clientId: `broker-${this.nodeId}-admin` })
   }
 
   /** Creates the topics that do not exist yet. @throws ConfigError */

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { LOG_LEVELS, type LogLevel } from '../../base/logger.ts'
 import { makeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
+import type { Dump } from '../../dump/reader.ts'
 import type { VersionRange } from '../../metadata/image.ts'
 import { securityProtocolOf } from '../../net/listener.ts'
 import type { StartSchema } from '../../registry/schema-files.ts'
@@ -25,6 +26,8 @@ export interface StartOptions {
   nodeId?: number
   topics?: readonly TopicToCreate[]
   schemas?: readonly StartSchema[] | undefined
+  /** The dump to load at the start. */
+  dump?: Dump | undefined
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
   file?: Readonly<Record<string, string>>
@@ -43,6 +46,8 @@ export interface NodeSetup {
   readonly topics: readonly TopicToCreate[]
   /** Schemas that the schema registry registers at the start. */
   readonly schemas?: readonly StartSchema[] | undefined
+  /** The dump to load at the start. `src/instruments` loads it, through `beforeServing`. */
+  readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
   /** The cluster id of a new node if `clusterId` is not set. If both are undefined, the node takes a random id. */
   readonly freshClusterId?: string | undefined
@@ -95,10 +100,11 @@ export function setUp(options: StartOptions): NodeSetup {
 }
 
 /** Returns the settings that have no configuration key: command-line options and variables of Kafka's Docker images. */
-function processSetup({ topics = [], schemas, environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
+function processSetup({ topics = [], schemas, dump, environment = {}, logLevel, logFormat = 'text' }: StartOptions) {
   return {
     topics: [...topics, ...topicsOfEnvironment(environment)],
     schemas,
+    dump,
     clusterId: environment.CLUSTER_ID ?? environment.KAFKA_CLUSTER_ID ?? environment.KAFKA_KRAFT_CLUSTER_ID,
     logLevel: logLevel ?? levelOfEnvironment(environment) ?? 'info',
     logFormat,

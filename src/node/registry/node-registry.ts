@@ -39,6 +39,8 @@ export interface NodeRegistry {
    * @throws ConfigError
    */
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
+  /** Adds the schemas of a dump with their ids. Rejects with a RegistryError if an id or a version is taken. */
+  readonly import: Registry['import']
   /** Begins to read `_schemas` in the background, so that the first request does not have to wait for it. */
   load(): void
   /**
@@ -74,6 +76,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
         throw cause instanceof RegistryError ? new ConfigError(cause.message, { cause }) : cause
       }
     },
+    import: (versions) => registry.import(versions),
     load: () => void registry.load().catch(() => {}),
     expectDeletion: () => registry.expectDeletion(),
     close() {

@@ -1,0 +1,122 @@
+import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { type Client, check } from '../../client/client.ts'
+import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
+import { type CommittedBatches, fetchCommitted } from '../../client/read-batches.ts'
+import { ledPartitions, NO_LEADER, partitionKey, partitionText } from '../../client/topic-partitions.ts'
+import { CommandError } from '../command-error.ts'
+import { warn } from '../progress.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import type { PlannedTopic } from './plan.ts'
+
+// These limits keep the memory of a dump independent of the size of the cluster.
+const FETCH_BYTES = 2 * 1024 * 1024
+const PARTITIONS_PER_FETCH = 64
+const LEADERS_AT_ONCE = 4
+/** With a limit for the rate, one Fetch asks for the bytes of this time, so that the source sees no bursts. */
+const FETCH_SECONDS = 0.1
+
+export interface CopyOptions {
+  readonly topics: readonly PlannedTopic[]
+  readonly copies: readonly PartitionCopy[]
+  readonly bytesPerSecond: number
+  /** Called after each step forward in a partition, with the batches that were written. */
+  onProgress(written: readonly BatchView[]): void
+}
+
+/**
+ * Copies the remaining records of all partitions from their current leaders. It fails if a leader moves, and can then be
+ * called again to continue.
+ */
+export async function copyRecords(client: Client, options: CopyOptions): Promise<void> {
+  const unfinished = options.copies.filter(({ isDone }) => !isDone)
+  const topics = await client.topics([...new Set(unfinished.map(({ topic }) => topic))])
+  const plannedIds = new Map(options.topics.map(({ name, topicId }) => [name, topicId]))
+  const replaced = topics.find(({ name, topicId }) => plannedIds.get(name) !== topicId)
+  if (replaced !== undefined)
+    throw new CommandError(`Topic ${replaced.name} was deleted and created again during the dump.`)
+  const leaders = new Map(ledPartitions(topics).map((led) => [partitionKey(led), led.leaderId]))
+  const byLeader = [...groupBy(unfinished, (copy) => leaders.get(partitionKey(copy)) ?? NO_LEADER)]
+  const fetcher = new Fetcher(client, options)
+  const work = async () => {
+    for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
+  }
+  // All workers must have ended before a failure is reported, or the next attempt would write the same partitions.
+  const workers = Array.from({ length: LEADERS_AT_ONCE }, () => work().catch((error) => fetcher.fail(error)))
+  await Promise.all(workers)
+  if (fetcher.failure !== undefined) throw fetcher.failure
+}
+
+/** Fetches partitions from their leaders, within one limit for the rate, until a fetch or a write fails. */
+class Fetcher {
+  failure: Error | undefined
+  readonly #client: Client
+  readonly #options: CopyOptions
+  /** The time from which the limit for the rate allows the next Fetch. */
+  #nextFetchMs = 0
+
+  constructor(client: Client, options: CopyOptions) {
+    this.#client = client
+    this.#options = options
+  }
+
+  fail(error: Error): void {
+    this.failure ??= error
+  }
+
+  async copyFrom(leaderId: number, copies: PartitionCopy[]): Promise<void> {
+    if (leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(copies[0]!))
+    const leader = await this.#client.broker(leaderId)
+    const maxBytes = Math.min(FETCH_BYTES, Math.ceil(this.#options.bytesPerSecond * FETCH_SECONDS))
+    let active: PartitionCopy[] = []
+    while (this.failure === undefined) {
+      active = active.filter(({ isDone }) => !isDone)
+      active.push(...copies.splice(0, PARTITIONS_PER_FETCH - active.length))
+      if (active.length === 0) return
+      const sentMs = this.#client.system.clock.monotonicMs()
+      const { partitions, throttleTimeMs } = await fetchCommitted(leader, active, maxBytes)
+      const byKey = new Map(active.map((copy) => [partitionKey(copy), copy]))
+      for (const answer of partitions) await this.#take(byKey.get(partitionKey(answer))!, leaderId, answer)
+      // A leader that has sent nothing is behind the end offset, as a new leader is until its followers have fetched.
+      const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
+      if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
+      await this.#pause(partitions, sentMs, throttleTimeMs)
+    }
+  }
+
+  async #take(copy: PartitionCopy, leaderId: number, { errorCode, batches, next }: CommittedBatches): Promise<void> {
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && (await this.#skipDeleted(copy, leaderId))) return
+    check(errorCode, partitionText(copy))
+    if (next === undefined) return
+    if (next <= copy.offset)
+      throw new CommandError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
+    try {
+      const written = copy.write(batches)
+      copy.offset = Math.min(next, copy.end)
+      this.#options.onProgress(written)
+    } catch (error) {
+      throw error instanceof ProtocolError ? new CommandError(`${partitionText(copy)}: ${error.message}.`) : error
+    }
+  }
+
+  /** Continues at the log start offset, and returns true, if the source has deleted records before they were read. */
+  async #skipDeleted(copy: PartitionCopy, leaderId: number): Promise<boolean> {
+    const { topic, partition } = copy
+    const [start] = (await offsetsAt(this.#client, [{ topic, partition, leaderId }], OFFSET_OF.EARLIEST)).values()
+    if (start === undefined || start.offset <= copy.offset) return false
+    warn(
+      `the offsets ${copy.offset} to ${start.offset - 1} of ${partitionKey(copy)} were deleted before they were read`,
+    )
+    copy.skipTo(start.offset)
+    return true
+  }
+
+  /** Waits as long as the limit for the rate, or a quota of the source, requires after a Fetch. */
+  async #pause(partitions: readonly CommittedBatches[], sentMs: number, throttleTimeMs: number): Promise<void> {
+    const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0)
+    this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#options.bytesPerSecond
+    const waitMs = Math.max(this.#nextFetchMs - this.#client.system.clock.monotonicMs(), throttleTimeMs)
+    if (waitMs > 0) await this.#client.pause(waitMs)
+  }
+}

@@ -1,0 +1,74 @@
+import { BatchView } from '../../../protocol/records/batch.ts'
+import { buildBatch } from '../../../protocol/records/build.ts'
+import { filterRecords } from '../../../protocol/records/filter.ts'
+import { runSteps } from '../../../protocol/steps.ts'
+import type { Position } from '../../client/topic-reader.ts'
+import type { DumpedPartition } from '../../dump/manifest.ts'
+import type { PartitionWriter } from '../../dump/writer.ts'
+
+/** Copies a range of offsets of one partition into segment files, and tracks how far the copy has come. */
+export class PartitionCopy {
+  readonly topic: string
+  readonly partition: number
+  readonly end: number
+  /** The next offset to fetch. */
+  offset: number
+  #start: number
+  /** The offset that follows the last written batch, or undefined before the first write. */
+  #written: number | undefined
+  readonly #writer: PartitionWriter
+
+  constructor({ topic, partition, offset, end }: Position, writer: PartitionWriter) {
+    this.topic = topic
+    this.partition = partition
+    this.end = end
+    this.offset = offset
+    this.#start = offset
+    this.#writer = writer
+  }
+
+  get isDone(): boolean {
+    return this.offset >= this.end
+  }
+
+  /** Continues at a later offset, because the source has deleted the records before it. */
+  skipTo(offset: number): void {
+    this.offset = Math.min(offset, this.end)
+    if (this.#written === undefined) this.#start = this.offset
+  }
+
+  /**
+   * Writes the part of fetched batches that is within the range, and returns what it has written.
+   * @throws ProtocolError for a damaged batch, DumpError
+   */
+  write(fetched: readonly BatchView[]): BatchView[] {
+    const kept = fetched.flatMap((batch) => this.#withinRange(batch) ?? [])
+    this.#writer.append(kept)
+    this.#written = kept.at(-1)?.nextOffset ?? this.#written
+    return kept
+  }
+
+  /**
+   * Returns a batch without its records outside of the range, which must not get into the dump: they may have been
+   * deleted on purpose. A message set of a format before Kafka 0.11 becomes a batch of the current format.
+   */
+  #withinRange(batch: BatchView): BatchView | undefined {
+    const from = this.#written ?? this.#start
+    if (batch.lastOffset < from || (batch.magic === 2 && batch.baseOffset >= this.end)) return undefined
+    batch.ensureValid()
+    if (batch.magic === 2 && batch.baseOffset >= from && batch.lastOffset < this.end) return batch
+    const isKept = ({ offset }: { offset: number }) => offset >= from && offset < this.end
+    const bytes = runSteps(filterRecords(batch, isKept, { lastOffset: Math.min(batch.lastOffset, this.end - 1) }))
+    return bytes && BatchView.at(bytes)
+  }
+
+  /**
+   * Completes the files. If the last offsets are aborted or compacted, an empty batch takes the last offset, so that the
+   * loaded log ends where the source's log did. Compaction in Apache Kafka does the same.
+   */
+  finish(): DumpedPartition {
+    if ((this.#written ?? this.#start) < this.end)
+      this.#writer.append([BatchView.at(buildBatch({ baseOffset: this.end - 1, lastOffsetDelta: 0, records: [] }))])
+    return { startOffset: this.#start, endOffset: this.end, segments: this.#writer.segments }
+  }
+}

@@ -1,0 +1,110 @@
+// Copies schemas from any registry that has Confluent's REST API.
+import { ProtocolError } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import { readRecords } from '../../../protocol/records/record.ts'
+import { ValueError } from '../../registry/formats/schema.ts'
+import type { ImportedVersion } from '../../registry/import.ts'
+import { type SchemaName, unframe } from '../../registry/records/framing.ts'
+import { type RegistryClient, subjectPath } from '../../registry/records/registry-client.ts'
+import { warn } from '../progress.ts'
+
+/**
+ * Binary keys that begin with a zero byte look like schema ids, so records can seem to name millions of schemas. Beyond
+ * this number, taking all schemas is cheaper than asking for each.
+ */
+const MAX_NAMED = 1000
+const REQUESTS_AT_ONCE = 8
+const MAX_SHOWN = 5
+
+/** Collects the schemas that records name, in the prefix of a key or value, or in a header. */
+export class NamedSchemas {
+  /** The ids and the GUIDs. It is undefined once the dump must take all schemas, since it cannot tell which it needs. */
+  names: Set<number | string> | undefined = new Set()
+
+  scan(batch: BatchView): void {
+    if (this.names === undefined || batch.isControl) return
+    try {
+      for (const record of readRecords(batch)) {
+        if (record.key !== null) this.#add(() => unframe(record.key!, record.headers, 'key')?.name)
+        if (record.value !== null) this.#add(() => unframe(record.value!, record.headers, 'value')?.name)
+      }
+    } catch (error) {
+      // A batch that cannot be decoded may be the very incident, so it stays in the dump.
+      if (!(error instanceof ProtocolError)) throw error
+      this.names = undefined
+    }
+    if (this.names !== undefined && this.names.size > MAX_NAMED) this.names = undefined
+  }
+
+  #add(read: () => SchemaName | undefined): void {
+    try {
+      const name = read()
+      if (name !== undefined && ('guid' in name || name.id > 0)) this.names!.add('id' in name ? name.id : name.guid)
+    } catch (error) {
+      // Bytes that are too short for a schema id name no schema.
+      if (!(error instanceof ValueError)) throw error
+    }
+  }
+}
+
+interface VersionName {
+  readonly subject: string
+  readonly version: number
+}
+
+/** Returns the versions of the named schemas with all that they refer to, or all versions if `names` is undefined. */
+export async function readSchemas(registry: RegistryClient, names: NamedSchemas['names']): Promise<ImportedVersion[]> {
+  const versions = new Map<string, ImportedVersion>()
+  const keyOf = ({ subject, version }: VersionName) => `${version} ${subject}`
+  let wanted = names === undefined ? await allVersions(registry) : await versionsNamed(registry, names)
+  while (wanted.length > 0) {
+    const distinct = [...new Map(wanted.map((name) => [keyOf(name), name])).values()]
+    const found = await fewAtOnce(distinct, (name) => readVersion(registry, name))
+    for (const version of found) versions.set(keyOf(version), version)
+    wanted = found.flatMap(({ references }) => references).filter((reference) => !versions.has(keyOf(reference)))
+  }
+  return [...versions.values()].sort((one, other) => one.id - other.id || one.version - other.version)
+}
+
+async function allVersions(registry: RegistryClient): Promise<VersionName[]> {
+  const subjects = await registry.request<string[]>('GET', '/subjects?deleted=true')
+  return fewAtOnce(subjects, async (subject) => {
+    const versions = await registry.get<number[]>(`${subjectPath(subject)}/versions?deleted=true`)
+    return (versions ?? []).map((version) => ({ subject, version }))
+  })
+}
+
+async function versionsNamed(registry: RegistryClient, names: ReadonlySet<number | string>): Promise<VersionName[]> {
+  const unknown: (number | string)[] = []
+  const versions = await fewAtOnce([...names], async (name) => {
+    const id =
+      typeof name === 'number' ? name : (await registry.get<{ id: number }[]>(`/schemas/guids/${name}/ids`))?.[0]?.id
+    const uses =
+      id === undefined ? undefined : await registry.get<VersionName[]>(`/schemas/ids/${id}/versions?deleted=true`)
+    if (!uses?.length) unknown.push(name)
+    return uses ?? []
+  })
+  const shown = unknown.slice(0, MAX_SHOWN).join(', ') + (unknown.length > MAX_SHOWN ? ' and others' : '')
+  if (unknown.length > 0) warn(`records seem to name schema ids that the registry does not have: ${shown}`)
+  return versions
+}
+
+/** Returns a list with the version, or an empty list if the version was deleted for good meanwhile. */
+async function readVersion(registry: RegistryClient, { subject, version }: VersionName): Promise<ImportedVersion[]> {
+  const found = (await registry.byVersion(subject, version)) as Partial<ImportedVersion> | undefined
+  if (found === undefined) return []
+  // Older registries do not say whether a version is soft-deleted, but they find it only with `deleted=true`.
+  const deleted = found.deleted ?? (await registry.get(`${subjectPath(subject)}/versions/${version}`)) === undefined
+  const { id, guid, schemaType, schema, references, metadata, ruleSet } = found
+  const optional = { ...(guid && { guid }), ...(metadata && { metadata }), ...(ruleSet && { ruleSet }) }
+  const content = { schemaType: schemaType ?? 'AVRO', schema: schema!, references: references ?? [] }
+  return [{ subject, version, id: id!, deleted, ...content, ...optional }]
+}
+
+/** Calls `ask` for each item, with a few requests in flight, and returns all results in one list. */
+async function fewAtOnce<Item, Result>(items: readonly Item[], ask: (item: Item) => Promise<Result[]>) {
+  const results: Result[][] = []
+  for (let from = 0; from < items.length; from += REQUESTS_AT_ONCE)
+    results.push(...(await Promise.all(items.slice(from, from + REQUESTS_AT_ONCE).map(ask))))
+  return results.flat()
+}

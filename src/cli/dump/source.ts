@@ -1,0 +1,75 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { type Client, COORDINATOR_PENDING, mayPass } from '../../client/client.ts'
+import { ClientError } from '../../client/client-error.ts'
+import { LEADER_CHANGED } from '../../client/topic-reader.ts'
+import { formatHostPort } from '../../net/listener.ts'
+import { CommandError } from '../command-error.ts'
+import type { Bootstrap } from '../options.ts'
+import { withClient } from '../with-client.ts'
+
+const CLIENT_ID = 'odradek-dump'
+const RETRY_MS = 200
+/** The errors that pass when a leader or a coordinator has moved. */
+const PASSING: ReadonlySet<number | undefined> = new Set([
+  ...LEADER_CHANGED,
+  ...COORDINATOR_PENDING,
+  ErrorCode.BROKER_NOT_AVAILABLE,
+  ErrorCode.OFFSET_NOT_AVAILABLE,
+  ErrorCode.REPLICA_NOT_AVAILABLE,
+  ErrorCode.REQUEST_TIMED_OUT,
+])
+
+/** The cluster from which a dump is taken. A dump outlasts the failure of any broker, even of the bootstrap server. */
+export class Source {
+  readonly #bootstrap: Bootstrap
+  /** The addresses of the brokers that the cluster has named, at which the next client can also connect. */
+  readonly #brokers = new Set<string>()
+  /** The client's time limit. It is undefined until the cluster has answered for the first time. */
+  #timeoutMs: number | undefined
+  /** When the first attempt since the last progress has failed. */
+  #failingSinceMs: number | undefined
+
+  constructor(bootstrap: Bootstrap) {
+    this.#bootstrap = bootstrap
+  }
+
+  /** Notes that the current step has advanced, so that the next failure gets the whole time limit again. */
+  progressed(): void {
+    this.#failingSinceMs = undefined
+  }
+
+  /**
+   * Runs a step with a client. If a connection fails or a leader moves, the step runs again with a new client. It fails
+   * with a CommandError when it has made no progress for the time limit of the client.
+   */
+  async run<T>(step: (client: Client) => Promise<T>): Promise<T> {
+    for (this.progressed(); ; await sleep(RETRY_MS)) {
+      let isConnected = false
+      const attempt = (client: Client) => {
+        isConnected = true
+        return step(client).finally(() => this.#remember(client))
+      }
+      try {
+        const servers = [this.#bootstrap.servers, ...this.#brokers].join()
+        return await withClient({ ...this.#bootstrap, servers }, attempt, CLIENT_ID)
+      } catch (error) {
+        // A cluster that has never answered is reported at once, since its address or the login is probably wrong.
+        if (this.#timeoutMs === undefined || (isConnected && !isPassing(error as Error))) throw error
+        this.#failingSinceMs ??= performance.now()
+        if (performance.now() - this.#failingSinceMs < this.#timeoutMs) continue
+        throw new CommandError(
+          `The dump has made no progress for ${this.#timeoutMs / 1000} s. ${(error as Error).message}`,
+        )
+      }
+    }
+  }
+
+  #remember({ brokers, timeoutMs }: Client): void {
+    this.#timeoutMs = timeoutMs
+    for (const address of brokers.values()) this.#brokers.add(formatHostPort(address))
+  }
+}
+
+const isPassing = (error: Error): boolean =>
+  error instanceof ClientError ? PASSING.has(error.errorCode) : mayPass(error)

@@ -1,0 +1,167 @@
+// The manifest of a dump lists its topics, segment files, groups and schemas. docs/dump.md describes the format.
+// A dump is stored data: every later release must load every earlier format.
+import { join } from 'node:path'
+import { crc32c } from '../../protocol/checksum.ts'
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import { isObject } from '../base/json/value.ts'
+import { decodeTextFile } from '../base/text-file.ts'
+import { isInternal } from '../client/internal-topics.ts'
+import { LOG_SUFFIX, partitionDirName, segmentFile } from '../log/file-names.ts'
+import { problemOfTopicName } from '../metadata/topic-names.ts'
+import { sortedJson } from '../registry/content.ts'
+import { SCHEMA_TYPES } from '../registry/formats/schema.ts'
+import type { ImportedVersion } from '../registry/import.ts'
+import { isReference } from '../registry/topic-records.ts'
+
+export const MANIFEST_FILE = 'manifest.json'
+export const MAX_MANIFEST_BYTES = 256 * 1024 * 1024
+const FORMAT = 1
+
+/** A dump cannot be written, read or loaded. The message names the file or the topic. */
+export class DumpError extends ExpectedError {
+  override name = 'DumpError'
+}
+
+export interface DumpedSegment {
+  /** The base offset of the first batch, which is also the name of the file. */
+  readonly baseOffset: number
+  readonly bytes: number
+  /** The CRC-32C of the whole file, as eight hexadecimal digits. */
+  readonly crc32c: string
+}
+
+export interface DumpedPartition {
+  /** The log start offset after a load. The first batch may begin before this offset. */
+  readonly startOffset: number
+  /** The log end offset after a load. The last batch ends exactly there. */
+  readonly endOffset: number
+  readonly segments: readonly DumpedSegment[]
+}
+
+export interface DumpedTopic {
+  readonly name: string
+  readonly configs: Readonly<Record<string, string>>
+  /** All partitions of the topic, in the order of their numbers. */
+  readonly partitions: readonly DumpedPartition[]
+}
+
+export interface DumpedGroup {
+  readonly groupId: string
+  /** The type of the group as ListGroups names it, such as `classic`, `consumer` or `share`. */
+  readonly type: string
+  readonly offsets: readonly { topic: string; partition: number; offset: number; metadata: string }[]
+}
+
+export interface DumpContent {
+  /** When the dump began, in ISO 8601. */
+  readonly createdAt: string
+  readonly topics: readonly DumpedTopic[]
+  readonly groups: readonly DumpedGroup[]
+  readonly schemas: readonly ImportedVersion[]
+}
+
+export interface Manifest extends DumpContent {
+  readonly format: number
+  /** The checksum of all other fields. It also identifies the dump in a data directory that has loaded it. */
+  readonly crc32c: string
+}
+
+export const checksumText = (crc: number): string => crc.toString(16).padStart(8, '0')
+
+/** The checksum covers the values and not the text, so that an editor or Git may change line ends and indentation. */
+const checksumOf = (fields: object): string => checksumText(crc32c(Buffer.from(sortedJson(fields))))
+
+/** Returns the path of a segment file. A manifest has no paths of its own: they follow from the topic's name. */
+export const segmentPath = (dir: string, topic: string, partition: number, baseOffset: number): string =>
+  segmentFile(join(dir, partitionDirName({ topic, partition })), baseOffset, LOG_SUFFIX)
+
+export function encodeManifest(content: DumpContent): string {
+  const fields = { format: FORMAT, ...content }
+  return `${JSON.stringify({ ...fields, crc32c: checksumOf(fields) }, null, 2)}\n`
+}
+
+/** Parses and checks a manifest. Throws an Error whose message says what is wrong, but does not name the file. */
+export function decodeManifest(bytes: Buffer): Manifest {
+  const json: unknown = JSON.parse(decodeTextFile(bytes))
+  if (!isObject(json) || !Number.isInteger(json.format)) throw new Error('it is not the manifest of a dump')
+  if (json.format !== FORMAT)
+    throw new Error(`it has format ${json.format}, but this release reads format ${FORMAT}: use a newer Odradek`)
+  const { crc32c: checksum, ...fields } = json
+  if (checksum !== checksumOf(fields)) throw new Error('its checksum is wrong, so it was changed after the dump')
+  checkShape(json, MANIFEST_SHAPE, '')
+  const manifest = json as unknown as Manifest
+  checkNames(manifest)
+  return manifest
+}
+
+/** The expected form of a JSON value: a test of the value, a list with the form of its items, or an object's fields. */
+type Shape = ((value: unknown) => boolean) | readonly [Shape] | { readonly [field: string]: Shape }
+
+const text = (value: unknown) => typeof value === 'string'
+const count = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0
+const positiveInt32 = (value: unknown) => count(value) && value !== 0 && (value as number) < 2 ** 31
+const optional = (fits: (value: unknown) => boolean) => (value: unknown) => value === undefined || fits(value)
+
+const MANIFEST_SHAPE: Shape = {
+  createdAt: text,
+  topics: [
+    {
+      name: text,
+      configs: (value) => isObject(value) && Object.values(value).every(text),
+      partitions: [
+        { startOffset: count, endOffset: count, segments: [{ baseOffset: count, bytes: count, crc32c: text }] },
+      ],
+    },
+  ],
+  groups: [{ groupId: text, type: text, offsets: [{ topic: text, partition: count, offset: count, metadata: text }] }],
+  schemas: [
+    {
+      subject: text,
+      version: positiveInt32,
+      id: positiveInt32,
+      guid: optional(text),
+      deleted: (value) => typeof value === 'boolean',
+      schemaType: (value) => SCHEMA_TYPES.some((type) => type === value),
+      schema: text,
+      references: [isReference],
+      metadata: optional(isObject),
+      ruleSet: optional(isObject),
+    },
+  ],
+}
+
+function checkShape(value: unknown, shape: Shape, place: string): void {
+  if (Array.isArray(shape) && Array.isArray(value)) {
+    for (const [index, item] of value.entries()) checkShape(item, shape[0], `${place}[${index}]`)
+  } else if (isObject(shape) && isObject(value)) {
+    for (const [field, ofField] of Object.entries(shape))
+      checkShape(value[field], ofField as Shape, `${place}.${field}`)
+  } else if (typeof shape !== 'function' || !shape(value)) {
+    throw new Error(`the field ${place.slice(1)} is missing or invalid`)
+  }
+}
+
+/** Checks the topic names, and that groups name only dumped partitions. A valid topic name is a safe file name. */
+function checkNames({ topics, groups }: Manifest): void {
+  const partitionCounts = new Map<string, number>()
+  for (const { name, partitions } of topics) {
+    const problem = problemOfTopicName(name)
+    if (problem !== undefined) throw new Error(`${JSON.stringify(name)} is not a valid topic name: ${problem}`)
+    if (isInternal({ name, isInternal: false })) throw new Error(`it has the internal topic ${name}`)
+    if (partitionCounts.has(name)) throw new Error(`it has the topic ${name} twice`)
+    if (partitions.length === 0) throw new Error(`the topic ${name} has no partitions`)
+    partitionCounts.set(name, partitions.length)
+  }
+  for (const { groupId, offsets } of groups) {
+    const stray = offsets.find(({ topic, partition }) => partition >= (partitionCounts.get(topic) ?? 0))
+    if (stray !== undefined)
+      throw new Error(`the group ${groupId} has an offset in ${partitionDirName(stray)}, which the dump lacks`)
+  }
+}
+
+/** Returns a text such as `41,200 records, 1 group, 3 schemas`. */
+export function contentText(records: number, groups: number, schemas: number): string {
+  const counted = (number: number, noun: string) =>
+    `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
+  return `${counted(records, 'record')}, ${counted(groups, 'group')}, ${counted(schemas, 'schema')}`
+}

@@ -1,0 +1,67 @@
+import type { BatchView } from '../../protocol/records/batch.ts'
+import type { Offset } from '../base/brand.ts'
+import type { Partition } from '../replica/partition.ts'
+import type { ClusterView } from './cluster-view.ts'
+
+/** Filling pauses while the followers lack this many bytes, so that they read from memory and stay in the ISR. */
+const MAX_BYTES_AHEAD = 8 * 1024 * 1024
+const REPLICATED_WITHIN_MS = 60_000
+
+/** A partition could not be filled, because something else changed it meanwhile. */
+export class FillError extends Error {}
+
+export interface StoredBatches {
+  readonly topic: string
+  readonly partition: number
+  /** The log start offset. The first batch may begin before or after this offset. */
+  readonly startOffset: number
+  /** The batches in the order of their offsets. The log takes over their memory. */
+  readonly chunks: Iterable<readonly BatchView[]> | AsyncIterable<readonly BatchView[]>
+}
+
+/**
+ * Puts stored batches into a new partition at their own offsets. Snapshots and dumps are both restored in this way. The
+ * leader must run in this process, and the followers fetch from it as usual. Resolves when all in-sync replicas have
+ * the batches.
+ *
+ * @throws FillError, WaitTimeout
+ */
+export async function fillPartition(view: ClusterView, stored: StoredBatches): Promise<Partition> {
+  const { topic, partition: index, startOffset, chunks } = stored
+  const { partition, broker } = await view.leaderOf(topic, index)
+  const { leaderEpoch } = partition
+  let end = 0
+  const ensureUndisturbed = () => {
+    if (!partition.isLeader || partition.leaderEpoch !== leaderEpoch)
+      throw new FillError(`${topic}-${index} lost its leader or its disk while it was being filled`)
+  }
+  const append = (batches: readonly BatchView[]) => {
+    ensureUndisturbed()
+    if (partition.log.logEndOffset !== end)
+      throw new FillError(`a client wrote to ${topic}-${index} while it was being filled`)
+    partition.fill(batches, startOffset as Offset)
+    broker.replicas.writer.add(partition)
+    end = partition.log.logEndOffset
+  }
+  const replicated = (offset: number) => {
+    const look = () => {
+      ensureUndisturbed()
+      return partition.highWatermark >= offset ? true : undefined
+    }
+    return view.waits.until(look, () => `${topic}-${index} is not replicated`, { timeoutMs: REPLICATED_WITHIN_MS })
+  }
+  let [pacedTo, bytesAhead] = [0, 0]
+  for await (const batches of chunks) {
+    append(batches)
+    for (const batch of batches) bytesAhead += batch.sizeInBytes
+    if (bytesAhead < MAX_BYTES_AHEAD / 2) continue
+    await replicated(pacedTo)
+    pacedTo = end
+    bytesAhead = 0
+  }
+  // A partition without batches must still begin at its start offset.
+  if (end === 0 && startOffset > 0) append([])
+  await replicated(end)
+  partition.log.advanceLogStart(startOffset)
+  return partition
+}

@@ -1,0 +1,48 @@
+import type { Logger } from '../base/logger.ts'
+import type { System } from '../base/ports.ts'
+import type { NodeSetup } from '../node/config/options.ts'
+import { prepareRegistry } from './cluster-admin.ts'
+import { ClusterView } from './cluster-view.ts'
+import { writeSeeds } from './seeds.ts'
+import { Waits } from './waits.ts'
+
+/** The data that the start options give, which a cluster has after its start and after each reset. */
+export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
+  /** The data directory that remembers the load of the dump, so that a restart does not repeat it. A reset has none. */
+  readonly dataDir?: string | undefined
+}
+
+/**
+ * Loads the dump, registers the schemas, and writes the seeds. The dump comes first, since its offsets and schema ids
+ * are fixed. The topics of the options must exist already.
+ *
+ * @throws ConfigError
+ */
+export async function writeInitialData(view: ClusterView, system: System, data: InitialData, logger: Logger) {
+  const { topics, schemas, dump, dataDir } = data
+  if (dump !== undefined) await (await import('./load/load.ts')).loadDump(view, { system, dump, dataDir, logger })
+  if (schemas !== undefined) await prepareRegistry(view, schemas)
+  await writeSeeds(view, topics, system.clock.wallMs(), logger)
+}
+
+/** Returns a view of the cluster that is used only to write its initial data. */
+export const startView = ({ timers }: System, nodes: ClusterView['nodes']): ClusterView =>
+  new ClusterView(nodes, new Waits(timers, () => {}))
+
+/** Makes a node write its initial data before it serves clients. The node must lead all partitions that get records. */
+export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
+  // A node registers the schemas of its setup by itself, but that would take ids before the dump is loaded.
+  const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
+  const data = { ...setup, schemas: afterDump, dataDir: setup.dataDirs[0] }
+  return {
+    ...setup,
+    schemas: ofNode,
+    beforeServing: (node) =>
+      writeInitialData(
+        startView(system, () => [node]),
+        system,
+        data,
+        logger,
+      ),
+  }
+}

@@ -1,0 +1,60 @@
+import { join } from 'node:path'
+import type { Disk } from '../../base/disk.ts'
+import type { Dump } from '../../dump/reader.ts'
+import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
+import { unfinishedLoadFile } from './start-load.ts'
+
+interface LoadNote {
+  readonly dir: string
+  readonly crc32c: string
+  readonly topics: readonly TopicToCreate[]
+}
+
+/**
+ * Records in a data directory how far the load of a dump has come. A file is written before the first topic changes,
+ * and renamed when the load is complete, so that a kill at any moment leaves one of three states: not begun, unfinished
+ * or finished.
+ */
+export class LoadRecord {
+  readonly #disk: Disk
+  readonly #dataDir: string
+  readonly #dump: Dump
+  readonly #unfinished: string
+  readonly #finished: string
+
+  constructor(disk: Disk, dataDir: string, dump: Dump) {
+    this.#disk = disk
+    this.#dataDir = dataDir
+    this.#dump = dump
+    this.#unfinished = unfinishedLoadFile(dataDir)
+    this.#finished = join(dataDir, `loaded-dump-${dump.manifest.crc32c}.json`)
+  }
+
+  get isFinished(): boolean {
+    return this.#disk.exists(this.#finished)
+  }
+
+  /**
+   * Returns the topics that an interrupted load of this dump has begun to create, or undefined if no load was
+   * interrupted. Throws a ConfigError if the interrupted load was that of another dump.
+   */
+  unfinishedTopics(): readonly TopicToCreate[] | undefined {
+    if (!this.#disk.exists(this.#unfinished)) return undefined
+    const { dir, crc32c, topics } = JSON.parse(this.#disk.readFile(this.#unfinished).toString()) as LoadNote
+    if (crc32c === this.#dump.manifest.crc32c) return topics
+    throw new ConfigError(
+      `An earlier start was interrupted while it loaded another dump, ${dir}: ` +
+        `load that dump again, or remove ${this.#unfinished} to keep its topics as they are.`,
+    )
+  }
+
+  begin(topics: readonly TopicToCreate[]): void {
+    const note: LoadNote = { dir: this.#dump.dir, crc32c: this.#dump.manifest.crc32c, topics }
+    this.#disk.replaceFile(this.#unfinished, JSON.stringify(note), { sync: true })
+  }
+
+  finish(): void {
+    this.#disk.rename(this.#unfinished, this.#finished)
+    this.#disk.syncDir(this.#dataDir)
+  }
+}

@@ -1,0 +1,181 @@
+// Loads a dump into a running cluster: first its schemas, then its topics, then the positions of its groups.
+import { ExpectedError } from '../../../protocol/expected-error.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { System } from '../../base/ports.ts'
+import { Client } from '../../client/client.ts'
+import { alterConfigs, topicResource } from '../../client/configs.ts'
+import { alterOffsets } from '../../client/group-offsets.ts'
+import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
+import { checkAll } from '../../client/outcomes.ts'
+import { ledPartitions } from '../../client/topic-partitions.ts'
+import { deleteTopics } from '../../client/topics.ts'
+import { contentText } from '../../dump/manifest.ts'
+import type { Dump } from '../../dump/reader.ts'
+import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
+import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
+import { VERSION } from '../../node/version.ts'
+import { applied } from '../cluster-admin.ts'
+import type { ClusterView } from '../cluster-view.ts'
+import { FillError, fillPartition } from '../fill-partition.ts'
+import { transportTo } from '../local-connection.ts'
+import { creationOf } from '../snapshots.ts'
+import { WaitTimeout } from '../waits.ts'
+import { LoadRecord } from './load-record.ts'
+import { withLocalLeaders } from './local-leaders.ts'
+import { retentionToLift, topicSettings } from './topic-settings.ts'
+
+const PARTITIONS_AT_ONCE = 8
+
+export interface LoadOptions {
+  readonly system: System
+  readonly dump: Dump
+  /** The data directory that records the load. A reset has none: it loads the dump again, and syncs nothing. */
+  readonly dataDir?: string | undefined
+  readonly logger: Logger
+}
+
+/** Loads a dump, unless the data directory has loaded it before. Throws a ConfigError if that is not possible. */
+export async function loadDump(view: ClusterView, options: LoadOptions): Promise<void> {
+  const { system, dump, dataDir, logger } = options
+  const record = dataDir === undefined ? undefined : new LoadRecord(system.disk, dataDir, dump)
+  const unfinished = record?.unfinishedTopics()
+  if (record?.isFinished && unfinished === undefined) {
+    logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
+    return
+  }
+  if (unfinished !== undefined) logger.warn(`the last load of ${dump.dir} was interrupted, and begins again`)
+  const load = new Load(view, options)
+  try {
+    const topics = unfinished ?? (await load.planTopics())
+    await load.importSchemas()
+    record?.begin(topics)
+    await load.createTopics(topics)
+    await load.fillTopics()
+    await load.commitGroups()
+    record?.finish()
+    logger.info(`loaded ${load.contentText} from ${dump.dir}`)
+  } catch (cause) {
+    if (!(cause instanceof ExpectedError || cause instanceof FillError || cause instanceof WaitTimeout)) throw cause
+    throw new ConfigError(`The dump ${dump.dir} is not loaded: ${cause.message}`, { cause })
+  } finally {
+    await load.close()
+  }
+}
+
+/** The steps of one load. Its client reaches brokers of this process directly, and other brokers as a node does. */
+class Load {
+  readonly #view: ClusterView
+  readonly #options: LoadOptions
+  readonly #client: Client
+  readonly #names: readonly string[]
+
+  constructor(view: ClusterView, options: LoadOptions) {
+    this.#view = view
+    this.#options = options
+    this.#names = options.dump.manifest.topics.map(({ name }) => name)
+    const first = view.brokers[0]!
+    const open = async (nodeId: number) => {
+      const local = view.brokers.find((broker) => broker.nodeId === nodeId)
+      return local === undefined ? first.connectTo(nodeId) : transportTo(local)
+    }
+    const software = { name: 'odradek', version: VERSION }
+    this.#client = Client.over(options.system, transportTo(first), open, { software })
+  }
+
+  get contentText(): string {
+    const { facts, manifest } = this.#options.dump
+    const records = [...facts.values()].reduce((sum, topic) => sum + topic.records, 0)
+    return contentText(records, manifest.groups.length, this.#registry === undefined ? 0 : manifest.schemas.length)
+  }
+
+  get #registry() {
+    return this.#view.nodes()[0]!.registry
+  }
+
+  /** Returns the settings of the dump's topics. Throws a ConfigError if one of these topics has ever had records. */
+  async planTopics(): Promise<TopicToCreate[]> {
+    const view = this.#view
+    const { dump, logger } = this.#options
+    const existing = this.#names.filter((name) => view.findTopic(name) !== undefined)
+    const isLed = ({ topics }: MetadataImage) =>
+      existing.every((name) => [...topics.byName.get(name)!.partitions.values()].every(({ leader }) => leader >= 0))
+    await applied(view, isLed)
+    const ends = await offsetsAt(this.#client, ledPartitions(await this.#client.topics(existing)), OFFSET_OF.LATEST)
+    const [used] = [...ends].find(([, { offset }]) => offset > 0) ?? []
+    if (used !== undefined)
+      throw new ConfigError(`partition ${used} has records already. Delete its topic, or use a new data directory.`)
+    return dump.manifest.topics.map((topic) => {
+      const found = view.findTopic(topic.name)
+      return topicSettings(topic, found && creationOf(found, view.image), logger)
+    })
+  }
+
+  async importSchemas(): Promise<void> {
+    const { schemas } = this.#options.dump.manifest
+    if (schemas.length === 0) return
+    if (this.#registry !== undefined) return this.#registry.import(schemas)
+    this.#options.logger.warn(
+      'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',
+    )
+  }
+
+  /** Creates the topics. An existing topic is deleted first: it is empty, or an interrupted load has left it. */
+  async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
+    const view = this.#view
+    const existing = this.#names.filter((name) => view.findTopic(name) !== undefined)
+    if (existing.length > 0) checkAll(await deleteTopics(this.#client, existing))
+    await applied(view, (image) => !existing.some((name) => image.topics.byName.has(name)))
+    await view.brokers[0]!.createTopics(topics)
+    await applied(view, (image) => this.#names.every((name) => image.topics.byName.has(name)))
+  }
+
+  async fillTopics(): Promise<void> {
+    const view = this.#view
+    const { dump, dataDir } = this.#options
+    const waiting = dump.manifest.topics.flatMap((topic) =>
+      topic.partitions.flatMap(({ startOffset, endOffset }, partition) =>
+        endOffset === 0 ? [] : { topic: topic.name, partition, startOffset, chunks: dump.batches(topic, partition) },
+      ),
+    )
+    const fillWaiting = async () => {
+      for (let stored = waiting.pop(); stored !== undefined; stored = waiting.pop()) {
+        const { log } = await fillPartition(view, stored)
+        // The data directory must not record a finished load whose records a power failure could still take.
+        if (dataDir !== undefined) await Promise.all([log.flush(), log.logStartSaved])
+      }
+    }
+    await withLocalLeaders(view, this.#client, this.#names, async () => {
+      await this.#liftRetention()
+      const workers = Array.from({ length: PARTITIONS_AT_ONCE }, () => fillWaiting().finally(() => waiting.splice(0)))
+      for (const outcome of await Promise.allSettled(workers)) if (outcome.status === 'rejected') throw outcome.reason
+    })
+  }
+
+  /** Turns retention off for the topics in which it would remove records of the dump right after the load. */
+  async #liftRetention(): Promise<void> {
+    const view = this.#view
+    const { system, dump, logger } = this.#options
+    for (const [name, facts] of dump.facts) {
+      const { config } = (await view.leaderOf(name, 0)).partition
+      const keys = retentionToLift(config, facts, system.clock.wallMs())
+      if (keys.length === 0) continue
+      const configs = keys.map((key) => ({ name: key, value: '-1' }))
+      checkAll(await alterConfigs(this.#client, [{ ...topicResource(name), configs }]))
+      await applied(view, (image) => keys.every((key) => image.configs.of(RESOURCE.TOPIC, name).get(key) === '-1'))
+      for (const key of keys)
+        logger.warn(
+          `topic ${name} is loaded with ${key}=-1, because ${key}=${config[key]} would remove records of the dump; ` +
+            `to restore that limit, run: odradek configs alter topic ${name} --add-config ${key}=${config[key]}`,
+        )
+    }
+  }
+
+  async commitGroups(): Promise<void> {
+    for (const group of this.#options.dump.manifest.groups)
+      await alterOffsets(await this.#client.coordinator(group.groupId), group, group.offsets)
+  }
+
+  close(): Promise<void> {
+    return this.#client.close()
+  }
+}

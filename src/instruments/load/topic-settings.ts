@@ -1,0 +1,40 @@
+// Decides with which settings the topics of a dump are created.
+import { parseValue } from '../../base/config.ts'
+import type { Logger } from '../../base/logger.ts'
+import type { DumpedTopic } from '../../dump/manifest.ts'
+import type { TopicFacts } from '../../dump/reader.ts'
+import { isDeleted, type TopicConfig, topicConfig } from '../../log/topic-config.ts'
+import type { TopicToCreate } from '../../node/config/config-sources.ts'
+
+/** These configs only make sense in the source: they belong to tiered storage, or they name its brokers. */
+const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
+/** Records that retention would remove within this time after the load count as expired already. */
+const EXPIRES_SOON_MS = 10 * 60_000
+
+/**
+ * Returns the settings for a topic of a dump. Configs that Odradek does not know or cannot meet are left out with a
+ * warning.
+ *
+ * @param existing the settings of an empty topic of this name, which override those of the dump
+ */
+export function topicSettings(topic: DumpedTopic, existing: TopicToCreate | undefined, logger: Logger): TopicToCreate {
+  const isUsable = ([key, value]: [string, string]) =>
+    !OF_THE_SOURCE.test(key) && parseValue(topicConfig, key, value).ok
+  const configs = Object.entries(topic.configs)
+  const leftOut = configs.filter((config) => !isUsable(config)).map((config) => config.join('='))
+  if (leftOut.length > 0)
+    logger.warn(`topic ${topic.name} is loaded without these configs, which do not apply here: ${leftOut.join(', ')}`)
+  return {
+    name: topic.name,
+    partitions: Math.max(topic.partitions.length, existing?.partitions ?? 0),
+    replicationFactor: existing?.replicationFactor ?? -1,
+    configs: { ...Object.fromEntries(configs.filter(isUsable)), ...existing?.configs },
+  }
+}
+
+/** Returns the retention configs with which a topic would lose records of the dump right after the load. */
+export function retentionToLift(config: TopicConfig, { oldestMs, partitionBytes }: TopicFacts, nowMs: number) {
+  const needed = { 'retention.ms': nowMs + EXPIRES_SOON_MS - oldestMs, 'retention.bytes': partitionBytes }
+  const keys = isDeleted(config) ? (['retention.ms', 'retention.bytes'] as const) : []
+  return keys.filter((key) => config[key] >= 0 && config[key] < needed[key])
+}

@@ -1,0 +1,60 @@
+// Adds versions that were copied from another registry, with their ids. Their schemas are not parsed or checked for
+// compatibility, just as the records that another registry has left in `_schemas` are not.
+import { type Content, fingerprintOf } from './content.ts'
+import { notPermitted } from './errors.ts'
+import { contextOf, memoryOfVersion, type RegistryState } from './state.ts'
+import type { Store } from './store.ts'
+import { newVersionRecord, type TopicRecord } from './topic-records.ts'
+
+/** One write to `_schemas` takes versions until their schemas have this many characters together. */
+const CHARACTERS_PER_WRITE = 256 * 1024
+const VERSIONS_PER_WRITE = 500
+
+export interface ImportedVersion extends Content {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  /** The GUID of the schema, if the other registry has GUIDs. */
+  readonly guid?: string | undefined
+  /** True for a version that is soft-deleted. Records and references may still name its schema. */
+  readonly deleted: boolean
+}
+
+/** Adds the versions that the registry lacks. Throws a RegistryError, before any write, if an id or version is taken. */
+export async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
+  await store.read((state) => void missingOf(state, versions))
+  for (let from = 0; from < versions.length; ) {
+    const part: ImportedVersion[] = []
+    for (let size = 0; from < versions.length && size < CHARACTERS_PER_WRITE && part.length < VERSIONS_PER_WRITE; ) {
+      size += versions[from]!.schema.length
+      part.push(versions[from++]!)
+    }
+    await store.write((state) => ({ records: missingOf(state, part).map(recordOf), result: undefined }))
+  }
+}
+
+/** Returns the versions that the registry does not have yet, and checks that it can take them. */
+function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): ImportedVersion[] {
+  const missing = versions.filter((imported) => {
+    const { subject, version, id } = imported
+    const owner = state.byId(id, subject)
+    if (owner && contextOf(owner.subject) === contextOf(subject) && owner.fingerprint !== fingerprintOf(imported))
+      throw notPermitted(
+        `The id ${id} belongs to another schema: version ${owner.version} of subject ${owner.subject}.`,
+      )
+    const taken = state.find(subject, version, true)
+    if (taken && taken.id !== id)
+      throw notPermitted(`Version ${version} of subject ${subject} exists with the id ${taken.id}.`)
+    return taken === undefined
+  })
+  state.checkRoom(missing.reduce((sum, imported) => sum + memoryOfVersion(imported), 0))
+  return missing
+}
+
+function recordOf(imported: ImportedVersion): TopicRecord {
+  const { guid, deleted } = imported
+  const fingerprint = fingerprintOf(imported)
+  // Only Odradek derives the GUID from the content. A record without such a GUID counts as another registry's record.
+  const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
+  return { key, value: { ...value, guid, deleted } }
+}
