@@ -33,17 +33,39 @@ export interface BothOptions {
 
 type BenchNodes = Nodes & { readonly tlsBootstrap: string | undefined }
 
+/** Running brokers or clusters that are compared, Odradek first. */
+export interface Started<T> {
+  readonly contenders: readonly T[]
+  stop(): Promise<void>
+}
+
 /** Starts a cluster of Odradek and a cluster of Apache Kafka, and passes both to `work`, Odradek first. */
 export async function withBoth<T>(
-  { count, config = {}, hasTls = false, configOf }: BothOptions,
+  options: BothOptions,
   work: (clusters: readonly BenchNodes[]) => Promise<T>,
 ): Promise<T> {
+  const { contenders, stop } = await startBoth(options)
+  return work(contenders).finally(stop)
+}
+
+export async function startBoth({
+  count,
+  config = {},
+  hasTls = false,
+  configOf,
+}: BothOptions): Promise<Started<BenchNodes>> {
   const roles = Array.from({ length: count }, () => ['broker', 'controller'] as const)
   const apacheKafka = programsOf(
     roles.map((_, index) => index + 1),
     JVM_FLAGS,
   )
   const started: BenchNodes[] = []
+  const stop = async () => {
+    for (const nodes of started) {
+      nodes.end()
+      nodes.remove()
+    }
+  }
   try {
     for (const program of [() => ODRADEK, apacheKafka]) {
       const random = new SeededRandom(Date.now() + started.length)
@@ -52,11 +74,9 @@ export async function withBoth<T>(
       const nodes = await Nodes.start({ random, roles, config: { ...CONFIG, ...config }, program, listener, configOf })
       started.push(Object.assign(nodes, { tlsBootstrap }))
     }
-    return await work(started)
-  } finally {
-    for (const nodes of started) {
-      nodes.end()
-      nodes.remove()
-    }
+  } catch (error) {
+    await stop()
+    throw error
   }
+  return { contenders: started, stop }
 }

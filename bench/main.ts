@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { background } from './background.ts'
 import { compare } from './compare/compare.ts'
+import { moveToNewerNode } from './compare/newer-node.ts'
 import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
 import { growth } from './growth/growth.ts'
@@ -24,7 +25,8 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|reg
        npm run bench -- cost [CASE ...]
                     sends expensive input to a broker with a small heap; exits with 1 if the broker ends or stalls
        npm run bench -- compare [PART OF A NAME ...] [options]
-                    compares with Apache Kafka and kfake; without names, writes the table of docs/performance.md
+                    compares with Apache Kafka and kfake on Node 24, which it installs if this Node is older;
+                    without names, writes a new table in docs/performance.md, row by row
        npm run bench -- compare apart [PART OF A NAME ...] [options]
                     compares with Apache Kafka on three brokers that are 20 ms apart (default: 3 rounds of 3 seconds);
                     exits with 1 if a row is below 0.9 of Apache Kafka's, or a request fails
@@ -37,7 +39,9 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|reg
   --connections N      produce, fetch: connections of the load generator (default: 1)
   --in-flight N        produce, fetch: requests in flight per connection (default: 4)
   --per-second N       latency, background: requests per second (default: 1000)
-  --seconds N          latency, console, compare apart: seconds per round (default: 5)
+  --seconds N          latency, console, compare: seconds per round (default: 5; compare: 3)
+  --merge              compare: write the named rows into the existing table; without names, the rows that it lacks
+  --trial              compare: skip the warm-up and write no table, to try the rows
   --bootstrap H:P      measure the broker at this address instead of starting one (not for start)
   --pid N              process id of that broker, to measure its CPU time and memory
 
@@ -57,6 +61,9 @@ export interface Settings {
   commit: string | null
   /** The workloads that guard, compare, growth and cost should run. An empty list means all. */
   workloads: readonly string[]
+  /** The options `--merge` and `--trial`, which only the bench `compare` uses. */
+  merges: boolean
+  isTrial: boolean
 }
 
 /** The benches that need no other program, such as Apache Kafka. */
@@ -78,6 +85,8 @@ const { values, positionals } = parseArgs({
     bootstrap: { type: 'string' },
     pid: { type: 'string' },
     against: { type: 'string' },
+    merge: { type: 'boolean', default: false },
+    trial: { type: 'boolean', default: false },
   },
 })
 
@@ -87,6 +96,7 @@ if (verbs.length === 0 || verbs.some((verb) => !(verb in VERBS))) {
   process.stderr.write(USAGE)
   process.exit(1)
 }
+if (first === 'compare') moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({
@@ -95,11 +105,13 @@ for (const verb of verbs as (keyof typeof VERBS)[]) {
     connections: Number(values.connections),
     inFlight: Number(values['in-flight']),
     perSecond: Number(values['per-second']),
-    seconds: Number(values.seconds ?? (isApart ? 3 : 5)),
+    seconds: Number(values.seconds ?? (verb === 'compare' ? 3 : 5)),
     bootstrap: values.bootstrap ?? null,
     pid: values.pid === undefined ? null : Number(values.pid),
     commit: verb === 'guard' ? (words[0] ?? null) : (values.against ?? null),
     workloads: verb === 'guard' ? words.slice(1) : words,
+    merges: values.merge,
+    isTrial: values.trial,
   })
   const report = { bench: verb, node: process.version, ...result }
   process.stdout.write(values.json ? `${JSON.stringify(report)}\n` : `${table(report)}\n\n`)

@@ -37,6 +37,9 @@ public class Load {
     /** The record values that have been loaded, by the path of their file. */
     static final Map<String, byte[][]> VALUES = new HashMap<>();
 
+    /** The number of consumer groups so far. Each consumer gets a new group, and so reads from the beginning. */
+    static final AtomicInteger GROUPS = new AtomicInteger();
+
     /** When a share consumer got the first record. The time before, in which the group forms, does not count. */
     static final AtomicLong firstRecord = new AtomicLong(Long.MIN_VALUE);
 
@@ -121,10 +124,9 @@ public class Load {
 
     // Ends with the last record: closing a consumer waits for its pending Fetch, which takes fetch.max.wait.ms.
     static Result consume(String bootstrap, String topic, int[] numbers, List<String> pairs) throws Exception {
-        var groups = new AtomicInteger();
         var ends = inParallel(numbers[0], () -> {
             var config = configOf(bootstrap, pairs);
-            config.put("group.id", topic + "-" + groups.getAndIncrement());
+            config.put("group.id", topic + "-" + GROUPS.getAndIncrement());
             config.put("auto.offset.reset", "earliest");
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
                 consumer.subscribe(List.of(topic));

@@ -11,6 +11,7 @@ import type { Settings } from '../main.ts'
 import { batchOf, createTopic, endOffsets, produceRequest } from '../workload.ts'
 import { type Figures, inTurns } from './contender.ts'
 import { buildKfake, startKfake } from './kfake.ts'
+import type { Row } from './testbed.ts'
 import { RECORD_BYTES } from './values.ts'
 
 const FIRST_REQUESTS = 1000
@@ -54,8 +55,9 @@ function removeBytecode(): void {
 
 function smallTestInTurns({ rounds }: Settings): Promise<Figures[][]> {
   const program = fileURLToPath(new URL('small-test.js', import.meta.url))
+  // On Node 24, kafkajs causes a warning about a negative timeout.
   const timesOf = (args: readonly string[]): [number, number] =>
-    JSON.parse(execFileSync(process.execPath, [program, ...args], { encoding: 'utf8' }))
+    JSON.parse(execFileSync(process.execPath, ['--no-warnings', program, ...args], { encoding: 'utf8' }))
   return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) => {
     removeBytecode()
     const [afterInstall] = timesOf(args)
@@ -68,8 +70,12 @@ function smallTestInTurns({ rounds }: Settings): Promise<Figures[][]> {
   })
 }
 
-/** The measurements by name. Each returns the figures of Odradek and of kfake for every round. */
-export const COLD_STARTS: Readonly<Record<string, (settings: Settings) => Promise<Figures[][]>>> = {
-  'Beside kfake: the first 1,000 requests': firstRequestsInTurns,
-  'Beside kfake: a whole small test': smallTestInTurns,
+export const FIRST_REQUESTS_ROW: Row = {
+  name: 'Beside kfake: the first 1,000 requests',
+  measure: ({ settings }) => firstRequestsInTurns(settings),
+}
+
+export const SMALL_TEST_ROW: Row = {
+  name: 'Beside kfake: a whole small test',
+  measure: ({ settings }) => smallTestInTurns(settings),
 }

@@ -1,91 +1,53 @@
-import { withBoth } from '../both-brokers.ts'
+import { within } from '../../test/soak/waiting.ts'
 import type { Settings } from '../main.ts'
 import { apart } from './apart/apart.ts'
-import { COLD_STARTS } from './cold-starts.ts'
-import { type Contender, type Figures, inTurns, memoryOf, warmUp } from './contender.ts'
-import { JavaLoad } from './java-load.ts'
-import { withKfake } from './kfake.ts'
-import { type Summary, summarize, tableRows, writeTable } from './report.ts'
-import { createPartitions, RESTARTS, restart } from './restart.ts'
-import { BESIDE_KFAKE, CONFIG, ONE_NODE, THREE_NODES, WITH_TLS, type Workloads } from './rows.ts'
-import { TLS_CONFIG } from './tls.ts'
-import { ValueFiles } from './values.ts'
-import { runWorkload } from './workload.ts'
+import { ResultTable, summarize, tableRows } from './report.ts'
+import { ROWS } from './rows.ts'
+import { type Row, Testbed } from './testbed.ts'
+
+/** A row that takes longer, with the start and the warm-up of its brokers, counts as failed. */
+const ROW_WITHIN_MS = 600_000
 
 /**
- * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints each
- * result row when it is done. `settings.workloads` selects rows by substrings of their names. If it is empty, all rows
- * are measured and written to docs/performance.md.
+ * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints each row
+ * when it is done. A run of all rows also writes each row to a new table in docs/performance.md. With `--merge`, the
+ * rows go into the table that is there. A failed row does not end the run, but makes the exit code 1.
  */
 export async function compare(settings: Settings): Promise<object> {
   const [first, ...parts] = settings.workloads
   if (first === 'apart') return apart({ ...settings, workloads: parts })
-  const names = Object.keys({ ...ONE_NODE, ...WITH_TLS, ...THREE_NODES, ...RESTARTS, ...BESIDE_KFAKE, ...COLD_STARTS })
-  const unknown = settings.workloads.find((part) => !names.some((name) => name.includes(part)))
-  if (unknown !== undefined) throw new Error(`no workload has "${unknown}" in its name: ${names.join('; ')}`)
-  const comparison = new Comparison(settings)
-  await comparison.run()
-  if (settings.workloads.length === 0) writeTable(comparison.rows, settings)
-  return comparison.rows
+  const names = ROWS.map(({ name }) => name)
+  const isWritten = !settings.isTrial && (settings.merges || first === undefined)
+  const table = isWritten ? new ResultTable(settings, names) : undefined
+  const rows = chosenRows(settings.workloads).filter(({ name }) => first !== undefined || !table?.has(name))
+  const testbed = new Testbed(settings)
+  const results: Record<string, unknown> = {}
+  try {
+    for (const [at, row] of rows.entries()) {
+      try {
+        const summary = summarize(await within(ROW_WITHIN_MS, 'the row was not finished', row.measure(testbed)))
+        process.stderr.write(`${tableRows(row.name, summary).join('\n')}\n`)
+        table?.write(row.name, summary)
+        results[row.name] = summary
+      } catch (error) {
+        process.stderr.write(`${row.name} failed: ${(error as Error).stack}\n`)
+        results[row.name] = 'failed'
+        process.exitCode = 1
+        await testbed.discard(row.pair)
+      }
+      await testbed.keepOnly(rows.slice(at + 1).map(({ pair }) => pair))
+      process.stderr.write(`# ${at + 1} of ${rows.length} rows after ${Math.round(process.uptime())} s\n`)
+    }
+  } finally {
+    await testbed.end()
+  }
+  return results
 }
 
-class Comparison {
-  readonly rows: Record<string, Summary> = {}
-  readonly #settings: Settings
-  readonly #java = new JavaLoad()
-  readonly #files = new ValueFiles()
-
-  constructor(settings: Settings) {
-    this.#settings = settings
-  }
-
-  async run(): Promise<void> {
-    try {
-      await this.#besideApacheKafka(1, ONE_NODE, 'Memory after these rows')
-      await this.#besideApacheKafka(1, WITH_TLS, 'TLS, memory after these rows')
-      await this.#besideApacheKafka(3, THREE_NODES, '3 nodes, memory after these rows')
-      for (const [name, partitions] of this.#chosen(RESTARTS)) await this.#restarts(name, partitions)
-      const args = Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])
-      if (this.#chosen(BESIDE_KFAKE).length > 0) await withKfake(args, (both) => this.#measure(both, BESIDE_KFAKE))
-      for (const [name, rounds] of this.#chosen(COLD_STARTS)) this.#add(name, await rounds(this.#settings))
-    } finally {
-      await this.#java.end()
-      this.#files.remove()
-    }
-  }
-
-  async #besideApacheKafka(count: number, workloads: Workloads, memoryRow: string): Promise<void> {
-    if (this.#chosen(workloads).length === 0) return
-    const hasTls = workloads === WITH_TLS
-    await withBoth({ count, config: { ...CONFIG, ...(hasTls && TLS_CONFIG) }, hasTls }, async (both) => {
-      await this.#measure(both, workloads)
-      this.#add(memoryRow, [both.map(memoryOf)])
-    })
-  }
-
-  async #measure(both: readonly Contender[], workloads: Workloads): Promise<void> {
-    const run = { java: this.#java, files: this.#files, settings: this.#settings }
-    for (const [name, workload] of this.#chosen(workloads)) {
-      const measure = (contender: Contender) => runWorkload(workload, { ...run, contender })
-      const isWarm = await warmUp(both, measure)
-      this.#add(isWarm ? name : `${name} †`, await inTurns(both, this.#settings.rounds, measure))
-    }
-  }
-
-  #restarts(name: string, partitions: number): Promise<void> {
-    return withBoth({ count: 1 }, async (both) => {
-      await Promise.all(both.map((nodes) => createPartitions(nodes, partitions)))
-      this.#add(name, await inTurns(both, this.#settings.rounds, (nodes) => restart(nodes, partitions)))
-    })
-  }
-
-  #chosen<T>(rows: Readonly<Record<string, T>>): [string, T][] {
-    const parts = this.#settings.workloads
-    return Object.entries(rows).filter(([name]) => parts.length === 0 || parts.some((part) => name.includes(part)))
-  }
-
-  #add(name: string, rounds: readonly (readonly Figures[])[]): void {
-    this.rows[name] = summarize(rounds)
-    process.stderr.write(`${tableRows(name, this.rows[name]).join('\n')}\n`)
-  }
+/** Returns the rows whose names contain any of `parts`, or all rows if `parts` is empty. */
+function chosenRows(parts: readonly string[]): readonly Row[] {
+  const unknown = parts.find((part) => !ROWS.some(({ name }) => name.includes(part)))
+  if (unknown !== undefined)
+    throw new Error(`no row has "${unknown}" in its name: ${ROWS.map(({ name }) => name).join('; ')}`)
+  return ROWS.filter(({ name }) => parts.length === 0 || parts.some((part) => name.includes(part)))
 }

@@ -12,16 +12,16 @@ export interface Contender {
 /** The values that one run has measured, keyed by their unit. */
 export type Figures = Readonly<Record<string, number>>
 
-const QUIET_MS = 200
-const QUIET_CPU_SECONDS = 0.03
+const QUIET_MS = 100
+const QUIET_CPU_SECONDS = 0.015
 const MAX_SETTLING_MS = 20_000
-const MAX_WARM_UP_ROUNDS = 6
-const WARM_JIT_SHARE = 0.1
 
 const sum = ({ all }: Contender, figure: (pid: number) => number | null): number =>
   all.reduce((total, { pid }) => total + (figure(pid) ?? Number.NaN), 0)
 
 export const cpuSecondsOf = (contender: Contender): number => sum(contender, cpuSeconds)
+
+export const jitSecondsOf = (contender: Contender): number => sum(contender, jitSeconds)
 
 export const memoryOf = (contender: Contender): Figures => ({ MiB: sum(contender, residentMiB) })
 
@@ -34,26 +34,6 @@ export async function rated(
   const before = cpuSecondsOf(contender)
   const { seconds } = await work()
   return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (cpuSecondsOf(contender) - before) / (bytes / 1e9) }
-}
-
-/**
- * Repeats `work` on each broker until every JVM is warm, which means that its compiler threads used at most a tenth of
- * its CPU time in one round. Returns false if the maximum number of rounds was not enough.
- */
-export async function warmUp(
-  contenders: readonly Contender[],
-  work: (contender: Contender) => Promise<unknown>,
-): Promise<boolean> {
-  for (let round = 0; round < MAX_WARM_UP_ROUNDS; round++) {
-    let isWarm = true
-    for (const contender of contenders) {
-      const [cpu, jit] = [cpuSecondsOf(contender), sum(contender, jitSeconds)]
-      await work(contender)
-      if (sum(contender, jitSeconds) - jit > WARM_JIT_SHARE * (cpuSecondsOf(contender) - cpu)) isWarm = false
-    }
-    if (isWarm) return true
-  }
-  return false
 }
 
 /** Waits until work in the background has ended, so that it does not count for the next measurement. */

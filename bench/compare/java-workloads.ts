@@ -4,11 +4,8 @@ import { RESOURCE } from '../../src/metadata/image.ts'
 import { Connection } from '../connection.ts'
 import { rated } from './contender.ts'
 import { JavaLoad } from './java-load.ts'
-import { securityAt } from './tls.ts'
 import { type Data, RECORD_BYTES } from './values.ts'
-import { fill, type Workload } from './workload.ts'
-
-const LATENCY_SECONDS = 10
+import { fill, filledRecords, type Workload } from './workload.ts'
 
 interface JavaProducer {
   readonly partitions?: number
@@ -26,16 +23,16 @@ export function javaProduce(producer: JavaProducer = {}): Workload {
     producers = 1,
     recordBytes = RECORD_BYTES,
     data = 'JSON',
-    share = 0.3,
+    share = 0.2,
     config = [],
   } = producer
   return {
     partitions,
     share,
-    measure({ contender, java, files, topic, bytes }) {
+    measure({ contender, java, files, topic, bytes, javaConfig }) {
       const records = Math.ceil(bytes / recordBytes / producers) * producers
       const values = `values=${files.packed(data, recordBytes)}`
-      const words = [topic, partitions, producers, records, recordBytes, 0, values, ...config, ...securityAt(contender)]
+      const words = [topic, partitions, producers, records, recordBytes, 0, values, ...config, ...javaConfig]
       return rated(contender, records * recordBytes, () => java.run('produce', contender.bootstrap.join(), ...words))
     },
   }
@@ -45,14 +42,34 @@ export function javaProduce(producer: JavaProducer = {}): Workload {
 export const javaConsume = (consumers: number, share: number): Workload => ({
   partitions: 1,
   share,
+  prepare: (run) => fill(run, 1),
   async measure(run) {
-    const { contender, java, topic } = run
-    const records = await fill(run, 1)
+    const { contender, java, topic, javaConfig } = run
+    const records = filledRecords(run, 1)
     return rated(contender, records * RECORD_BYTES * consumers, () =>
-      java.run('consume', contender.bootstrap.join(), topic, consumers, records, ...securityAt(contender)),
+      java.run('consume', contender.bootstrap.join(), topic, consumers, records, ...javaConfig),
     )
   },
 })
+
+/**
+ * Writes and reads records with tens of thousands of small requests. A JVM compiles a method only after thousands of
+ * calls, so this warms the paths of Produce and Fetch up much sooner than a row with large requests does.
+ */
+export const manySmallRequests: Workload = {
+  partitions: 1,
+  share: 0.02,
+  measure(run) {
+    const { contender, java, topic, bytes } = run
+    const records = Math.ceil(bytes / RECORD_BYTES)
+    return rated(contender, bytes, async () => {
+      const startMs = performance.now()
+      await javaProduce({ config: [`batch.size=${2.5 * RECORD_BYTES}`] }).measure(run)
+      await java.run('consume', contender.bootstrap.join(), topic, 1, records, 'max.partition.fetch.bytes=1')
+      return { seconds: (performance.now() - startMs) / 1000 }
+    })
+  },
+}
 
 /** Returns a workload of Java share consumers that together read and accept all records of a topic. */
 export const javaShare = (consumers: number, share: number): Workload => ({
@@ -79,10 +96,12 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  async measure({ contender, java, files, topic }) {
+  // The rounds write so little that they can share their topic.
+  prepare: async () => {},
+  async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000
     const values = `values=${files.packed('JSON', RECORD_BYTES)}`
-    const words = [1, 1, perSecond * LATENCY_SECONDS, RECORD_BYTES, perSecond, values, ...config]
+    const words = [1, 1, Math.ceil(perSecond * settings.seconds), RECORD_BYTES, perSecond, values, ...config]
     const { p50, p99 } = await java.run('produce', contender.bootstrap.join(), topic, ...words)
     return { 'p50 ms': p50, 'p99 ms': p99 }
   },

@@ -1,7 +1,10 @@
 import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Program, ROOT } from '../../test/node/broker-process.ts'
-import { withBroker } from '../child.ts'
+import type { Started } from '../both-brokers.ts'
+import { startBroker } from '../child.ts'
 import type { Contender } from './contender.ts'
 
 /** Downloads and builds kfake, a fake Kafka broker written in Go, and returns the path of the executable. */
@@ -17,18 +20,16 @@ export async function startKfake(binary: string): Promise<{ address: string; pid
   return { address, pid: program.child.pid!, stop: () => program.kill() }
 }
 
-/** Starts Odradek and kfake, and passes both to `work`, Odradek first. */
-export async function withKfake(
-  args: readonly string[],
-  work: (contenders: readonly Contender[]) => Promise<void>,
-): Promise<void> {
-  const kfake = await startKfake(buildKfake())
-  try {
-    await withBroker(
-      (ours) => work([ours, kfake].map(({ address, pid }) => ({ bootstrap: [address], all: [{ pid: pid! }] }))),
-      args,
-    )
-  } finally {
-    await kfake.stop()
+/** Starts Odradek with these arguments, and kfake. */
+export async function startBesideKfake(args: readonly string[]): Promise<Started<Contender>> {
+  const binary = buildKfake()
+  const dataDir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))
+  const brokers = [await startBroker(dataDir, args), await startKfake(binary)]
+  return {
+    contenders: brokers.map(({ address, pid }) => ({ bootstrap: [address], all: [{ pid: pid! }] })),
+    async stop() {
+      for (const broker of brokers) await broker.stop()
+      rmSync(dataDir, { recursive: true })
+    },
   }
 }

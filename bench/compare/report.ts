@@ -7,7 +7,7 @@ import { median } from '../numbers.ts'
 import type { Figures } from './contender.ts'
 
 const PAGE = join(ROOT, 'docs/performance.md')
-const TABLE = /(<!-- Written by npm run bench -- compare\. -->\n).*(<!-- End of the written part\. -->)/s
+const TABLE = /(<!-- Written by npm run bench -- compare\. -->\n)(.*)(<!-- End of the written part\. -->)/s
 
 /** For each unit, three table cells: Odradek's figure, the other program's figure, and their ratio within a round. */
 export type Summary = Readonly<Record<string, readonly string[]>>
@@ -33,19 +33,47 @@ export function summarize(rounds: readonly (readonly Figures[])[]): Summary {
 export const tableRows = (name: string, summary: Summary): string[] =>
   Object.entries(summary).map(([unit, cells], at) => `| ${[at === 0 ? name : '', unit, ...cells].join(' | ')} |`)
 
-/** Replaces the table in docs/performance.md. */
-export function writeTable(rows: Readonly<Record<string, Summary>>, { rounds, megabytes }: Settings): void {
+/** Returns the lines above the rows of the table, which say how and where the rows were measured. */
+function headOf({ rounds, megabytes, seconds }: Settings): string {
   const machine = `${availableParallelism()} CPUs (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}`
-  const lines = [
-    `\`npm run bench -- compare --rounds ${rounds} --megabytes ${megabytes}\``,
+  return [
+    `\`npm run bench -- compare --rounds ${rounds} --megabytes ${megabytes} --seconds ${seconds}\``,
     `on ${machine}, Node ${process.versions.node}:`,
     '',
     '| Work | Unit | Odradek | Apache Kafka, or kfake | Ratio |',
     '|---|---|---|---|---|',
-    ...Object.entries(rows).flatMap(([name, summary]) => tableRows(name, summary)),
-  ]
-  writeFileSync(
-    PAGE,
-    readFileSync(PAGE, 'utf8').replace(TABLE, (_, start, end) => `${start}\n${lines.join('\n')}\n\n${end}`),
-  )
+  ].join('\n')
+}
+
+/** The table in docs/performance.md. It starts empty, or with the rows that the page has if `settings.merges` is set. */
+export class ResultTable {
+  readonly #head: string
+  readonly #names: readonly string[]
+  /** The lines of each row, by its name. */
+  readonly #rows = new Map<string, string>()
+
+  /** @param names the names of all rows, in the order of the table */
+  constructor(settings: Settings, names: readonly string[]) {
+    this.#head = headOf(settings)
+    this.#names = names
+    if (!settings.merges) return
+    const text = TABLE.exec(readFileSync(PAGE, 'utf8'))![2]!.trim()
+    if (!text.startsWith(this.#head))
+      throw new Error(`--merge needs a table that was measured in the same way, and so begins with:\n${this.#head}`)
+    // A line with an empty first cell continues the row above it.
+    for (const row of text.slice(this.#head.length + 1).split(/\n(?=\| \S)/))
+      this.#rows.set(row.slice(2, row.indexOf(' |')), row)
+  }
+
+  has(name: string): boolean {
+    return this.#rows.has(name)
+  }
+
+  /** Adds or replaces a row, and writes the page. */
+  write(name: string, summary: Summary): void {
+    this.#rows.set(name, tableRows(name, summary).join('\n'))
+    const text = [this.#head, ...this.#names.flatMap((each) => this.#rows.get(each) ?? [])].join('\n')
+    const page = readFileSync(PAGE, 'utf8').replace(TABLE, (_, start, _table, end) => `${start}\n${text}\n\n${end}`)
+    writeFileSync(PAGE, page)
+  }
 }

@@ -1,28 +1,42 @@
 import type { Nodes } from '../../test/soak/nodes.ts'
 import { until } from '../../test/soak/waiting.ts'
 import { createTopic, endOffsets } from '../workload.ts'
-import { type Figures, memoryOf, settle } from './contender.ts'
+import { type Figures, inTurns, memoryOf, settle } from './contender.ts'
+import type { Row } from './testbed.ts'
 
 const TOPIC_PARTITIONS = 1000
 const SERVED_WITHIN_MS = 300_000
 
-/** The number of empty partitions with which the node restarts, for each row of the comparison table. */
-export const RESTARTS: Readonly<Record<string, number>> = {
-  'Start without topics': 0,
-  'Start with 1,000 partitions': 1000,
-  'Start with 10,000 partitions': 10_000,
-}
+/** The number of topics that earlier rows have created on each node. */
+const created = new WeakMap<Nodes, number>()
 
 const topicsOf = (partitions: number): string[] =>
   Array.from({ length: partitions / TOPIC_PARTITIONS }, (_, at) => `idle-${at}`)
 
-export async function createPartitions(nodes: Nodes, partitions: number): Promise<void> {
-  for (const topic of topicsOf(partitions)) await createTopic(nodes.bootstrap[0]!, topic, TOPIC_PARTITIONS)
+/**
+ * Returns a row that restarts a node with this many empty partitions. The rows share their nodes, so they must come in
+ * ascending order. `maxRounds` limits the rounds of a row in which Apache Kafka needs long for each start.
+ */
+export const restartRow = (name: string, partitions: number, maxRounds = Number.POSITIVE_INFINITY): Row => ({
+  name,
+  pair: 'restarts',
+  async measure(testbed) {
+    const both = await testbed.contenders('restarts')
+    await Promise.all(both.map((nodes) => createPartitions(nodes, partitions)))
+    return inTurns(both, Math.min(testbed.settings.rounds, maxRounds), (nodes) => restart(nodes, partitions))
+  },
+})
+
+async function createPartitions(nodes: Nodes, partitions: number): Promise<void> {
+  const topics = topicsOf(partitions)
+  for (const topic of topics.slice(created.get(nodes))) await createTopic(nodes.bootstrap[0]!, topic, TOPIC_PARTITIONS)
+  created.set(nodes, topics.length)
   await untilServed(nodes, partitions)
+  await settle(nodes)
 }
 
 /** Stops a single node cleanly, and measures its start until all partitions answer ListOffsets, then its idle memory. */
-export async function restart(nodes: Nodes, partitions: number): Promise<Figures> {
+async function restart(nodes: Nodes, partitions: number): Promise<Figures> {
   await nodes.node(1).stop()
   const startedMs = performance.now()
   await nodes.node(1).start()

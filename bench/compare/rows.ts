@@ -1,25 +1,17 @@
-// The rows of the comparison table, grouped by the kind of cluster that they need.
+// The rows of the comparison table.
 import { Connection } from '../connection.ts'
-import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row, runFetch, runProduce } from '../throughput.ts'
+import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row as Rates, runFetch, runProduce } from '../throughput.ts'
 import { batchOf, produceRequest } from '../workload.ts'
-import type { Contender, Figures } from './contender.ts'
+import { FIRST_REQUESTS_ROW, SMALL_TEST_ROW } from './cold-starts.ts'
+import { type Contender, type Figures, memoryOf } from './contender.ts'
 import { inNewJvm, javaConsume, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
 import { rebalanceMs } from './rebalance.ts'
+import { restartRow } from './restart.ts'
 import { settling } from './settling.ts'
+import type { PairName, Row } from './testbed.ts'
+import { overTls } from './tls.ts'
 import { consumerPerfTest, kafkajsSends, kcatConsume, kcatProduce, producerPerfTest } from './tool-workloads.ts'
-import type { Workload } from './workload.ts'
-
-/**
- * Settings for both kinds of broker. A deleted topic's files are removed at once, and not during a later measurement.
- */
-export const CONFIG = {
-  'group.initial.rebalance.delay.ms': '0',
-  'group.share.heartbeat.interval.ms': '500',
-  'group.share.min.heartbeat.interval.ms': '500',
-  'group.share.assignment.interval.ms': '0',
-  'log.segment.delete.delay.ms': '100',
-  'log.initial.task.delay.ms': '0',
-}
+import { measureWith, type Workload } from './workload.ts'
 
 const besideIdleConnections = (count: number, workload: Workload): Workload => ({
   ...workload,
@@ -33,7 +25,7 @@ const besideIdleConnections = (count: number, workload: Workload): Workload => (
 
 const targetOf = ({ bootstrap, all }: Contender) => ({ address: bootstrap[0]!, pid: all[0]!.pid })
 
-const figuresOf = ({ mbPerSecond, cpuSecondsPerGb }: Row): Figures => ({
+const figuresOf = ({ mbPerSecond, cpuSecondsPerGb }: Rates): Figures => ({
   'MB/s': mbPerSecond,
   'CPU s/GB': cpuSecondsPerGb ?? Number.NaN,
 })
@@ -56,65 +48,105 @@ const tailFetch: Workload = {
   },
 }
 
-export type Workloads = Readonly<Record<string, Workload>>
+type Workloads = Readonly<Record<string, Workload>>
 
-export const ONE_NODE: Workloads = {
-  'kcat -P': kcatProduce(),
-  'kcat -P -z lz4': kcatProduce('-z', 'lz4'),
-  'kcat -C': kcatConsume((topic) => ['-C', '-t', topic]),
-  'kcat -G': kcatConsume((topic) => ['-X', 'auto.offset.reset=earliest', '-G', topic, topic]),
-  'kafka-producer-perf-test, acks=1': producerPerfTest,
-  'kafka-consumer-perf-test': consumerPerfTest,
-  'kafkajs, one record a send': kafkajsSends,
-  'Produce, 1 MiB requests': largeProduce,
-  'Fetch at the tail, 1 MiB answers': tailFetch,
-  'Java producer, defaults': javaProduce({ share: 0.5 }),
+const PRODUCING: Workloads = {
+  'Java producer, defaults': javaProduce({ share: 0.25 }),
   'Java producer, acks=1': javaProduce({ config: ['acks=1'] }),
   'Java producer, 100-byte records': javaProduce({ recordBytes: 100, share: 0.1 }),
   'Java producer, lz4': javaProduce({ config: ['compression.type=lz4'] }),
   'Java producer, lz4, random bytes': javaProduce({
+    share: 0.15,
     data: 'random bytes',
     config: ['compression.type=lz4'],
   }),
   'Java producer, snappy': javaProduce({ config: ['compression.type=snappy'] }),
   'Java producer, zstd': javaProduce({ config: ['compression.type=zstd'] }),
-  'Java producer, gzip': javaProduce({ share: 0.1, config: ['compression.type=gzip'] }),
+  'Java producer, gzip': javaProduce({ share: 0.05, config: ['compression.type=gzip'] }),
   'Java producer, 100 partitions': javaProduce({ partitions: 100 }),
   'Java producer, 1,000 partitions': javaProduce({ partitions: 1000 }),
   'Java producer beside 1,000 idle connections': besideIdleConnections(1000, javaProduce()),
   '50 Java producers, one record a request': javaProduce({
     producers: 50,
-    share: 0.05,
+    share: 0.03,
     config: ['batch.size=0', 'linger.ms=0'],
   }),
-  'Java consumer, old records': javaConsume(1, 0.5),
-  '10 Java consumers, old records': javaConsume(10, 0.2),
-  '10 Java share consumers, one partition': javaShare(10, 0.2),
-  'Rebalance of 100 members': {
-    partitions: 1,
-    share: 0,
-    measure: async ({ contender, topic }) => ({ ms: await rebalanceMs(contender.bootstrap[0]!, topic, 100) }),
-  },
-  '1,000 members of KIP-848 settle': {
-    partitions: 1000,
-    share: 0,
-    measure: ({ contender, topic }) => settling(contender, topic, 1000),
-  },
+  'Produce, 1 MiB requests': largeProduce,
+  'kcat -P': kcatProduce(),
+  'kcat -P -z lz4': kcatProduce('-z', 'lz4'),
+  'kafka-producer-perf-test, acks=1': producerPerfTest('1', 0.3),
+  'kafkajs, one record a send': kafkajsSends,
 }
 
-export const WITH_TLS: Workloads = {
-  'TLS, Java producer': javaProduce(),
-  'TLS, Java consumer, old records': javaConsume(1, 0.5),
+const READING_OLD_RECORDS: Workloads = {
+  'Java consumer, old records': javaConsume(1, 1),
+  '10 Java consumers, old records': javaConsume(10, 0.15),
+  'kcat -C': kcatConsume(({ topic }) => ['-C', '-t', topic]),
+  'kcat -G': kcatConsume(({ topic, group }) => ['-X', 'auto.offset.reset=earliest', '-G', group, topic]),
+  'kafka-consumer-perf-test': consumerPerfTest,
 }
 
-export const THREE_NODES: Workloads = {
-  '3 nodes, Java producer, defaults': javaProduce({ share: 0.2 }),
+const REPLICATION: Workloads = {
+  '3 nodes, Java producer, defaults': javaProduce({ share: 0.1 }),
+  '3 nodes, kafka-producer-perf-test, acks=all': producerPerfTest('all', 0.25),
+}
+
+const LATENCY: Workloads = {
   '3 nodes, 1,000 records a second': javaLatency(),
   '3 nodes, 1,000 records a second, linger.ms=0': javaLatency('linger.ms=0'),
   '3 nodes, 1,000 records a second, client just started': inNewJvm(javaLatency()),
 }
 
-export const BESIDE_KFAKE: Workloads = {
+const OTHER_WORK: Workloads = {
+  'TLS, Java producer': overTls(javaProduce({ share: 0.15 })),
+  'TLS, Java consumer, old records': overTls(javaConsume(1, 0.5)),
+  'Fetch at the tail, 1 MiB answers': tailFetch,
+  '10 Java share consumers, one partition': javaShare(10, 0.15),
+  'Rebalance of 100 members': {
+    partitions: 1,
+    share: 0,
+    prepare: async () => {},
+    measure: async ({ contender, group }) => ({ ms: await rebalanceMs(contender.bootstrap[0]!, group, 100) }),
+  },
+  '1,000 members of KIP-848 settle': {
+    partitions: 1000,
+    share: 0,
+    prepare: async () => {},
+    measure: ({ contender, topic, group }) => settling(contender, topic, group, 1000),
+  },
+}
+
+const BESIDE_KFAKE: Workloads = {
   'Beside kfake: produce, 1 MiB requests': largeProduce,
   'Beside kfake: fetch, 1 MiB answers': tailFetch,
 }
+
+const rowsOn = (pair: PairName, workloads: Workloads): Row[] =>
+  Object.entries(workloads).map(([name, workload]) => ({
+    name,
+    pair,
+    measure: async (testbed) => measureWith(workload, await testbed.contenders(pair), testbed.clients),
+  }))
+
+const memoryRow = (name: string, pair: PairName): Row => ({
+  name,
+  pair,
+  measure: async (testbed) => [(await testbed.contenders(pair)).map(memoryOf)],
+})
+
+/** All rows, in the order in which they run. The rows that matter most come first, in case a run is cut short. */
+export const ROWS: readonly Row[] = [
+  SMALL_TEST_ROW,
+  ...rowsOn('one node', PRODUCING),
+  ...rowsOn('one node', READING_OLD_RECORDS),
+  memoryRow('Memory after load', 'one node'),
+  ...rowsOn('three nodes', REPLICATION),
+  ...rowsOn('three nodes', LATENCY),
+  memoryRow('3 nodes, memory after load', 'three nodes'),
+  ...rowsOn('one node', OTHER_WORK),
+  ...rowsOn('kfake', BESIDE_KFAKE),
+  FIRST_REQUESTS_ROW,
+  restartRow('Start without topics', 0),
+  restartRow('Start with 1,000 partitions', 1000, 3),
+  restartRow('Start with 10,000 partitions', 10_000, 1),
+]

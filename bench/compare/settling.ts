@@ -14,11 +14,11 @@ const HEARTBEAT_MS = 200
 
 /**
  * Measures a consumer group (KIP-848) from the join of all members at once until each has one partition.
- * @param topic has `count` partitions, and gives the group its name
+ * @param topic has `count` partitions
  */
-export async function settling(contender: Contender, topic: string, count: number): Promise<Figures> {
+export async function settling(contender: Contender, topic: string, group: string, count: number): Promise<Figures> {
   const connections = await Connection.openMany(contender.bootstrap[0]!, count)
-  const members = connections.map((connection, index) => new Member(connection, topic, `member-${index}`))
+  const members = connections.map((connection, index) => new Member(connection, topic, group, `member-${index}`))
   await until(TIMEOUT_MS, 'the group had no coordinator', () => members[0]!.hasCoordinator(), Boolean)
   const [startedMs, cpuBefore] = [performance.now(), cpuSecondsOf(contender)]
   let settled = 0
@@ -43,12 +43,14 @@ export async function settling(contender: Contender, topic: string, count: numbe
 
 class Member {
   readonly #connection: Connection
+  readonly #topic: string
   readonly #ids: { readonly groupId: string; readonly memberId: string }
   #epoch = 0
   #owned: { topicId: string; partitions: number[] }[] = []
   #isReported = false
 
-  constructor(connection: Connection, groupId: string, memberId: string) {
+  constructor(connection: Connection, topic: string, groupId: string, memberId: string) {
+    this.#topic = topic
     this.#connection = connection
     this.#ids = { groupId, memberId }
   }
@@ -68,7 +70,7 @@ class Member {
   async heartbeat(): Promise<void> {
     const { errorCode, memberEpoch, assignment } = await this.#connection.call(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, {
       ...this.#ids,
-      ...(this.#epoch === 0 && { rebalanceTimeoutMs: TIMEOUT_MS, subscribedTopicNames: [this.#ids.groupId] }),
+      ...(this.#epoch === 0 && { rebalanceTimeoutMs: TIMEOUT_MS, subscribedTopicNames: [this.#topic] }),
       memberEpoch: this.#epoch,
       topicPartitions: this.#isReported ? null : this.#owned,
     })

@@ -1,5 +1,5 @@
 import { makeCertificate } from '../../src/security/tls/local-ca.ts'
-import type { Contender } from './contender.ts'
+import type { Workload } from './workload.ts'
 
 const ca = makeCertificate({ name: 'bench', isCa: true })
 const { key, cert } = makeCertificate({ name: 'broker', hosts: ['127.0.0.1'] }, ca)
@@ -12,13 +12,17 @@ export const TLS_CONFIG = {
   'ssl.keystore.certificate.chain': inOneLine(cert),
 }
 
-/** Returns the settings that move a Java client to the listener with TLS, if there is one. */
-export const securityAt = ({ tlsBootstrap }: Contender): string[] =>
-  tlsBootstrap === undefined
-    ? []
-    : [
-        `bootstrap.servers=${tlsBootstrap}`,
+/** Returns a workload whose Java clients use the listener with TLS. */
+export const overTls = (workload: Workload): Workload => ({
+  ...workload,
+  measure: (run) =>
+    workload.measure({
+      ...run,
+      javaConfig: [
+        `bootstrap.servers=${run.contender.tlsBootstrap}`,
         'security.protocol=SSL',
         'ssl.truststore.type=PEM',
         `ssl.truststore.certificates=${inOneLine(ca.cert)}`,
-      ]
+      ],
+    }),
+})

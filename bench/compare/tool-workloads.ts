@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { jarsOf } from '../../test/soak/apache-kafka.ts'
-import { rated, settle } from './contender.ts'
+import { rated } from './contender.ts'
 import { RECORD_BYTES } from './values.ts'
-import { fill, type Run, type Workload } from './workload.ts'
+import { fill, filledRecords, type Run, type Workload } from './workload.ts'
 
 const PARTITIONS = 6
 
@@ -39,13 +39,14 @@ export const kcatProduce = (...flags: string[]): Workload => ({
 })
 
 /** Returns a workload that reads what `kcatProduce` has written. */
-export const kcatConsume = (argsFor: (topic: string) => string[]): Workload => ({
-  ...kcatProduce(),
-  async measure(run) {
-    await kcatProduce().measure(run)
-    await settle(run.contender)
-    return rated(run.contender, run.bytes, () => kcat(run, ['-c', String(recordsOf(run)), ...argsFor(run.topic)]))
+export const kcatConsume = (argsFor: (run: Run) => string[]): Workload => ({
+  partitions: PARTITIONS,
+  share: 1,
+  async prepare(run) {
+    // Two halves use the same file of lines as the rows of `kcatProduce`.
+    for (let half = 0; half < 2; half++) await kcatProduce().measure({ ...run, bytes: run.bytes / 2 })
   },
+  measure: (run) => rated(run.contender, run.bytes, () => kcat(run, ['-c', String(recordsOf(run)), ...argsFor(run)])),
 })
 
 /** Runs one of Apache Kafka's tools with the JVM flags of its script. */
@@ -63,26 +64,27 @@ function numberIn(output: string, pattern: RegExp): number {
 }
 
 /** Runs kafka-producer-perf-test, and reports the rate that it prints. The tool generates values of random letters. */
-export const producerPerfTest: Workload = {
+export const producerPerfTest = (acks: '1' | 'all', share: number): Workload => ({
   partitions: PARTITIONS,
-  share: 0.5,
+  share,
   measure: (run) =>
     rated(run.contender, run.bytes, async () => {
       const records = recordsOf(run)
       const amount = ['--num-records', records, '--record-size', RECORD_BYTES, '--throughput', -1]
-      const output = await perfTest('ProducerPerformance', run, [...amount, '--command-property', 'acks=1'])
+      const output = await perfTest('ProducerPerformance', run, [...amount, '--command-property', `acks=${acks}`])
       return { seconds: records / numberIn(output, /([\d.]+) records\/sec.* 99\.9th/) }
     }),
-}
+})
 
 /** Runs kafka-consumer-perf-test, and reports the rate that it prints, which includes the time to join the group. */
 export const consumerPerfTest: Workload = {
   partitions: PARTITIONS,
   share: 1,
+  prepare: (run) => fill(run, PARTITIONS),
   async measure(run) {
-    const records = await fill(run, PARTITIONS)
+    const records = filledRecords(run, PARTITIONS)
     return rated(run.contender, records * RECORD_BYTES, async () => {
-      const output = await perfTest('ConsumerPerformance', run, ['--num-records', records])
+      const output = await perfTest('ConsumerPerformance', run, ['--num-records', records, '--group', run.group])
       return { seconds: records / numberIn(output, new RegExp(`, ${records}, ([\\d.]+),`)) }
     })
   },
@@ -90,11 +92,11 @@ export const consumerPerfTest: Workload = {
 
 export const kafkajsSends: Workload = {
   partitions: PARTITIONS,
-  share: 0.01,
+  share: 0.005,
   measure(run) {
     const { contender, topic, files, bytes } = run
     const program = fileURLToPath(new URL('kafkajs-sends.js', import.meta.url))
-    const args = [program, contender.bootstrap.join(), topic, files.lines(recordsOf(run))]
+    const args = ['--no-warnings', program, contender.bootstrap.join(), topic, files.lines(recordsOf(run))]
     return rated(contender, bytes, async () => ({ seconds: Number(await outputOf(process.execPath, args)) }))
   },
 }

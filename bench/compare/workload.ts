@@ -1,12 +1,14 @@
+import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { runLoad } from '../child.ts'
 import type { LoadOptions } from '../load.ts'
 import type { Settings } from '../main.ts'
 import { touchPageCache } from '../throughput.ts'
 import { batchOf, createTopic, deleteTopic, PRODUCE_VERSION, produceRequest } from '../workload.ts'
-import { type Contender, type Figures, settle } from './contender.ts'
+import { type Contender, type Figures, inTurns, settle } from './contender.ts'
 import type { JavaLoad } from './java-load.ts'
 import { RECORD_BYTES, type ValueFiles } from './values.ts'
+import { type WarmUpRound, warmUp, withJitShare } from './warm-up.ts'
 
 /** The default of the Java producer's batch.size. */
 const JAVA_BATCH_BYTES = 16 * 1024
@@ -14,46 +16,125 @@ const JAVA_BATCH_BYTES = 16 * 1024
  * Time to wait for followers. In Apache Kafka a follower adds a new partition only after its pending Fetch of 500 ms.
  */
 const FOLLOWER_START_MS = 1500
+/** The time after which both brokers begin to remove the files of a deleted topic. */
+const DELETION_MS = 150
 
-export interface Run {
-  readonly contender: Contender
+export interface Clients {
   readonly java: JavaLoad
   readonly files: ValueFiles
   readonly settings: Settings
-  /** A new topic with a replica on each node. */
+}
+
+export interface Run extends Clients {
+  readonly contender: Contender
   readonly topic: string
-  /** Number of bytes that the workload writes in one round. */
+  /** A name that no other round has, for a group. */
+  readonly group: string
+  /** Number of bytes that the workload writes or reads in one round. */
   readonly bytes: number
+  /** Further settings for the Java clients, as `key=value`. */
+  readonly javaConfig: readonly string[]
 }
 
 export interface Workload {
   readonly partitions: number
-  /** The fraction of `--megabytes` that the workload writes in one round. */
+  /** The nodes that have a replica of each partition. By default all nodes have a replica. */
+  readonly replicas?: number[]
+  /** The fraction of `--megabytes` that the workload writes or reads in one round. */
   readonly share: number
+  /**
+   * Runs once on each broker, for example to write the records that the rounds read. If a workload has this function,
+   * all its rounds use the same topic. Otherwise each round gets a new topic, which is deleted afterwards, so that its
+   * pages need not be written to the disk.
+   */
+  prepare?(run: Run): Promise<unknown>
   measure(run: Run): Promise<Figures>
 }
 
-let topics = 0
+let names = 0
 
-/** Runs a workload on a new topic. The topic is deleted afterwards, so that its pages need not be written to disk. */
-export async function runWorkload(workload: Workload, run: Omit<Run, 'topic' | 'bytes'>): Promise<Figures> {
-  const { contender, settings } = run
-  const topic = `load-${topics++}`
-  const bytes = settings.megabytes * 1e6 * workload.share
-  await createTopic(contender.bootstrap[0]!, topic, workload.partitions, contender.all.length)
-  if (contender.all.length > 1) await sleep(FOLLOWER_START_MS)
-  await settle(contender)
-  touchPageCache(1.5 * bytes * contender.all.length)
-  const figures = await workload.measure({ ...run, topic, bytes })
-  await deleteTopic(contender.bootstrap[0]!, topic)
-  await settle(contender)
-  return figures
+/** Runs the rounds of a workload on one broker. */
+class Rounds {
+  readonly #workload: Workload
+  readonly #run: Omit<Run, 'topic' | 'group'>
+  #topic: string | undefined
+
+  constructor(workload: Workload, contender: Contender, clients: Clients) {
+    this.#workload = workload
+    this.#run = { ...clients, contender, bytes: clients.settings.megabytes * 1e6 * workload.share, javaConfig: [] }
+  }
+
+  async next(): Promise<WarmUpRound> {
+    const topic = this.#topic ?? (await this.#createTopic())
+    const run = { ...this.#run, topic, group: `group-${names++}` }
+    const round = await withJitShare(run.contender, () => this.#workload.measure(run))
+    await (this.#workload.prepare === undefined ? this.deleteTopic() : settle(run.contender))
+    return round
+  }
+
+  async #createTopic(): Promise<string> {
+    const { contender, bytes } = this.#run
+    const { partitions, replicas, prepare } = this.#workload
+    const topic = `load-${names++}`
+    await createTopic(contender.bootstrap[0]!, topic, partitions, replicas ?? contender.all.length)
+    this.#topic = topic
+    if (contender.all.length > 1) await sleep(FOLLOWER_START_MS)
+    if (prepare !== undefined) {
+      await prepare({ ...this.#run, topic, group: topic })
+      // Otherwise the kernel would write the records to the disk during one of the rounds.
+      execFileSync('sync')
+    }
+    await settle(contender)
+    if (prepare === undefined) touchPageCache(1.5 * bytes * contender.all.length)
+    return topic
+  }
+
+  async deleteTopic(): Promise<void> {
+    if (this.#topic === undefined) return
+    await deleteTopic(this.#run.contender.bootstrap[0]!, this.#topic)
+    this.#topic = undefined
+    await sleep(DELETION_MS)
+    await settle(this.#run.contender)
+  }
 }
 
+/** Warms each broker up with a workload, and then returns the figures of `count` rounds on the brokers in turns. */
+export async function measureWith(
+  workload: Workload,
+  contenders: readonly Contender[],
+  clients: Clients,
+  count = clients.settings.rounds,
+): Promise<Figures[][]> {
+  const all = contenders.map((contender) => new Rounds(workload, contender, clients))
+  for (const rounds of clients.settings.isTrial ? [] : all) {
+    const shares = (await warmUp(() => rounds.next())).map(({ jitShare }) => `${Math.round(100 * jitShare)} %`)
+    if (rounds !== all[0])
+      process.stderr.write(`# the JIT's share in each round of the warm-up: ${shares.join(', ')}\n`)
+  }
+  const measured = await inTurns(all, count, async (rounds) => (await rounds.next()).figures)
+  for (const rounds of all) await rounds.deleteTopic()
+  return measured
+}
+
+export async function warmUpWith(
+  workload: Workload,
+  contenders: readonly Contender[],
+  clients: Clients,
+): Promise<void> {
+  await measureWith(workload, contenders, clients, clients.settings.isTrial ? 1 : 0)
+}
+
+const requestRecords = (partitions: number): number => partitions * Math.floor(JAVA_BATCH_BYTES / RECORD_BYTES)
+
+/** Returns the number of records that `fill` writes. */
+export const filledRecords = ({ bytes }: Run, partitions: number): number =>
+  Math.ceil(bytes / RECORD_BYTES / requestRecords(partitions)) * requestRecords(partitions)
+
 /** Fills the run's topic with at least `bytes`, in batches like a Java producer's. Returns the number of records. */
-export async function fill({ contender, topic, bytes }: Run, partitions: number): Promise<number> {
-  const requestRecords = partitions * Math.floor(JAVA_BATCH_BYTES / RECORD_BYTES)
-  const requests = Math.ceil(bytes / RECORD_BYTES / requestRecords)
+export async function fill(run: Run, partitions: number): Promise<number> {
+  const { contender, topic } = run
+  const records = filledRecords(run, partitions)
+  const requests = records / requestRecords(partitions)
   await runLoad({
     address: contender.bootstrap[0]!,
     request: produceRequest(topic, partitions, batchOf(JAVA_BATCH_BYTES, RECORD_BYTES)).toString('base64'),
@@ -64,5 +145,5 @@ export async function fill({ contender, topic, bytes }: Run, partitions: number)
     check: { apiKey: 0, version: PRODUCE_VERSION },
   } satisfies LoadOptions)
   await settle(contender)
-  return requests * requestRecords
+  return records
 }

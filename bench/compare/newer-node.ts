@@ -1,0 +1,26 @@
+import { execFileSync, spawnSync } from 'node:child_process'
+import { join } from 'node:path'
+import { ROOT } from '../../test/node/broker-process.ts'
+
+/** The version of Node that the Docker image has. */
+const MAJOR = 24
+
+/** Installs Node from conda-forge, or from npm where micromamba is missing, and prints the path of the executable. */
+const INSTALL = `source "$0"
+  if has_conda; then
+    conda node-${MAJOR} nodejs=${MAJOR} >&2 && echo "$tools/node-${MAJOR}/bin/node"
+  else
+    folder=$tools/node-${MAJOR}-npm package=node-${process.platform}-${process.arch}
+    [ -x "$folder/node_modules/$package/bin/node" ] || npm install --prefix "$folder" "$package@${MAJOR}" >&2
+    echo "$folder/node_modules/$package/bin/node"
+  fi`
+
+/** If this Node is older than Node 24, runs the same command with Node 24, and ends the process with its exit code. */
+export function moveToNewerNode(): void {
+  if (Number.parseInt(process.versions.node, 10) >= MAJOR) return
+  const node = execFileSync('bash', ['-ec', INSTALL, join(ROOT, 'compat/lib/checks.sh')], {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  process.exit(spawnSync(node.trim(), process.argv.slice(1), { stdio: 'inherit' }).status ?? 1)
+}

@@ -1,0 +1,91 @@
+import { type Started, startBoth } from '../both-brokers.ts'
+import type { Settings } from '../main.ts'
+import type { Contender, Figures } from './contender.ts'
+import { JavaLoad } from './java-load.ts'
+import { manySmallRequests } from './java-workloads.ts'
+import { startBesideKfake } from './kfake.ts'
+import { TLS_CONFIG } from './tls.ts'
+import { ValueFiles } from './values.ts'
+import { type Clients, warmUpWith } from './workload.ts'
+
+/**
+ * Settings for both kinds of broker. A deleted topic's files are removed at once, and not during a later measurement.
+ */
+export const CONFIG = {
+  'group.initial.rebalance.delay.ms': '0',
+  'group.share.heartbeat.interval.ms': '500',
+  'group.share.min.heartbeat.interval.ms': '500',
+  'group.share.assignment.interval.ms': '0',
+  'log.segment.delete.delay.ms': '100',
+  'log.initial.task.delay.ms': '0',
+}
+
+/** The functions that start each pair of brokers or clusters. A pair has Odradek first, and then the other program. */
+const PAIRS = {
+  'one node': () => startBoth({ count: 1, config: { ...CONFIG, ...TLS_CONFIG }, hasTls: true }),
+  'three nodes': () => startBoth({ count: 3, config: CONFIG }),
+  restarts: () => startBoth({ count: 1 }),
+  kfake: () => startBesideKfake(Object.entries(CONFIG).flatMap(([key, value]) => ['-c', `${key}=${value}`])),
+}
+export type PairName = keyof typeof PAIRS
+type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Name]>>['contenders']
+
+/** The pairs in which a JVM must be warm before the first row. */
+const WARMED_UP: readonly PairName[] = ['one node', 'three nodes']
+
+/** A row of the comparison table. */
+export interface Row {
+  readonly name: string
+  /** The pair of brokers that the row shares with other rows. It is undefined if the row starts its own brokers. */
+  readonly pair?: PairName
+  /** Returns the figures of Odradek and of the other program for every round. */
+  measure(testbed: Testbed): Promise<Figures[][]>
+}
+
+/** The brokers and clients that the rows share. Each starts at its first use, and stays warm for the later rows. */
+export class Testbed {
+  readonly settings: Settings
+  readonly #files = new ValueFiles()
+  readonly #pairs = new Map<PairName, Started<Contender>>()
+  #java: JavaLoad | undefined
+
+  constructor(settings: Settings) {
+    this.settings = settings
+  }
+
+  get clients(): Clients {
+    this.#java ??= new JavaLoad()
+    return { java: this.#java, files: this.#files, settings: this.settings }
+  }
+
+  async contenders<Name extends PairName>(name: Name): Promise<ContendersOf<Name>> {
+    if (!this.#pairs.has(name)) {
+      const pair = await PAIRS[name]()
+      this.#pairs.set(name, pair)
+      if (WARMED_UP.includes(name)) await warmUpWith(manySmallRequests, pair.contenders, this.clients)
+    }
+    return this.#pairs.get(name)!.contenders as ContendersOf<Name>
+  }
+
+  /** Stops the pairs that are not among `needed`. */
+  async keepOnly(needed: readonly (PairName | undefined)[]): Promise<void> {
+    for (const [name, pair] of this.#pairs) {
+      if (needed.includes(name)) continue
+      this.#pairs.delete(name)
+      await pair.stop()
+    }
+  }
+
+  /** Stops a pair and the Java clients after a failed row, whose load may still run. The next row starts them anew. */
+  async discard(pair: PairName | undefined): Promise<void> {
+    await this.#java?.end()
+    this.#java = undefined
+    await this.keepOnly([...this.#pairs.keys()].filter((name) => name !== pair))
+  }
+
+  async end(): Promise<void> {
+    await this.#java?.end()
+    await this.keepOnly([])
+    this.#files.remove()
+  }
+}

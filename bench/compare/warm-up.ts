@@ -1,0 +1,44 @@
+import { type Contender, cpuSecondsOf, type Figures, jitSecondsOf } from './contender.ts'
+
+/** A figure counts as improved if it is better than in every earlier round by more than this share. */
+const IMPROVEMENT = 0.03
+/** The shares of a JVM's CPU time below which its compiler threads count as idle, and as nearly done. */
+const IDLE_JIT_SHARE = 0.02
+const LOW_JIT_SHARE = 0.1
+/** After this many rounds in a row without an improvement, a broker is warm even if its JVM still compiles. */
+const STEADY_ROUNDS = 3
+
+/** The figures of a round, and the share of the broker's CPU time that the compiler threads of its JVM took. */
+export interface WarmUpRound {
+  readonly figures: Figures
+  readonly jitShare: number
+}
+
+/** Runs `measure`, and adds the share of the compiler threads to its figures. */
+export async function withJitShare(contender: Contender, measure: () => Promise<Figures>): Promise<WarmUpRound> {
+  const [cpu, jit] = [cpuSecondsOf(contender), jitSecondsOf(contender)]
+  const figures = await measure()
+  return { figures, jitShare: (jitSecondsOf(contender) - jit) / (cpuSecondsOf(contender) - cpu) || 0 }
+}
+
+/** Repeats a round until the broker has stopped improving, however long that takes. Returns the rounds. */
+export async function warmUp(round: () => Promise<WarmUpRound>): Promise<WarmUpRound[]> {
+  const rounds: WarmUpRound[] = []
+  for (let steadyRounds = 0; ; ) {
+    const latest = await round()
+    steadyRounds = improves(latest, rounds) ? 0 : steadyRounds + 1
+    rounds.push(latest)
+    const limit = steadyRounds === 0 ? IDLE_JIT_SHARE : LOW_JIT_SHARE
+    if (latest.jitShare <= limit || steadyRounds === STEADY_ROUNDS) return rounds
+  }
+}
+
+/** Returns whether any figure has improved. Higher is better for MB/s, and lower is better for all other units. */
+function improves({ figures }: WarmUpRound, earlier: readonly WarmUpRound[]): boolean {
+  return Object.entries(figures).some(([unit, value]) =>
+    earlier.every(({ figures: before }) => {
+      const gain = unit === 'MB/s' ? value / before[unit]! : before[unit]! / value
+      return gain > 1 + IMPROVEMENT
+    }),
+  )
+}
