@@ -1,10 +1,12 @@
 import { reasonOf, undecodable } from './failures.ts'
 import { failedToLoad, readPackageFile, resolvePackage } from './packages.ts'
 import { compileWasm, instantiateWasm } from './webassembly.ts'
+import { INPUT_BYTES, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'
+import { canDecodeNatively, nativePieces } from './zstd-native.ts'
 
 /**
- * Decompresses zstd with libzstd's streaming interface in WebAssembly, on every version of Node. Node's own zstd is
- * missing before 22.15, cannot stream synchronously, ignores all frames after the first, and allocates each result.
+ * Decompresses zstd with libzstd's streaming interface in WebAssembly, on every version of Node. This decoder handles
+ * all that zstd-native.ts does not: large and concatenated frames, and the errors of invalid data.
  */
 
 /** The C functions of libzstd. Their pointer arguments are addresses in `memory`. */
@@ -18,20 +20,6 @@ interface Libzstd {
 }
 
 const PACKAGE = 'zstddec'
-const PIECE_BYTES = 1024 * 1024
-/**
- * Size of the decoder's input buffer. If a whole frame fits in the input and output buffers, libzstd decodes it without
- * allocating a window buffer.
- */
-const INPUT_BYTES = 1024 * 1024
-/** The Java client decompresses into a buffer of this size. */
-const JAVA_BUFFER_BYTES = 16 * 1024
-/** The position of the header descriptor byte in a zstd frame. */
-const DESCRIPTOR_AT = 4
-/** This flag in the header descriptor means that the frame declares no window size. */
-const FLAG_SINGLE_SEGMENT = 0x20
-/** WebAssembly memory never shrinks, so a decoder that has grown beyond this for a large window is not used again. */
-const KEEP_MEMORY_BYTES = 32 * 1024 * 1024
 /** Byte offsets of the fields in the structs ZSTD_inBuffer and ZSTD_outBuffer. END is the size of such a struct. */
 const Field = { ADDRESS: 0, SIZE: 4, POSITION: 8, END: 12 } as const
 
@@ -100,10 +88,10 @@ class Decoder {
     return this.#isBetweenFrames
   }
 
-  /** True if the next input is the beginning of a frame that declares a window. */
-  get isBeforeWindowedFrame(): boolean {
-    const frameAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
-    return this.#isBetweenFrames && (this.#memory[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0
+  /** The size of the output buffer for the next step in strict mode. */
+  get strictOutputBytes(): number {
+    const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
+    return this.#isBetweenFrames ? outputBytesAt(this.#memory, inputAt) : PIECE_BYTES
   }
 
   /** Returns up to `maxBytes` decompressed bytes, which the next call overwrites. */
@@ -135,6 +123,17 @@ class Decoder {
 
 /** Decompresses one or more concatenated zstd frames. Each yielded buffer overwrites the previous buffer. */
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
+  let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
+  if (skipped === undefined) return
+  // If the native decoder has given up, the WebAssembly decides, so a newer Node refuses nothing more than Node 20.
+  for (const piece of wasmPieces(data, strict)) {
+    yield piece.subarray(skipped)
+    skipped = Math.max(0, skipped - piece.length)
+  }
+}
+
+/** Works as `zstdPieces`, but uses only the WebAssembly. */
+export function* wasmPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   if (data.length === 0) throw undecodable('zstd', 'no data')
   const decoder = idle ?? new Decoder()
   idle = undefined
@@ -143,11 +142,7 @@ export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
     for (let at = 0; at < data.length; at += INPUT_BYTES) {
       decoder.feed(data.subarray(at, at + INPUT_BYTES))
       // libzstd consumes the last byte of a frame only after it has returned all of the frame's output.
-      while (decoder.hasInput) {
-        // libzstd skips the check of the window size if a frame fits the output buffer. Strict mode uses a buffer as
-        // small as the Java client's, so that it refuses the same frames.
-        yield decoder.next(strict && decoder.isBeforeWindowedFrame ? JAVA_BUFFER_BYTES : PIECE_BYTES)
-      }
+      while (decoder.hasInput) yield decoder.next(strict ? decoder.strictOutputBytes : PIECE_BYTES)
     }
     if (!decoder.isBetweenFrames) throw undecodable('zstd', 'truncated frame')
   } finally {

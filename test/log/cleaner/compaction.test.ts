@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Codec } from '../../../protocol/compression/index.ts'
-import { type BatchView, batches, writeBatchCrc } from '../../../protocol/records/batch.ts'
+import { BatchField, type BatchView, batches, writeBatchCrc } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/build.ts'
 import { buildMarker } from '../../../protocol/records/control.ts'
 import { buildMessageSet } from '../../../protocol/records/legacy.ts'
@@ -8,6 +8,7 @@ import { readRecords } from '../../../protocol/records/record.ts'
 import { LONG_MAX } from '../../../src/base/config.ts'
 import { DiskError } from '../../../src/base/disk.ts'
 import type { CompactionResources } from '../../../src/log/cleaner/compaction.ts'
+import { ODD_ZSTD_FRAME } from '../../protocol/compression/odd-zstd-frame.ts'
 import { configWith, LogWorld, NOW_MS } from '../world.ts'
 
 const DAY_MS = 86_400_000
@@ -330,6 +331,24 @@ t.test(
     }
   },
 )
+
+t.test('a compaction that cannot decompress a batch from the leader leaves the log unchanged', async (t) => {
+  const w = new LogWorld(COMPACT)
+  put(w, 'a=1 a=2')
+  const records = [{ timestamp: NOW_MS, key: Buffer.from('a'), value: null }]
+  const header = buildBatch({ baseOffset: 2, leaderEpoch: 0, records }).subarray(0, BatchField.RECORDS)
+  // With a skippable frame at its end, the data goes to the WebAssembly on every version of Node.
+  const batch = Buffer.concat([header, ODD_ZSTD_FRAME, Buffer.from('502a4d1800000000', 'hex')])
+  batch.writeInt32BE(batch.length - 12, BatchField.LENGTH)
+  batch.writeInt16BE(Codec.ZSTD, BatchField.ATTRIBUTES)
+  writeBatchCrc(batch, 0, batch.length)
+  w.log.appendAsFollower(batch, { leaderEpoch: 0 })
+  w.log.write()
+  const before = w.file('00000000000000000000.log')
+  await t.rejects(compact(w), { name: 'ProtocolError', message: /cannot decompress zstd/ })
+  t.ok(before.includes(ODD_ZSTD_FRAME))
+  t.same(w.file('00000000000000000000.log'), before)
+})
 
 t.test('a compaction that finds a damaged record leaves the log unchanged', async (t) => {
   const w = new LogWorld(COMPACT)

@@ -1,0 +1,51 @@
+// The layout of a zstd frame (RFC 8878), and the limits that both zstd decoders share.
+
+/** The most bytes that one call of libzstd returns. */
+export const PIECE_BYTES = 1024 * 1024
+/**
+ * The most bytes that one call of libzstd gets. If a whole frame fits in the input and output buffers, libzstd decodes it
+ * without allocating a window buffer.
+ */
+export const INPUT_BYTES = 1024 * 1024
+/** A decoder whose memory has grown beyond this for a large window is not used again. */
+export const KEEP_MEMORY_BYTES = 32 * 1024 * 1024
+/** The Java client decompresses into a buffer of this size. */
+const JAVA_BUFFER_BYTES = 16 * 1024
+
+const FRAME_MAGIC = 0xfd2fb528
+/** The position of the header descriptor byte in a zstd frame. */
+const DESCRIPTOR_AT = 4
+/** This flag in the header descriptor means that the frame declares no window size. */
+const FLAG_SINGLE_SEGMENT = 0x20
+const FLAG_CHECKSUM = 0x04
+const CHECKSUM_BYTES = 4
+/** The sizes of two fields of the frame header, for each value of their two bits in the header descriptor. */
+const DICTIONARY_ID_BYTES = [0, 1, 2, 4]
+const CONTENT_SIZE_BYTES = [0, 2, 4, 8]
+const BLOCK_HEADER_BYTES = 3
+/** A block of this type holds one byte, and its size says how often the byte is repeated. */
+const RLE_BLOCK = 1
+
+/**
+ * Returns the size of the output buffer for the first step in a producer's frame. libzstd skips the check of the window
+ * size if a frame fits that buffer. With a buffer as small as the Java client's, it refuses the same frames.
+ */
+export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
+  (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES
+
+/** Returns whether the headers in `data` describe one frame that ends exactly where `data` ends. */
+export function isOneFrame(data: Buffer): boolean {
+  if (data.length <= DESCRIPTOR_AT || data.readUInt32LE(0) !== FRAME_MAGIC) return false
+  const descriptor = data[DESCRIPTOR_AT]!
+  const sizeBytes = CONTENT_SIZE_BYTES[descriptor >>> 6]!
+  // A frame has either a window descriptor of one byte, or a content size of at least one byte.
+  const sizesBytes = (descriptor & FLAG_SINGLE_SEGMENT) === 0 ? 1 + sizeBytes : Math.max(1, sizeBytes)
+  let at = DESCRIPTOR_AT + 1 + DICTIONARY_ID_BYTES[descriptor & 3]! + sizesBytes
+  while (at + BLOCK_HEADER_BYTES <= data.length) {
+    const header = data.readUIntLE(at, BLOCK_HEADER_BYTES)
+    at += BLOCK_HEADER_BYTES + (((header >>> 1) & 3) === RLE_BLOCK ? 1 : header >>> 3)
+    const isLastBlock = (header & 1) === 1
+    if (isLastBlock) return at + ((descriptor & FLAG_CHECKSUM) === 0 ? 0 : CHECKSUM_BYTES) === data.length
+  }
+  return false
+}

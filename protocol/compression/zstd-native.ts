@@ -1,0 +1,73 @@
+// Decodes ordinary zstd frames with the libzstd of `node:zlib`, which exists from Node 22.15 on (ADR 22).
+import * as zlib from 'node:zlib'
+import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'
+
+/**
+ * The private properties of a zlib stream that Node's synchronous functions use. Those functions create a decoder and a
+ * buffer for each call, which for a batch of 16 KiB takes as long as the decoding.
+ */
+interface ZlibStream {
+  readonly _handle: {
+    writeSync(flush: number, from: Buffer, at: number, bytes: number, to: Buffer, toAt: number, room: number): void
+  }
+  /** After `writeSync`, the numbers of unused bytes of the output and of the input. */
+  readonly _writeState: Uint32Array
+  /** An error of libzstd destroys the stream. */
+  readonly destroyed: boolean
+  on(event: 'error', listener: () => void): ZlibStream
+  destroy(): void
+}
+
+/** The value of `ZSTD_e_continue`, with which Node does not take the end of the input for the end of the stream. */
+const CONTINUE = 0
+/** A frame that holds the text "ok", with which the private properties are tested before their first use. */
+const SAMPLE_FRAME = '28b52ffd20021100006f6b'
+
+let isUsable: boolean | undefined
+let idleStream: ZlibStream | undefined
+let idleOutput: Buffer | undefined
+
+/** Returns whether `nativePieces` can be given this data: it must be one frame, and this runtime must have a decoder. */
+export function canDecodeNatively(data: Buffer): boolean {
+  isUsable ??= decodesSample()
+  return isUsable && data.length <= INPUT_BYTES && isOneFrame(data)
+}
+
+/** Returns whether a stream of this runtime decodes two frames in a row. */
+function decodesSample(): boolean {
+  const decodes = () => Array.from(nativePieces(Buffer.from(SAMPLE_FRAME, 'hex'), true), String).join() === 'ok'
+  try {
+    return decodes() && decodes()
+  } catch {
+    return false
+  }
+}
+
+/**
+ * Decompresses one frame. Each yielded buffer overwrites the previous buffer. Returns undefined at the end of the frame.
+ * If libzstd refuses the frame, it returns the number of bytes that it has yielded.
+ */
+export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer, number | undefined, void> {
+  const stream = idleStream ?? (zlib.createZstdDecompress() as unknown as ZlibStream).on('error', () => {})
+  const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
+  idleStream = undefined
+  idleOutput = undefined
+  let [read, yielded] = [0, 0]
+  try {
+    // libzstd consumes the last byte of a frame only after it has returned all of the frame's output.
+    for (let room = strict ? outputBytesAt(frame, 0) : PIECE_BYTES; read < frame.length; room = PIECE_BYTES) {
+      stream._handle.writeSync(CONTINUE, frame, read, frame.length - read, output, 0, room)
+      const [bytes, readNow] = [room - stream._writeState[0]!, frame.length - stream._writeState[1]!]
+      if (stream.destroyed || (bytes === 0 && readNow === read)) return yielded
+      read = readNow
+      yielded += bytes
+      yield output.subarray(0, bytes)
+    }
+    return undefined
+  } finally {
+    idleOutput = output
+    // After a long output, the decoder may hold a window of that size.
+    if (read === frame.length && yielded <= KEEP_MEMORY_BYTES) idleStream = stream
+    else stream.destroy()
+  }
+}

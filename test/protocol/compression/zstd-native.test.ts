@@ -1,0 +1,100 @@
+// These tests need Node 22.15 or later. On an older Node, .ci/run runs them a second time with Node 24.
+import * as zlib from 'node:zlib'
+import t from 'tap'
+import { wasmPieces, zstdPieces } from '../../../protocol/compression/zstd-decoder.ts'
+import { canDecodeNatively, nativePieces } from '../../../protocol/compression/zstd-native.ts'
+import { SeededRandom } from '../../../src/testing/seeded-random.ts'
+import { ODD_ZSTD_FRAME } from './odd-zstd-frame.ts'
+
+const options = { skip: !('zstdCompressSync' in zlib) && 'this Node has no zstd' }
+/** The numbers of three parameters of libzstd's encoder. */
+const [LEVEL, HAS_CONTENT_SIZE, HAS_CHECKSUM] = [100, 200, 201]
+
+const random = new SeededRandom(1)
+const WORDS = Array.from({ length: 50 }, () => random.bytes(6).toString('hex'))
+const textOf = (bytes: number): Buffer =>
+  Buffer.alloc(bytes, Array.from({ length: 5000 }, () => WORDS[random.below(WORDS.length)]).join(' '))
+
+/** Returns frames of this text with and without a content size and a checksum. */
+const framesOf = (text: Buffer, level: number): Buffer[] =>
+  [0, 1, 2, 3].map((bits) =>
+    zlib.zstdCompressSync(text, {
+      params: { [LEVEL]: level, [HAS_CONTENT_SIZE]: bits & 1, [HAS_CHECKSUM]: bits >> 1 },
+    }),
+  )
+
+const joined = (pieces: Iterable<Buffer>): Buffer => Buffer.concat(Array.from(pieces, (piece) => Buffer.from(piece)))
+
+/** Returns the checksum of the decoded bytes, or the error's message. */
+function verdictOf(pieces: Iterable<Buffer>): number | string {
+  try {
+    return zlib.crc32(joined(pieces))
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+function differing(frames: readonly Buffer[]): string[] {
+  const differs = (frame: Buffer, strict: boolean) =>
+    verdictOf(zstdPieces(frame, strict)) !== verdictOf(wasmPieces(frame, strict))
+  return frames.filter((frame) => differs(frame, true) || differs(frame, false)).map((frame) => frame.toString('hex'))
+}
+
+function flipped(frame: Buffer, bit: number): Buffer {
+  const copy = Buffer.from(frame)
+  copy[bit >>> 3]! ^= 1 << (bit & 7)
+  return copy
+}
+
+t.test("Node's zstd decodes valid frames of every size without the WebAssembly", options, async (t) => {
+  for (const bytes of [0, 1, 255, 256, 16_384, 16_385, 70_000, 2 ** 20, 2 ** 21 + 1]) {
+    const text = textOf(bytes)
+    const decodes = (frame: Buffer) => canDecodeNatively(frame) && joined(nativePieces(frame, true)).equals(text)
+    t.ok(framesOf(text, 1).every(decodes), `${bytes} bytes`)
+  }
+})
+
+t.test(
+  'both zstd decoders give the same verdict on a frame that is cut or has more bytes after it',
+  options,
+  async (t) => {
+    for (const frame of framesOf(textOf(100), 3)) {
+      const cut = Array.from({ length: frame.length - 1 }, (_, at) => frame.subarray(0, at + 1))
+      const longer = [Buffer.of(0), frame, frame.subarray(0, 8)].map((more) => Buffer.concat([frame, more]))
+      t.same(differing([...cut, ...longer]), [])
+    }
+  },
+)
+
+t.test(
+  'both zstd decoders give the same verdict if a bit outside of a Huffman stream is flipped',
+  options,
+  async (t) => {
+    // At a negative level, libzstd stores the literals without Huffman coding.
+    for (const frame of [framesOf(textOf(1000), -2)[1]!, framesOf(textOf(20_000), -2)[0]!]) {
+      const inHeaders = Array.from({ length: 56 }, (_, bit) => 32 + bit)
+      const anywhere = Array.from({ length: 40 }, () => random.below(8 * frame.length))
+      t.same(differing([...inHeaders, ...anywhere].map((bit) => flipped(frame, bit))), [])
+    }
+  },
+)
+
+t.test('a frame that breaks after its first MiB yields no byte twice before it is refused', options, async (t) => {
+  const text = textOf(3 * 2 ** 20)
+  const frame = framesOf(text, 1)[3]!
+  const pieces: Buffer[] = []
+  t.throws(() => {
+    for (const piece of zstdPieces(flipped(frame, 8 * frame.length - 1), false)) pieces.push(Buffer.from(piece))
+  }, /cannot decompress zstd/)
+  t.ok(joined(pieces).equals(text.subarray(0, 2 * 2 ** 20)))
+})
+
+t.test(
+  "a damaged Huffman stream that Node's zstd accepts from a producer can also be read again",
+  options,
+  async (t) => {
+    t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)
+    const accepted = verdictOf(zstdPieces(ODD_ZSTD_FRAME, true))
+    t.equal(verdictOf(zstdPieces(ODD_ZSTD_FRAME, false)), accepted)
+  },
+)
