@@ -70,6 +70,11 @@ export interface Schema {
   messageOf?(payload: Buffer, options?: PayloadOptions): string | undefined
   /** The reverse of `decode`. @throws ValueError */
   encode(value: Json, options?: EncodeOptions): Buffer
+  /**
+   * Returns an example value for a user to edit. For a JSON Schema, the example may break rules such as `pattern`.
+   * @throws ValueError if the example would be too large
+   */
+  sample(): Json
 }
 
 export interface Incompatibility {

@@ -12,6 +12,15 @@ export const declarationBudget = (): Budget => new Budget(MAX_DECLARATIONS, tooM
 export const valueBudget = (): Budget =>
   new Budget(MAX_VALUE_STEPS, (excess) => new ValueError(`the value ${excess} with this schema`))
 
+/** An example value with more parts than this would be of no use in a form. */
+const MAX_SAMPLE_STEPS = 20_000
+
+/** Below this depth of nested records, an example leaves optional fields and lists empty. */
+export const MAX_SAMPLE_DEPTH = 4
+
+export const sampleBudget = (): Budget =>
+  new Budget(MAX_SAMPLE_STEPS, (excess) => new ValueError(`an example for this schema ${excess}`))
+
 class TooComplex extends Error {}
 
 /** Runs a comparison. Schemas of two types, and schemas that cannot be compared within the limit, are incompatible. */

@@ -69,6 +69,19 @@ export class RecordCodec {
     }
   }
 
+  /** Returns a function that decodes the payloads of one schema without waiting, for callers with many records. */
+  async decoderOf(name: SchemaName): Promise<(payload: Buffer) => Json> {
+    const source = await this.#source(name)
+    const schema = await this.#parse(source)
+    const options = { counting: source.messageIndexes, timesAsText: this.#timesAsText }
+    return (payload) => schema.decode(payload, options)
+  }
+
+  /** Returns the JSON text of an example value for the latest version of a subject. */
+  async sample(subject: string): Promise<string> {
+    return printBounded((await this.#parse(await this.#latest(subject))).sample(), invalidValue)
+  }
+
   /**
    * Decodes a key. A failure returns undefined, since a small binary number begins with the same zero byte as a schema
    * id prefix.

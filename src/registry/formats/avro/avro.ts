@@ -7,6 +7,7 @@ import { encodeAvro } from './encode.ts'
 import { AvroParser } from './parser.ts'
 import { printAvro } from './printer.ts'
 import { resolutionProblems } from './resolution.ts'
+import { avroSample } from './sample.ts'
 import type { AvroType } from './types.ts'
 
 export class AvroSchema implements Schema {
@@ -50,5 +51,9 @@ export class AvroSchema implements Schema {
 
   encode(value: Json): Buffer {
     return encodeAvro(this.#root, value)
+  }
+
+  sample(): Json {
+    return avroSample(this.#root)
   }
 }

@@ -5,7 +5,7 @@ import { ValueError } from '../schema.ts'
 import { valueBudget } from '../tasks.ts'
 import { decimalOf, decimalText, MAX_DECIMAL_BYTES } from './decimal.ts'
 import { timeText, timeTypeOf } from './times.ts'
-import { type AvroType, nameOf, simpleName, type UnionType } from './types.ts'
+import { type AvroType, nameOf, type RecordType, simpleName, type UnionType } from './types.ts'
 import { isAmbiguous, jsonKindOf } from './unions.ts'
 
 const MAX_VARINT_BYTES = 10
@@ -77,10 +77,16 @@ class Decoder {
       case 'map':
         return objectOf(this.#blocks(() => [this.#string(), this.#value(type.items, '{}')] as const))
       case 'record':
-        return Object.fromEntries([...type.fields].map(([name, field]) => [name, this.#value(field.type, `.${name}`)]))
+        return this.#record(type)
       case 'union':
         return this.#union(type)
     }
+  }
+
+  #record({ fields }: RecordType): Json {
+    const entries: [string, Json][] = []
+    for (const { name, type } of fields.values()) entries.push([name, this.#value(type, `.${name}`)])
+    return objectOf(entries)
   }
 
   #union(union: UnionType): Json {

@@ -6,6 +6,7 @@ import { compare, valueBudget } from '../tasks.ts'
 import { loadDocuments } from './documents.ts'
 import { inclusionProblems } from './inclusion.ts'
 import type { Node } from './node.ts'
+import { jsonSample } from './sample.ts'
 import { Validator } from './validator.ts'
 
 const invalidValue = (problem: string) => new ValueError(`the value ${problem}`)
@@ -49,6 +50,10 @@ export class JsonSchema implements Schema {
   encode(value: Json): Buffer {
     this.#check(value)
     return Buffer.from(printJson(value))
+  }
+
+  sample(): Json {
+    return jsonSample(this.#root)
   }
 
   #check(value: Json): void {

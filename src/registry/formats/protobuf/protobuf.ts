@@ -17,6 +17,7 @@ import { pb } from './library.ts'
 import { type LinkedFile, printProto } from './printer.ts'
 import { protocObjection } from './protoc-rules.ts'
 import { updateProblems } from './rules.ts'
+import { protobufSample } from './sample.ts'
 import { checkPayload, decodePayload, encodePayload, messageOfPayload } from './values.ts'
 
 export class ProtobufSchema implements Schema {
@@ -78,6 +79,10 @@ export class ProtobufSchema implements Schema {
 
   encode(value: Json, options: EncodeOptions = {}): Buffer {
     return encodePayload(this.#file, this.#linked.registry, value, options)
+  }
+
+  sample(): Json {
+    return protobufSample(this.#file.messages[0])
   }
 }
 
