@@ -1,9 +1,8 @@
 import type { Argv, CommandModule } from 'yargs'
 import { isLoopback, loopbackHost } from '../base/loopback.ts'
 import { createSystem } from '../base/system/create-system.ts'
-import type { Registry } from '../console/registry.ts'
+import { type Registry, remoteRegistry } from '../console/registry.ts'
 import { DEFAULT_CONSOLE_PORT } from '../node/config/console.ts'
-import { RecordCodec } from '../registry/records/codec.ts'
 import { CommandError } from './command-error.ts'
 import { type BootstrapArguments, bootstrapServer } from './options.ts'
 import { type RegistryArguments, registryClient, registryOptions } from './registry-options.ts'
@@ -89,10 +88,7 @@ async function serve(args: ConsoleArguments): Promise<void> {
 
 function registryAt(args: RegistryArguments): (() => Registry) | undefined {
   if (args.schemaRegistry === undefined && !process.env.ODRADEK_SCHEMA_REGISTRY_URL) return undefined
-  const open = (): Registry => {
-    const client = registryClient(args)
-    return { codec: new RecordCodec(client, { timesAsText: true }), get: (path) => client.get(path) }
-  }
+  const open = () => remoteRegistry(registryClient(args))
   // Open the registry client once at the start, so that a wrong URL or file is reported at once.
   open()
   return open

@@ -93,10 +93,26 @@ export type Config = TypeOf<typeof Config>
 const Data = object({
   bytes: doc(integer, 'Size of the whole.'),
   base64: doc(text, 'The first bytes.'),
-  decoded: orNull(object({ schemaId: count, type: text, json: text, isCut: boolean })),
+  decoded: orNull(
+    object({
+      schemaId: count,
+      type: text,
+      json: text,
+      isCut: boolean,
+      subjects: doc(list(text), 'The subjects that have the schema; none in a search.'),
+      message: doc(orNull(text), 'The Protobuf message, unless it is the first message of the schema.'),
+    }),
+  ),
   problem: doc(orNull(text), 'Why data that names a schema was not decoded.'),
 })
 export type Data = TypeOf<typeof Data>
+
+const Mark = object({
+  part: oneOf('key', 'value', 'header'),
+  header: doc(orNull(text), 'The name of the header.'),
+  pieces: doc(list(text), 'The text around the matches. The second, fourth and so on are the matches.'),
+})
+export type Mark = TypeOf<typeof Mark>
 
 export const ShownRecord = object({
   partition: integer,
@@ -109,7 +125,11 @@ export const ShownRecord = object({
   key: orNull(Data),
   value: orNull(Data),
   headerCount: integer,
-  headers: doc(list(object({ key: text, value: orNull(Data) })), 'The first headers; none in a search.'),
+  headers: doc(
+    list(object({ key: text, value: orNull(Data) })),
+    'The first headers; in a search, the requested headers.',
+  ),
+  marks: doc(list(Mark), 'The places where a search has matched.'),
 })
 export type ShownRecord = TypeOf<typeof ShownRecord>
 
@@ -120,6 +140,16 @@ export const Found = object({
   searched: doc(integer, 'Offsets that this request has searched.'),
   remaining: integer,
   problems: doc(list(text), 'Partitions that were left out, with the reason.'),
+  leftOut: doc(list(integer), 'The partitions that could not be searched to their end.'),
+  undecoded: doc(
+    object({ count: integer, example: orNull(object({ partition: integer, offset: integer, reason: text })) }),
+    'Records that may match, but could not be decoded.',
+  ),
+  fields: doc(
+    list(object({ name: text, isFound: boolean })),
+    'The fields that `where` has looked up in this request, and whether any record had them.',
+  ),
+  headerNames: doc(list(text), 'Names of the headers of the returned records.'),
 })
 export type Found = TypeOf<typeof Found>
 
@@ -166,6 +196,18 @@ export type Transaction = TypeOf<typeof Transaction>
 
 export const Subject = object({ name: text, compatibility: orNull(text), versions: list(integer) })
 export type Subject = TypeOf<typeof Subject>
+
+export const Subjects = object({
+  subjects: list(object({ name: text, type: text, version: integer, id: integer, compatibility: orNull(text) })),
+  total: doc(integer, 'The number of matching subjects, including the subjects beyond the limit.'),
+})
+export type Subjects = TypeOf<typeof Subjects>
+
+export const Sample = object({ json: text })
+export type Sample = TypeOf<typeof Sample>
+
+export const Registered = object({ version: integer, id: integer, isNew: boolean })
+export type Registered = TypeOf<typeof Registered>
 
 export const SchemaVersion = object({ version: integer, id: integer, type: text, schema: text })
 export type SchemaVersion = TypeOf<typeof SchemaVersion>

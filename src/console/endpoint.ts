@@ -24,8 +24,8 @@ export interface RouteOptions {
   /** Marks a POST that changes nothing, which a read-only console allows. */
   readonly onlyReads?: boolean
   /**
-   * Marks a GET that reads all topics or all groups. In a broker's process such a route runs on a worker thread
-   * (thread/main.ts). There its `Call` has no topic and no schema registry, and its clock shows the real time.
+   * Marks a route that reads all topics or all groups, or decodes records. In a broker's process such a route runs on
+   * a worker thread (thread/main.ts). There its clock shows the real time, and its schema registry only looks up schemas.
    */
   readonly readsAll?: boolean
 }

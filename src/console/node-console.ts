@@ -43,7 +43,13 @@ export async function openNodeConsole(
     throw new ConfigError(
       `${KEY}: the console uses the broker's own certificate on listener ${listener}, so it needs a login. Set odradek.console.password.`,
     )
+  // A console without a login must not change the schemas of a registry that has a login.
+  const mayChangeSchemas = hasLogin || config['odradek.schema.registry.users'] === null
+  const registry =
+    nodes[0]!.registry &&
+    (() => localRegistry(running().find(({ components }) => components)?.registry, mayChangeSchemas))
   const thread = new RouteThread({
+    schemas: registry && (() => registry().lookup),
     listener: own,
     tls: target.security.tls,
     metadataVersion: metadataVersion(() => running().flatMap(({ components }) => components?.loader.image ?? [])),
@@ -55,7 +61,7 @@ export async function openNodeConsole(
     target,
     password,
     isReadOnly: config['odradek.console.read.only'],
-    registry: nodes[0]!.registry && (() => localRegistry(running().find(({ components }) => components)?.registry)),
+    registry,
     // A console without a login must not offer test controls that are protected by a token.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
     thread,

@@ -4,33 +4,49 @@ import { router } from '../http/router.ts'
 import { HttpError } from '../http/routes.ts'
 import type { NodeRegistry } from '../node/registry/node-registry.ts'
 import { RecordCodec } from '../registry/records/codec.ts'
+import type { SchemaLookup } from '../registry/records/lookup.ts'
+import type { RegistryClient } from '../registry/records/registry-client.ts'
 
 /** A schema registry, in this process or behind a URL. */
 export interface Registry {
+  readonly lookup: SchemaLookup
   readonly codec: RecordCodec
-  /** Sends a GET request to the registry's REST API, and returns the response body, or undefined for status 404. */
-  get(path: string): Promise<unknown>
+  /** Sends a request to the registry's REST API, and returns the response body. A GET gives undefined for status 404. */
+  request(method: 'GET' | 'POST' | 'DELETE', path: string, body?: object): Promise<unknown>
 }
 
-/** Returns the registry of a node in this process, whose routes it calls without a connection. */
-export function localRegistry(registry: NodeRegistry | undefined): Registry {
+export const registryWith = (lookup: SchemaLookup, request: Registry['request']): Registry => ({
+  lookup,
+  codec: new RecordCodec(lookup, { timesAsText: true }),
+  request,
+})
+
+export const remoteRegistry = (client: RegistryClient): Registry =>
+  registryWith(client, (method, path, body) =>
+    method === 'GET' ? client.get(path) : client.request(method, path, body),
+  )
+
+/** Returns the registry of a node in this process, whose routes it calls without a connection and without a login. */
+export function localRegistry(registry: NodeRegistry | undefined, mayChange: boolean): Registry {
   if (registry === undefined) throw new HttpError(503, 'No node is running.')
-  return {
-    codec: new RecordCodec(registry.lookup, { timesAsText: true }),
-    async get(path) {
-      const [pathname = '', search] = path.split('?')
-      const { status = 200, body } = await router([registry.table])({
-        method: 'GET',
-        pathname,
-        query: new URLSearchParams(search),
-        headers: {},
-        remote: { host: '', port: 0 },
-        signal: new AbortController().signal,
-        json: async () => ({}),
-      })
-      const answer = JSON.parse(await text(Readable.from(body)))
-      if (status !== 200 && status !== 404) throw new HttpError(502, `The schema registry: ${answer.message}`)
-      return status === 200 ? answer : undefined
-    },
-  }
+  let route: ReturnType<typeof router> | undefined
+  return registryWith(registry.lookup, async (method, path, json = {}) => {
+    if (method !== 'GET' && !mayChange)
+      throw new HttpError(403, 'The schema registry has a login, so the console needs a login to change schemas.')
+    const [pathname = '', search] = path.split('?')
+    route ??= router([registry.table])
+    const { status = 200, body } = await route({
+      method,
+      pathname,
+      query: new URLSearchParams(search),
+      headers: {},
+      remote: { host: '', port: 0 },
+      signal: new AbortController().signal,
+      json: async () => ({ ...json }),
+    })
+    const answer = JSON.parse(await text(Readable.from(body)))
+    if (status === 200 || (status === 404 && method === 'GET')) return status === 200 ? answer : undefined
+    if (status < 500) throw new HttpError(400, answer.message)
+    throw new HttpError(502, `The schema registry: ${answer.message}`)
+  })
 }

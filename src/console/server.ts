@@ -98,7 +98,7 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
       const { topic = '' } = path
       const input = await inputOf(endpoint, request, path, MAX_BODY_BYTES)
       const login = access.loginOf(request)
-      if (thread && endpoint.readsAll) return thread.run({ path: endpoint.path, input, login })
+      if (thread && endpoint.readsAll) return thread.run({ path: endpoint.path, topic, input, login })
       const client = await access.sessions.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
       return answer(await endpoint.run({ client, topic, registry: registry?.(), clock, controller }, input, path))

@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { dateTime, duration, ranges, size } from '../../src/console/page/format.ts'
 import { indentedText } from '../../src/console/page/parts/json.ts'
-import { sideBySide } from '../../src/console/page/parts/side-by-side.ts'
+import { runsOf } from '../../src/console/page/schemas/fold.ts'
+import { sideBySide } from '../../src/console/page/schemas/side-by-side.ts'
 
 t.test('JSON is indented as JSON.stringify does it, but keeps large numbers and repeated names', async (t) => {
   const property = fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(0, 1), (value, space) => {
@@ -34,4 +35,14 @@ t.test('numbers are abbreviated correctly, also where their unit changes', async
   t.same([0.25, 1500, 7_200_000, 604_800_000].map(duration), ['0.3 ms', '1.5 s', '2 h', '7 d'])
   t.same([-1, 9e15].map(dateTime), ['–', '9000000000000000'])
   t.equal(ranges([10, 0, 2, 1, 5]), '0–2, 5, 10')
+})
+
+t.test('a diff folds the unchanged lines, except for three lines on each side of a change', async (t) => {
+  const runs = (lines: string) =>
+    runsOf([...lines].map((line) => ({ isChanged: line === 'x' })))
+      .map(({ start, end, isFolded }) => (isFolded ? `(${end - start})` : lines.slice(start, end)))
+      .join('')
+  t.equal(runs('..........x..........x.......'), '(7)...x...(4)...x...(4)')
+  t.equal(runs('x........x.....'), 'x........x.....')
+  t.equal(runs('............'), '............')
 })

@@ -14,14 +14,21 @@ export interface ThreadOptions {
   readonly unbundled: string
   /** The value that the worker thread receives as `workerData`. */
   readonly data?: unknown
+  /** Answers the questions that the thread's program asks with `askParent`. */
+  answer?(question: never): unknown
 }
 
 class NotBuiltError extends ExpectedError {}
+class ParentError extends ExpectedError {}
 
 interface Numbered<T> {
   readonly id: number
   readonly body: T
 }
+
+/** The messages of `askParent`. A failure crosses to the thread as its message. */
+type Question = { readonly asked: number; readonly question: unknown }
+type Answer = { readonly asked: number; readonly answer?: unknown; readonly failure?: string }
 
 /**
  * A worker thread whose program answers calls with `answerCalls`. It keeps the process alive only while a call is
@@ -69,11 +76,22 @@ export class Thread<Request, Response> {
     // The thread inherits neither flags nor NODE_OPTIONS, with which a test runner would load its hooks into it.
     const worker = new Worker(program, { workerData: this.#options.data, execArgv: yarnLoaderFlags(program), env: {} })
     const isCurrent = () => this.#worker === worker
-    worker.on('message', (message: Numbered<Response> | 'idle') => isCurrent() && this.#receive(message))
+    worker.on('message', (message: Numbered<Response> | Question | 'idle') => {
+      if (typeof message === 'object' && 'asked' in message) void this.#answer(worker, message)
+      else if (isCurrent()) this.#receive(message)
+    })
     worker.on('error', (error: Error) => isCurrent() && this.end(error))
     worker.on('exit', () => isCurrent() && this.end())
     worker.unref()
     return worker
+  }
+
+  async #answer(worker: Worker, { asked, question }: Question): Promise<void> {
+    try {
+      worker.postMessage({ asked, answer: await this.#options.answer!(question as never) } satisfies Answer)
+    } catch (error) {
+      worker.postMessage({ asked, failure: (error as Error).message } satisfies Answer)
+    }
   }
 
   #receive(message: Numbered<Response> | 'idle'): void {
@@ -98,10 +116,25 @@ export function answerCalls<Request, Response>(
 ): void {
   const port = parentPort!
   const idle = idleMs === undefined ? undefined : setTimeout(() => port.postMessage('idle'), idleMs)
-  port.on('message', async ({ id, body }: Numbered<Request>) => {
+  port.on('message', async (message: Numbered<Request> | Answer) => {
+    if ('asked' in message) return questions.get(message.asked)!(message)
+    const { id, body } = message
     port.postMessage({ id, body: await answer(body) } satisfies Numbered<Response>)
     idle?.refresh()
   })
+}
+
+const questions = new Map<number, (answer: Answer) => void>()
+let lastAsked = 0
+
+/** Asks the `answer` function of the `Thread`, from a program that has called `answerCalls`. @throws ExpectedError */
+export async function askParent<T>(question: unknown): Promise<T> {
+  const asked = ++lastAsked
+  parentPort!.postMessage({ asked, question } satisfies Question)
+  const { answer, failure } = await new Promise<Answer>((resolve) => questions.set(asked, resolve))
+  questions.delete(asked)
+  if (failure !== undefined) throw new ParentError(failure)
+  return answer as T
 }
 
 function findProgram({ name, unbundled }: ThreadOptions): string {

@@ -1,15 +1,28 @@
 import { headersOf, type LazyRecord } from '../../../protocol/records/lazy-record.ts'
 import type { RecordHeader } from '../../../protocol/records/record.ts'
-import type { Data, ShownRecord } from '../answers.ts'
+import type { RecordPart } from '../../registry/records/framing.ts'
+import type { Data, Mark, ShownRecord } from '../answers.ts'
 import type { Registry } from '../registry.ts'
 
-/** The console keeps only the beginning of a key or value above this size, and does not decode it by its schema. */
-const MAX_WHOLE_BYTES = 512 * 1024
-const MAX_HEADERS = 100
-const MAX_HEADER_BYTES = 1024
+/** The console does not decode a key or value above this size, neither by its schema nor as JSON. */
+export const MAX_DECODED_BYTES = 512 * 1024
+export const TOO_LARGE = `it has more than ${MAX_DECODED_BYTES / 1024} KiB`
+export const MAX_HEADERS = 100
+export const MAX_HEADER_BYTES = 1024
 
-/** How many bytes of a key or value are shown in a list of records, and in the view of one record. */
-export const SHOWN_BYTES = { LINE: 300, RECORD: 64 * 1024 } as const
+export interface View {
+  /** The number of bytes that are shown of a key or value. */
+  readonly bytes: number
+  readonly headerBytes: number
+  readonly headers: number
+}
+
+/** How much of a record is shown in a list, in the view of one record, and when the user asks for all of it. */
+export const VIEWS = {
+  line: { bytes: 300, headerBytes: MAX_HEADER_BYTES, headers: MAX_HEADERS },
+  record: { bytes: 64 * 1024, headerBytes: MAX_HEADER_BYTES, headers: MAX_HEADERS },
+  all: { bytes: 1024 * 1024, headerBytes: 1024 * 1024, headers: 1000 },
+} as const satisfies Record<string, View>
 
 interface Part {
   readonly bytes: number
@@ -23,29 +36,31 @@ export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers
   readonly headers: readonly { readonly key: string; readonly value: Part | null }[]
 }
 
+/**
+ * Returns whether bytes that failed to decode are probably a binary integer, which begins with the same zero byte as a
+ * schema id. No schema has the id 0.
+ */
+export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
+  bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))
+
 const partOf = (whole: Buffer | null, maxBytes: number): Part | null =>
   whole && { bytes: whole.length, head: Buffer.from(whole.subarray(0, maxBytes)) }
 
-const wholeOrHead = (whole: Buffer | null) =>
-  partOf(whole, (whole?.length ?? 0) > MAX_WHOLE_BYTES ? SHOWN_BYTES.RECORD : MAX_WHOLE_BYTES)
-
-export function kept(partition: number, record: LazyRecord, transaction: ShownRecord['transaction']): KeptRecord {
-  const { offset, timestamp, key, value, headerCount } = record
+export function kept(
+  { partition, record, transaction }: Pick<ShownRecord, 'partition' | 'transaction'> & { readonly record: LazyRecord },
+  view: View,
+  marks: readonly Mark[] = [],
+): KeptRecord {
+  const { offset, timestamp, headerCount } = record
+  const [key = null, value = null] = [record.key, record.value].map((whole) =>
+    partOf(whole, (whole?.length ?? 0) > MAX_DECODED_BYTES ? view.bytes : MAX_DECODED_BYTES),
+  )
   const headers: KeptRecord['headers'][number][] = []
   for (const header of headersOf(record)) {
-    const name = header.key.toString('utf8', 0, MAX_HEADER_BYTES)
-    if (headers.push({ key: name, value: partOf(header.value, MAX_HEADER_BYTES) }) === MAX_HEADERS) break
+    const name = header.key.toString('utf8', 0, view.headerBytes)
+    if (headers.push({ key: name, value: partOf(header.value, view.headerBytes) }) === view.headers) break
   }
-  return {
-    partition,
-    offset,
-    timestamp,
-    transaction,
-    key: wholeOrHead(key),
-    value: wholeOrHead(value),
-    headerCount,
-    headers,
-  }
+  return { partition, offset, timestamp, transaction, key, value, headerCount, headers, marks }
 }
 
 const undecoded = ({ bytes, head }: Part, maxBytes: number): Data => ({
@@ -55,33 +70,54 @@ const undecoded = ({ bytes, head }: Part, maxBytes: number): Data => ({
   problem: null,
 })
 
+async function decoding(
+  { codec, lookup }: Registry,
+  { head, bytes }: Part,
+  which: RecordPart,
+  headers: readonly RecordHeader[],
+  view: View,
+): Promise<Partial<Data>> {
+  if (bytes > MAX_DECODED_BYTES) return head[0] === 0 ? { problem: TOO_LARGE } : {}
+  try {
+    const decoded = await codec.decode(head, headers, which)
+    if (decoded === undefined) return {}
+    const { id, guid, type, text, message = null } = decoded
+    const name = id === undefined ? { guid: guid! } : { id }
+    const subjects = view === VIEWS.line ? [] : ((await lookup.subjectsOf(name)) ?? [])
+    const json = text.slice(0, view.bytes)
+    return { decoded: { schemaId: id ?? null, type, json, isCut: json !== text, subjects, message } }
+  } catch (error) {
+    return isPlainInteger(head, which) ? {} : { problem: (error as Error).message }
+  }
+}
+
+/**
+ * Returns a record for the page, with its key and value decoded by their schemas.
+ *
+ * @param headerNames the headers to show in a list. Of several headers with one name, the last header is shown.
+ */
 export async function shown(
   record: KeptRecord,
   registry: Registry | undefined,
-  maxBytes: number,
+  view: View,
+  headerNames?: readonly string[],
 ): Promise<ShownRecord> {
   const headers = record.headers.map(({ key, value }): RecordHeader => ({ key, value: value?.head ?? null }))
-  const dataOf = async (which: 'key' | 'value'): Promise<Data | null> => {
+  const dataOf = async (which: RecordPart): Promise<Data | null> => {
     const part = record[which]
-    if (part === null) return null
-    const data = undecoded(part, maxBytes)
-    if (registry === undefined || part.head.length < part.bytes) return data
-    try {
-      const decoded = await registry.codec.decode(part.head, headers, which)
-      if (decoded === undefined) return data
-      const { id: schemaId = null, type, text } = decoded
-      return { ...data, decoded: { schemaId, type, json: text.slice(0, maxBytes), isCut: text.length > maxBytes } }
-    } catch (error) {
-      // A key that fails to decode is not reported: a small binary number also begins with the zero byte that marks a
-      // schema id.
-      return which === 'key' ? data : { ...data, problem: (error as Error).message }
-    }
+    return (
+      part && {
+        ...undecoded(part, view.bytes),
+        ...(registry && (await decoding(registry, part, which, headers, view))),
+      }
+    )
   }
-  const shownHeaders = maxBytes === SHOWN_BYTES.LINE ? [] : record.headers
+  const shownHeaders =
+    headerNames?.flatMap((name) => record.headers.findLast(({ key }) => key === name) ?? []) ?? record.headers
   return {
     ...record,
     key: await dataOf('key'),
     value: await dataOf('value'),
-    headers: shownHeaders.map(({ key, value }) => ({ key, value: value && undecoded(value, maxBytes) })),
+    headers: shownHeaders.map(({ key, value }) => ({ key, value: value && undecoded(value, view.bytes) })),
   }
 }

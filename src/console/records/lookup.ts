@@ -64,9 +64,15 @@ async function wantedInBatch(
 }
 
 /** Decodes all headers of a record. @throws HttpError 413 for a record that is too large for that */
-export function wholeRecord({ partition, record }: FoundRecord): DecodedRecord {
+export function wholeRecord(found: FoundRecord): DecodedRecord {
+  checkSize(found)
+  return withHeaders(found.record)
+}
+
+/** @throws HttpError 413 for a record that is too large to be handled as a whole */
+export function checkSize({ partition, record }: FoundRecord): void {
   const { bytes, headers } = WHOLE_RECORD
-  if (record.sizeInBytes <= bytes && record.headerCount <= headers) return withHeaders(record)
+  if (record.sizeInBytes <= bytes && record.headerCount <= headers) return
   throw new HttpError(
     413,
     `The record at ${partition}:${record.offset} has more than ${bytes} bytes or ${headers} headers, which is the limit ` +

@@ -6,16 +6,20 @@ import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { type ReadBatch, readBatches } from '../../client/read-batches.ts'
 import { type LedPartition, partitionKey } from '../../client/topic-partitions.ts'
 import type { BatchReader } from './batch-reader.ts'
-import type { Filter } from './filter.ts'
-import { type KeptRecord, kept } from './kept.ts'
-import { RECORDS_PER_STEP } from './pace.ts'
+import type { Steps } from './filter/contents.ts'
+import type { Filter } from './filter/filter.ts'
+import { type Hit, marksOf } from './filter/marks.ts'
+import { type KeptRecord, kept, VIEWS } from './kept.ts'
 
 /** The number of bytes that each step of a backward (newest first) scan aims to read. */
 const WINDOW_BYTES = 2 * 1024 * 1024
 /** If a backward step would read more bytes than this, it starts again with a smaller range of offsets. */
 const MAX_WINDOW_BYTES = 4 * WINDOW_BYTES
-/** The search of a batch lets the event loop do other work after this many bytes of records. */
-const STEP_BYTES = 256 * 1024
+
+interface Match {
+  readonly record: LazyRecord
+  readonly hits: readonly Hit[]
+}
 
 export interface ScanOptions {
   readonly client: Client
@@ -24,6 +28,7 @@ export interface ScanOptions {
   /** The most records that one step returns. */
   readonly limit: number
   readonly reader: BatchReader
+  readonly fetchBytes: number
 }
 
 /** Searches the offsets from `low` to before `high` in one partition, from one of the two ends, a step at a time. */
@@ -37,6 +42,8 @@ export class PartitionScan {
    * many offsets before `high`.
    */
   #window: number
+  /** The offsets of records that the filter could not test, each with the reason. */
+  readonly #undecoded = new Map<number, string>()
 
   constructor(from: LedPartition, low: number, high: number, options: ScanOptions) {
     this.from = from
@@ -48,6 +55,11 @@ export class PartitionScan {
 
   get remaining(): number {
     return Math.max(0, this.high - this.low)
+  }
+
+  /** Returns the records that the filter could not test, without the offsets that a later request searches again. */
+  undecoded(): [offset: number, reason: string][] {
+    return [...this.#undecoded].filter(([offset]) => offset < this.low || offset >= this.high)
   }
 
   /** Makes the scan return the record at this offset again, and all that came after it. */
@@ -113,7 +125,7 @@ export class PartitionScan {
   }
 
   #read(offset: number): Promise<ReadBatch[]> {
-    return readBatches(this.#options.client, this.from, offset, this.#options.reader.pace.fetchBytes)
+    return readBatches(this.#options.client, this.from, offset, this.#options.fetchBytes)
   }
 
   /** Returns copies of up to `most` matches in a batch: the last ones for a backward scan, otherwise the first ones. */
@@ -121,31 +133,31 @@ export class PartitionScan {
     const { reader } = this.#options
     if (batch.isControl || batch.baseOffset >= this.high) return []
     await reader.pace.rest()
-    const matches: LazyRecord[] = []
-    for (const _step of this.#gather(matches, batch, await reader.recordBytes(batch), most)) await reader.pace.rest()
+    const matches: Match[] = []
+    for (const awaited of this.#gather(matches, batch, await reader.recordBytes(batch), most))
+      await (awaited ?? reader.pace.rest())
     const copies: KeptRecord[] = []
-    for (const record of matches.slice(-most)) {
-      copies.push(kept(this.from.partition, record, transaction))
+    for (const { record, hits } of matches.slice(-most)) {
+      copies.push(kept({ partition: this.from.partition, record, transaction }, VIEWS.line, marksOf(hits)))
       await reader.pace.rest()
     }
     return copies
   }
 
   /** Adds the matches of a batch to the list, and yields between its steps. */
-  *#gather(matches: LazyRecord[], batch: ReadBatch['batch'], body: Buffer, most: number): Generator<void, void, void> {
-    const { filter, isBackward } = this.#options
-    if (filter !== undefined && !(yield* filter.mayMatch(body))) return
-    let count = 0
-    let bytes = 0
+  *#gather(matches: Match[], batch: ReadBatch['batch'], body: Buffer, most: number): Steps<void> {
+    const { filter, isBackward, reader } = this.#options
+    const test = filter && (yield* filter.testOf(body))
+    if (filter && !test) return
     for (const record of lazyRecords(batch, body)) {
       if (record.offset >= this.high) return
-      if (record.offset >= this.low && (filter === undefined || (yield* filter.matches(record)))) matches.push(record)
+      const hits: Hit[] = []
+      const verdict = record.offset >= this.low && (test === undefined || (yield* test(record, hits)))
+      if (verdict === true) matches.push({ record, hits })
+      else if (verdict !== false) this.#undecoded.set(record.offset, verdict)
       if (!isBackward && matches.length === most) return
       if (matches.length === 2 * most) matches.splice(0, most)
-      bytes += record.sizeInBytes
-      if (++count % RECORDS_PER_STEP !== 0 && bytes < STEP_BYTES) continue
-      bytes = 0
-      yield
+      if (reader.pace.isDue) yield
     }
   }
 }

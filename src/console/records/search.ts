@@ -8,8 +8,8 @@ import type { Call } from '../endpoint.ts'
 import { knownOffsets } from '../partitions.ts'
 import { BatchReader } from './batch-reader.ts'
 import { packed, unpacked } from './cursor.ts'
-import type { Filter } from './filter.ts'
-import { SHOWN_BYTES, shown } from './kept.ts'
+import type { Filter } from './filter/filter.ts'
+import { type KeptRecord, shown, VIEWS } from './kept.ts'
 import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
@@ -23,6 +23,16 @@ const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /** The `after` parameter may list up to this many partitions beyond those searched. Further entries are ignored. */
 const MAX_OTHER_ENDS = 10_000
+const MAX_HEADER_NAMES = 50
+
+/**
+ * How many partitions are read concurrently, and in which pieces. A broker in the same process gets one small Fetch
+ * request at a time, so that its clients never wait long. For other brokers, concurrency hides the network's latency.
+ */
+const READING = {
+  besideBroker: { readers: 1, fetchBytes: 128 * 1024 },
+  remote: { readers: 8, fetchBytes: 1024 * 1024 },
+}
 
 export interface Search {
   readonly from: 'newest' | 'oldest' | 'offset' | 'time'
@@ -32,6 +42,8 @@ export interface Search {
   readonly limit: number
   readonly cursor: string | undefined
   readonly after: string | undefined
+  /** The names of the headers to return with each record. */
+  readonly headers: readonly string[]
 }
 
 interface Start {
@@ -39,13 +51,15 @@ interface Start {
   readonly ranges: readonly (readonly number[])[]
   readonly ends: string | null
   readonly problems: string[]
+  readonly leftOut: number[]
 }
 
-/** Returns the next matches of all partitions, merged by time; each partition keeps its order. */
+/**
+ * Returns the next matches of all partitions, merged by time; each partition keeps its order. A search never runs on
+ * the event loop of a broker.
+ */
 export const search = (call: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Found> =>
-  BatchReader.use(paceOf(call.client.system, call.client.isBesideBroker), (reader) =>
-    searchWith(reader, call, partitions, wanted),
-  )
+  BatchReader.use(paceOf(call.client.system, false), (reader) => searchWith(reader, call, partitions, wanted))
 
 async function searchWith(
   reader: BatchReader,
@@ -55,9 +69,10 @@ async function searchWith(
 ): Promise<Found> {
   const { client, registry } = call
   const { from, filter, limit, cursor } = wanted
-  const { ranges, ends, problems } =
+  const { ranges, ends, problems, leftOut } =
     cursor === undefined ? await startOf(call, partitions, wanted) : resumed(cursor, partitions)
-  const options = { client, filter, limit, isBackward: from === 'newest', reader }
+  const { readers, fetchBytes } = client.isBesideBroker ? READING.besideBroker : READING.remote
+  const options = { client, filter, limit, isBackward: from === 'newest', reader, fetchBytes }
   const byIndex = new Map(partitions.map((partition) => [partition.partition, partition]))
   const scans = ranges.map(([partition, low, high]) => {
     const led = byIndex.get(partition!)
@@ -78,23 +93,42 @@ async function searchWith(
         if (scan.remaining > 0) waiting.push(scan)
       } catch (error) {
         problems.push(problemOf(scan.from, error))
+        leftOut.push(scan.from.partition)
         unread.delete(scan)
       }
     }
   }
-  await Promise.all(Array.from({ length: reader.pace.readers }, read))
+  await Promise.all(Array.from({ length: readers }, read))
   const records = page.finish()
   // Partitions that this request did not get to are searched first by the next request.
   const unfinished = [...new Set([...waiting, ...unread.keys()])].filter(({ remaining }) => remaining > 0)
   return {
-    records: await Promise.all(records.map((record) => shown(record, registry, SHOWN_BYTES.LINE))),
+    records: await Promise.all(records.map((record) => shown(record, registry, VIEWS.line, wanted.headers))),
     cursor: packed(unfinished.map(({ from, low, high }) => [from.partition, low, high])) || null,
     ends,
     searched: [...unread].reduce((total, [scan, before]) => total + before - scan.remaining, 0),
     remaining: unfinished.reduce((total, { remaining }) => total + remaining, 0),
     problems: shortened(problems),
+    leftOut,
+    undecoded: undecodedOf(scans),
+    fields: filter?.fields ?? [],
+    headerNames: headerNamesOf(records),
   }
 }
+
+function undecodedOf(scans: readonly PartitionScan[]): Found['undecoded'] {
+  let count = 0
+  let example: Found['undecoded']['example'] = null
+  for (const scan of scans) {
+    const records = scan.undecoded()
+    count += records.length
+    if (records[0]) example ??= { partition: scan.from.partition, offset: records[0][0], reason: records[0][1] }
+  }
+  return { count, example }
+}
+
+const headerNamesOf = (records: readonly KeptRecord[]): string[] =>
+  [...new Set(records.flatMap(({ headers }) => headers.map(({ key }) => key)))].slice(0, MAX_HEADER_NAMES)
 
 /** Returns why a partition is left out. A lost connection or a quota fails the request instead, which can be repeated. */
 function problemOf(partition: LedPartition, error: unknown): string {
@@ -118,6 +152,7 @@ const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => 
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
   ends: null,
   problems: [],
+  leftOut: [],
 })
 
 async function startOf({ client }: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Start> {
@@ -127,9 +162,13 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
   const seen = new Map(
     unpacked('after', after, 2, partitions.length + MAX_OTHER_ENDS).map(([partition, offset]) => [partition!, offset!]),
   )
+  const leftOut: number[] = []
   const ranges = partitions.flatMap((partition) => {
     const [start, end] = [starts, ends].map(({ offsets }) => offsets.get(partitionKey(partition)))
-    if (start === undefined || end === undefined) return []
+    if (start === undefined || end === undefined) {
+      leftOut.push(partition.partition)
+      return []
+    }
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
     // If the end offset has gone back, the topic was recreated. A start of -1 means that the requested time is after
@@ -137,5 +176,5 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })
-  return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])] }
+  return { ranges, ends: packed([...seen]), problems: [...new Set([...ends.problems, ...starts.problems])], leftOut }
 }

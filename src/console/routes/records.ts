@@ -12,20 +12,22 @@ import { checkEmbeddedJson } from '../../http/body.ts'
 import { oneOfTexts, optional, required } from '../../http/fields.ts'
 import { schemaRef } from '../../http/openapi.ts'
 import { HttpError } from '../../http/routes.ts'
-import { list } from '../../http/shape.ts'
+import { list, text as textShape } from '../../http/shape.ts'
 import { Found, ShownRecord, Written } from '../answers.ts'
 import { type Call, endpoint, registryOf } from '../endpoint.ts'
 import { BatchReader } from '../records/batch-reader.ts'
 import { unpacked } from '../records/cursor.ts'
-import { filterOf } from '../records/filter.ts'
-import { kept, SHOWN_BYTES, shown } from '../records/kept.ts'
-import { type FoundRecord, recordsAt, wholeRecord } from '../records/lookup.ts'
+import { Contents } from '../records/filter/contents.ts'
+import { filterOf } from '../records/filter/filter.ts'
+import { kept, shown, VIEWS } from '../records/kept.ts'
+import { checkSize, type FoundRecord, recordsAt, wholeRecord } from '../records/lookup.ts'
 import { paceOf } from '../records/pace.ts'
 import { search } from '../records/search.ts'
 import { topicOf } from './topics.ts'
 
 const DEFAULT_LIMIT = 50
 const MAX_LIMIT = 200
+const MAX_HEADER_COLUMNS = 10
 const MAX_DOWNLOAD_RECORDS = 1000
 /**
  * A download response ends with the record that takes it over this size. The client then requests the other records.
@@ -73,6 +75,19 @@ async function download(topic: string, records: AsyncIterable<FoundRecord>): Pro
   return downloaded
 }
 
+function headerNamesOf(names: readonly unknown[] = []): readonly string[] {
+  if (names.length <= MAX_HEADER_COLUMNS && names.every((name) => typeof name === 'string')) return names
+  throw new HttpError(400, `headers must be a list of at most ${MAX_HEADER_COLUMNS} names.`)
+}
+
+/** Encodes the key and the value of a record by the subjects that the record names. */
+async function encoded(call: Call, record: NewRecord): Promise<NewRecord> {
+  const parts = (['key', 'value'] as const).filter((part) => record.subjects?.[part] && record[part])
+  if (parts.length === 0) return record
+  for (const part of parts) await checkEmbeddedJson(`a ${part} with a subject`, record[part]!)
+  return (await registryOf(call).codec.encodeRecords([{ ...record, place: 'Nothing was written' }]))[0]!
+}
+
 async function write(
   { client, clock }: Call,
   name: string,
@@ -101,35 +116,47 @@ export const RECORDS = [
     path: '/api/topics/{topic}/search',
     doc: 'Returns the next records that match, also aborted ones. Ask again with the cursor until it is null.',
     onlyReads: true,
+    readsAll: true,
     fields: {
       from: optional('string', 'newest (the default; reads backward), oldest, offset or time.'),
       at: optional('integer', 'The offset, or the time in milliseconds since 1970.'),
       partition: optional('integer', 'Default: all.'),
-      key: optional('string', 'The whole key.'),
+      key: optional('string', 'The whole key, as it is stored or as it is decoded.'),
       text: optional('string', 'A part of the key, the value or a header, in any case.'),
+      where: optional('string', 'A filter by field, such as: status = SHIPPED and cents > 10000.'),
+      headers: { ...optional('array', 'Names of the headers to return with each record.'), items: textShape },
       limit: optional('integer', `At most so many records, up to ${MAX_LIMIT}; default ${DEFAULT_LIMIT}.`),
       cursor: optional('string', 'From the last answer.'),
       after: optional('string', 'The `ends` of an earlier answer: only later records.'),
     },
     returns: Found,
-    run: async (call, { from = 'newest', at = 0, partition, key, text, limit = DEFAULT_LIMIT, cursor, after }) => {
+    run: async (call, { from = 'newest', at = 0, partition, limit = DEFAULT_LIMIT, cursor, after, ...rest }) => {
       if (limit < 1 || limit > MAX_LIMIT) throw new HttpError(400, `limit must be from 1 to ${MAX_LIMIT}.`)
       const start = oneOfTexts('from', from, ['newest', 'oldest', 'offset', 'time'])
+      const headers = headerNamesOf(rest.headers)
+      const filter = filterOf(rest, new Contents(call.registry?.codec, call.client.system.clock))
       const topic = await topicOf(call)
       const partitions = partition === undefined ? ledPartitions([topic]) : [partitionOf(topic, partition)]
-      return search(call, partitions, { from: start, at, filter: filterOf(key, text), limit, cursor, after })
+      return search(call, partitions, { from: start, at, filter, limit, cursor, after, headers })
     },
   }),
   endpoint({
     method: 'GET',
     path: '/api/topics/{topic}/record',
     doc: 'Returns one record with its headers, and up to 64 KiB of its key and its value.',
-    fields: { place: PLACE },
+    readsAll: true,
+    fields: {
+      place: PLACE,
+      view: optional('string', 'record (the default), or all for up to 1 MiB of the key, the value and each header.'),
+    },
     returns: ShownRecord,
-    run: (call, { place }) =>
-      withRecord(call, place, ({ partition, record, transaction }) =>
-        shown(kept(partition, record, transaction), call.registry, SHOWN_BYTES.RECORD),
-      ),
+    run: (call, { place, view: name = 'record' }) => {
+      const view = VIEWS[oneOfTexts('view', name, ['record', 'all'])]
+      return withRecord(call, place, (found) => {
+        if (view === VIEWS.all) checkSize(found)
+        return shown(kept(found, view), call.registry, view)
+      })
+    },
   }),
   endpoint({
     method: 'POST',
@@ -148,7 +175,7 @@ export const RECORDS = [
     path: '/api/topics/{topic}/records',
     doc: 'Writes one record.',
     fields: {
-      record: required('object', 'As a line for `odradek produce --json`.'),
+      record: required('object', 'As a line for `odradek produce --json`, also with keySubject and valueSubject.'),
       acks: optional('string', 'all (the default) or leader.'),
       subject: optional('string', 'Encodes the value, which is JSON, by the latest schema of this subject.'),
     },
@@ -157,15 +184,10 @@ export const RECORDS = [
     returns: Written,
     run: async (call, { record, acks = 'all', subject }) => {
       await ownLoopTurn()
-      const { value, ...rest } = fromRecordJson(record)
-      if (subject && value) await checkEmbeddedJson('a value with a subject', value)
-      const encoded = subject && value ? await registryOf(call).codec.encode(subject, value.toString()) : value
-      return write(
-        call,
-        call.topic,
-        { ...rest, value: encoded },
-        oneOfTexts('acks', acks, ['all', 'leader']) === 'all' ? ACKS.ALL : ACKS.LEADER,
-      )
+      const level = oneOfTexts('acks', acks, ['all', 'leader']) === 'all' ? ACKS.ALL : ACKS.LEADER
+      const given = fromRecordJson(record)
+      const subjects = { ...given.subjects, ...(subject && { value: { subject } }) }
+      return write(call, call.topic, await encoded(call, { ...given, subjects }), level)
     },
   }),
   endpoint({

@@ -14,6 +14,7 @@ import { answer, failure } from '../replies.ts'
 import { ENDPOINTS } from '../routes/index.ts'
 import { Sessions } from '../sessions.ts'
 import type { RouteRequest, ThreadData, ToThread } from './messages.ts'
+import { parentRegistry } from './parent-registry.ts'
 
 /**
  * Lowers the priority of this thread, so that the broker's thread runs first. This is done only on Linux, since
@@ -42,7 +43,7 @@ const tlsClient: TlsClient = {
   },
 }
 
-const { listener, hasTls } = workerData as ThreadData
+const { listener, hasTls, hasRegistry } = workerData as ThreadData
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
 // The metadata version is known only for the nodes of this process. If they refuse connections, a session uses another
@@ -52,10 +53,11 @@ const sessions = new Sessions({
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),
 })
 
-async function run({ path, input, login }: RouteRequest): Promise<Reply> {
+async function run({ path, topic = '', input, login }: RouteRequest): Promise<Reply> {
   const client = await sessions.clientOf(login)
   const controller = () => sessions.clientOf(login, 'controller').then(controllerView)
-  const call = { client, topic: '', registry: undefined, clock: target.system.clock, controller }
+  const registry = hasRegistry ? parentRegistry() : undefined
+  const call = { client, topic, registry, clock: target.system.clock, controller }
   return answer(await ENDPOINTS.find((each) => each.readsAll && each.path === path)!.run(call, input, {}))
 }
 

@@ -1,18 +1,28 @@
 import type { TlsContext } from '../../base/network.ts'
 import type { Fields, InputOf } from '../../http/fields.ts'
 import type { Login } from '../../http/guards.ts'
+import type { SchemaLookup } from '../../registry/records/lookup.ts'
 import type { OwnListener } from '../own-target.ts'
 
 export interface ThreadData {
   readonly listener: OwnListener
   readonly hasTls: boolean
+  readonly hasRegistry: boolean
 }
 
-/** A GET request that has passed the guards, and whose input is checked. */
+/** A request that has passed the guards, and whose input is checked. */
 export interface RouteRequest {
   readonly path: string
+  /** The `{topic}` parameter of the path. */
+  readonly topic?: string
   readonly input: InputOf<Fields>
   readonly login: Login | undefined
+}
+
+/** A call of a method of the schema lookup, which the thread asks the main thread to make. */
+export interface SchemaQuestion {
+  readonly method: keyof SchemaLookup
+  readonly args: readonly unknown[]
 }
 
 export interface ToThread extends RouteRequest {

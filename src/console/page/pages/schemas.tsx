@@ -1,44 +1,47 @@
-import { useMemo } from 'preact/hooks'
-import type { SchemaVersion, Subject } from '../../answers.ts'
-import { change, link, useAddress, withQuery } from '../address.ts'
-import { useAbout, useLoad } from '../api.ts'
+import { useRef, useState } from 'preact/hooks'
+import type { SchemaVersion, Subject, Subjects, Topic } from '../../answers.ts'
+import { change, link, topicLink, useAddress, withQuery } from '../address.ts'
+import { topicPath, useAbout, useLoad } from '../api.ts'
+import { count } from '../format.ts'
 import { Select } from '../parts/fields.tsx'
-import { indentedText, jsonProblem } from '../parts/json.ts'
-import { Empty, Facts, Heading, Show, useFilter } from '../parts/layout.tsx'
-import { type LinePair, sideBySide } from '../parts/side-by-side.ts'
+import { Empty, Facts, Heading, More, Show, useFilter } from '../parts/layout.tsx'
 import { named } from '../parts/status.tsx'
-import { type Column, Table } from '../parts/table.tsx'
+import { type Column, numbers, Table } from '../parts/table.tsx'
+import { Copy } from '../records/copy.tsx'
+import { topicOfSubject } from '../records/subjects.tsx'
+import { Delete, Register } from '../schemas/changes.tsx'
+import { Diff, textOf } from '../schemas/diff.tsx'
 
-const MAX_LINES = 5000
+const FIRST_SUBJECTS = 100
+const MAX_SUBJECTS = 1000
+
+type Row = Subjects['subjects'][number]
+
+const COLUMNS: readonly Column<Row>[] = [
+  {
+    name: 'Subject',
+    style: 'fill',
+    cell: ({ name }) => <a href={link('subject', { name })}>{named(name)}</a>,
+    sortBy: ({ name }) => name,
+  },
+  { name: 'Type', cell: ({ type }) => type, sortBy: ({ type }) => type },
+  numbers('Version', ({ version }) => version),
+  numbers('Schema id', ({ id }) => id, { format: String, style: 'minor' }),
+  {
+    name: 'Compatibility',
+    style: 'minor',
+    cell: ({ compatibility }) => compatibility ?? '–',
+    sortBy: ({ compatibility }) => compatibility ?? '',
+  },
+]
 
 export function SchemasPage() {
   const { hasRegistry } = useAbout()
-  const loaded = useLoad<string[]>(hasRegistry ? 'subjects' : null)
-  const [matches, filter] = useFilter('Filter subjects')
   return (
     <>
-      <Heading title="Schemas" />
+      <Heading title="Schemas">{hasRegistry && <Register />}</Heading>
       {hasRegistry ? (
-        <>
-          <div class="toolbar">{filter}</div>
-          <Show loaded={loaded}>
-            {(subjects) => (
-              <Table
-                label="Subjects"
-                rows={subjects.filter((name) => matches(name))}
-                keyOf={(name) => name}
-                empty={subjects.length > 0 ? 'No subject matches the filter.' : 'No schema is registered yet.'}
-                columns={[
-                  {
-                    name: 'Subject',
-                    style: 'fill',
-                    cell: (name) => <a href={link('subject', { name })}>{named(name)}</a>,
-                  },
-                ]}
-              />
-            )}
-          </Show>
-        </>
+        <SubjectList />
       ) : (
         <Empty>
           There is no schema registry. Start with <code>--schema-registry</code> to see schemas and decoded records.
@@ -48,77 +51,105 @@ export function SchemasPage() {
   )
 }
 
-export function SubjectPage() {
-  const { name = '' } = useAddress().query
+function SubjectList() {
+  const [matches, filter] = useFilter('Filter subjects')
+  const contains = useAddress().query.q?.trim()
+  const [limit, setLimit] = useState(FIRST_SUBJECTS)
+  const loaded = useLoad<Subjects>(withQuery('subjects/latest', { contains, limit }))
+  // The last list stays on the page while the list for a changed filter or limit is loading.
+  const last = useRef(loaded)
+  if (loaded.data || loaded.error) last.current = loaded
   return (
     <>
-      <Heading title={named(name)} parent={['Schemas', link('schemas')]} />
-      <Show loaded={useLoad<Subject>(withQuery('subject', { name }))}>{(subject) => <Versions {...subject} />}</Show>
+      <div class="toolbar">{filter}</div>
+      <Show loaded={last.current}>
+        {({ subjects, total }) => (
+          <>
+            <Table
+              label="Subjects"
+              first={MAX_SUBJECTS}
+              rows={subjects.filter(({ name }) => matches(name))}
+              keyOf={({ name }) => name}
+              empty={contains ? 'No subject matches the filter.' : 'No schema is registered yet.'}
+              columns={COLUMNS}
+            />
+            {limit < MAX_SUBJECTS ? (
+              <More shown={limit} total={total} onMore={(more) => setLimit(Math.min(more, MAX_SUBJECTS))} />
+            ) : (
+              total > limit && <p class="more">{`${count(limit)} of ${count(total)}. Filter to see the others.`}</p>
+            )}
+          </>
+        )}
+      </Show>
     </>
   )
 }
 
-function linesOf(version: SchemaVersion | undefined): string[] {
-  if (version === undefined) return []
-  const { schema } = version
-  return (jsonProblem(schema) ? schema : indentedText(schema)).trimEnd().split(/\r?\n/, MAX_LINES + 1)
+const useVersion = (name: string, version: string | number | undefined) =>
+  useLoad<SchemaVersion>(version ? withQuery('subject/version', { name, version }) : null, { once: true })
+
+export function SubjectPage() {
+  const { name = '' } = useAddress().query
+  const loaded = useLoad<Subject>(withQuery('subject', { name }))
+  const latest = useVersion(name, loaded.data?.versions.at(-1)).data
+  return (
+    <>
+      <Heading title={named(name)} parent={['Schemas', link('schemas')]}>
+        {loaded.data && <Delete {...loaded.data} />}
+        {latest && <Register subject={{ name, text: textOf(latest) }} />}
+      </Heading>
+      <Show loaded={loaded}>{(subject) => <Versions {...subject} />}</Show>
+    </>
+  )
 }
 
 function Versions({ name, versions, compatibility }: Subject) {
   const options = versions.map(String)
-  const { left = options.at(-2), right = options.at(-1) } = useAddress().query
-  const useVersion = (version: string | undefined) =>
-    useLoad<SchemaVersion>(version ? withQuery('subject/version', { name, version }) : null, { once: true })
-  const [older, newer] = [useVersion(left), useVersion(right)]
-  const pairs = useMemo(
-    () => sideBySide(linesOf(older.data ?? newer.data), linesOf(newer.data)),
-    [older.data, newer.data],
-  )
-  const side = (which: 'left' | 'right', { version, id }: SchemaVersion): Column<LinePair> => ({
-    name: which,
-    head: `Version ${version}, schema ${id}`,
-    style: 'mono line',
-    cell: (pair) => {
-      const Mark = !pair.isChanged || pair[which] === undefined ? 'span' : which === 'left' ? 'del' : 'ins'
-      return <Mark>{pair[which]}</Mark>
-    },
-  })
-  const rows = pairs.slice(0, MAX_LINES).map((pair, index) => ({ ...pair, index }))
+  const { query } = useAddress()
+  const { right = options.at(-1)!, left = options[options.indexOf(right) - 1] } = query
+  const [older, newer] = [useVersion(name, left), useVersion(name, right)]
+  const topicName = topicOfSubject(name)
+  const topic = useLoad<Topic>(topicName ? topicPath(topicName) : null).data
   return (
     <>
       <Facts
-        facts={{ Type: newer.data?.type ?? '–', Versions: versions.length, Compatibility: compatibility ?? '–' }}
+        facts={{
+          Type: newer.data?.type ?? '–',
+          Versions: versions.length,
+          Compatibility: compatibility ?? '–',
+          ...(topic && {
+            Topic: (
+              <span class="subjects">
+                <a href={topicLink(topic.name)}>{topic.name}</a>
+              </span>
+            ),
+          }),
+        }}
       />
-      {versions.length > 1 && (
-        <div class="toolbar" key={`${left} ${right}`}>
-          <Select
-            label="Compare version"
-            name="left"
-            options={options}
-            initial={left}
-            onChange={(to) => change({ left: to })}
-          />
-          <Select
-            label="With version"
-            name="right"
-            options={options}
-            initial={right}
-            onChange={(to) => change({ right: to })}
-          />
-        </div>
-      )}
-      <Show loaded={older.error ? older : newer}>
-        {(shown) => (
-          <Table<(typeof rows)[number]>
-            label="Schema"
-            first={Number.POSITIVE_INFINITY}
-            rows={rows}
-            keyOf={({ index }) => index}
-            columns={[...(older.data ? [side('left', older.data)] : []), side('right', shown)]}
-          />
+      <div class="toolbar versions" key={`${left} ${right}`}>
+        {versions.length > 1 && (
+          <>
+            <Select
+              label="Compare version"
+              name="left"
+              options={{ '': 'None', ...Object.fromEntries(options.map((each) => [each, each])) }}
+              initial={left ?? ''}
+              onChange={(to) => change({ left: to })}
+            />
+            <Select
+              label="With version"
+              name="right"
+              options={options}
+              initial={right}
+              onChange={(to) => change({ left, right: to })}
+            />
+          </>
         )}
+        {newer.data && <Copy what={`schema of version ${right}`} text={textOf(newer.data)} />}
+      </div>
+      <Show loaded={older.error ? older : newer}>
+        {(shown) => <Diff key={`${left} ${right}`} older={older.data} newer={shown} />}
       </Show>
-      {pairs.length > MAX_LINES && <p class="note">Only the first {MAX_LINES} lines are shown.</p>}
     </>
   )
 }

@@ -9,6 +9,7 @@ import { Facts, Heading, Show, useTabs } from '../parts/layout.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { Produce } from '../records/produce.tsx'
 import { Records } from '../records/records.tsx'
+import { useSubjectLinks } from '../records/subjects.tsx'
 import { GroupTable } from './groups.tsx'
 import { TopicConfigs } from './topic-configs.tsx'
 import { leaderBytes, Partitions } from './topic-partitions.tsx'
@@ -60,7 +61,8 @@ export function TopicPage() {
   )
 }
 
-function TopicFacts({ partitions }: Topic) {
+function TopicFacts({ name, partitions }: Topic) {
+  const schemas = useSubjectLinks(name)
   const [worst = 'healthy'] = partitions
     .map(({ health }) => health)
     .sort((one, other) => healthRank(one) - healthRank(other))
@@ -70,11 +72,12 @@ function TopicFacts({ partitions }: Topic) {
   return (
     <Facts
       facts={{
-        Records: count(sum(records)),
+        Offsets: count(sum(records)),
         Size: size(sum(partitions.map(leaderBytes))),
         Partitions: count(partitions.length),
         Replication: partitions[0]?.replicas.length,
         Replicas: <HealthStatus health={worst} />,
+        ...(schemas && { Schemas: schemas }),
       }}
     />
   )

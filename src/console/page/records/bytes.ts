@@ -1,8 +1,7 @@
 import type { Data } from '../../answers.ts'
+import { hasControls, hex, integerOf } from '../../binary.ts'
 
 const BYTES_PER_LINE = 16
-// biome-ignore lint/suspicious/noControlCharactersInRegex: text has none but tab, line ends and escape
-const CONTROL = /[\x00-\x08\x0e-\x1a\x1c-\x1f]/
 
 export interface Content {
   readonly bytes: Uint8Array
@@ -10,6 +9,8 @@ export interface Content {
   /** The bytes as text, with U+FFFD in place of invalid UTF-8. */
   readonly text: string
   readonly isBinary: boolean
+  /** The value of 4 or 8 bytes as a big-endian integer. */
+  readonly integer: bigint | undefined
 }
 
 export function contentOf(data: Data): Content {
@@ -18,16 +19,14 @@ export function contentOf(data: Data): Content {
   // In streaming mode, the decoder leaves out a last character that the size limit has cut in half.
   const decode = (fatal: boolean) =>
     new TextDecoder('utf-8', { fatal, ignoreBOM: true }).decode(bytes, { stream: isCut })
+  const integer = isCut ? undefined : integerOf(bytes)
   try {
     const text = decode(true)
-    return { bytes, isCut, text, isBinary: CONTROL.test(text) }
+    return { bytes, isCut, text, isBinary: hasControls(text), integer }
   } catch {
-    return { bytes, isCut, text: decode(false), isBinary: true }
+    return { bytes, isCut, text: decode(false), isBinary: true, integer }
   }
 }
-
-export const hex = (bytes: Uint8Array): string =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
 
 /** Returns a hex dump: each line has a position, bytes in hex, and the same bytes as ASCII. */
 export function hexDump(bytes: Uint8Array): string {

@@ -1,34 +1,59 @@
 // Shows keys, values and headers, both as a single line in a list and in full.
+import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Data } from '../../answers.ts'
+import type { Data, Mark } from '../../answers.ts'
+import { hex } from '../../binary.ts'
+import { link } from '../address.ts'
 import { size } from '../format.ts'
 import { indented, indentedText, jsonProblem } from '../parts/json.ts'
-import { type Content, contentOf, hex, hexDump } from './bytes.ts'
+import { type Content, contentOf, hexDump } from './bytes.ts'
+import { Copy } from './copy.tsx'
 
 /** JSON above this length is shown without colours, since colours need a DOM element for each token. */
 const MAX_COLOURED_LENGTH = 32_000
+const MAX_SUBJECT_LINKS = 5
 
-export function DataLine({ data }: { data: Data | null }) {
+/** @param mark the match of a search, which is shown in place of the beginning */
+export function DataLine({ data, mark }: { data: Data | null; mark?: Mark | undefined }) {
   const content = useMemo(() => data && contentOf(data), [data])
   if (data === null || content === null) return <span class="muted">null</span>
   if (data.bytes === 0) return <span class="muted">empty</span>
-  const { decoded } = data
+  const { decoded, problem } = data
   const isCut = decoded?.isCut ?? content.isCut
-  const isHex = content.isBinary && !decoded
+  const isBinary = content.isBinary && !decoded
+  const integer = isBinary && !problem ? content.integer : undefined
+  const text = decoded?.json ?? integer?.toString() ?? (isBinary ? hex(content.bytes) : content.text)
   return (
     <>
       {decoded && <span class="tag">{decoded.type}</span>}
-      {isHex && <span class="tag">hex</span>}
+      {problem && (
+        <span class="tag warn" title={problem}>
+          not decoded
+        </span>
+      )}
+      {isBinary && <span class="tag">{integer === undefined ? 'hex' : `int${8 * data.bytes}`}</span>}
       {isCut && <span class="tag">{size(data.bytes)}</span>}
-      <bdi>{decoded?.json ?? (isHex ? hex(content.bytes) : content.text)}</bdi>
-      {isCut && '…'}
+      {mark ? <Marked {...mark} /> : <bdi>{isCut ? `${text}…` : text}</bdi>}
     </>
   )
 }
 
-type View = 'Decoded' | 'JSON' | 'Text' | 'Hex'
+export const Marked = ({ pieces }: Mark) => (
+  <bdi>
+    {pieces.map((piece, index) => (index % 2 === 1 && piece !== '' ? <mark key={index}>{piece}</mark> : piece))}
+  </bdi>
+)
 
-export function FullData({ name, data }: { name: string; data: Data | null }) {
+type View = 'Decoded' | 'JSON' | 'Number' | 'Text' | 'Hex'
+
+interface FullDataProps {
+  readonly name: string
+  readonly data: Data | null
+  /** Loads more of the record. It is undefined if the console has loaded as much as it can show. */
+  readonly showAll: (() => void) | undefined
+}
+
+export function FullData({ name, data, showAll }: FullDataProps) {
   const [chosen, choose] = useState<View | undefined>(undefined)
   const shown = useMemo(() => data && viewsOf(data), [data])
   if (data === null || shown === null)
@@ -38,9 +63,10 @@ export function FullData({ name, data }: { name: string; data: Data | null }) {
         <p class="muted">null</p>
       </section>
     )
-  const { content, views, notes } = shown
+  const { content, views, note } = shown
   const view = chosen ?? views[0]!
   const isCut = view === 'Decoded' ? data.decoded!.isCut : content.isCut
+  const text = textIn(view, data, content)
   return (
     <section aria-label={name}>
       <div class="heading">
@@ -53,38 +79,65 @@ export function FullData({ name, data }: { name: string; data: Data | null }) {
               {each}
             </button>
           ))}
+          <Copy what={name.toLowerCase()} text={view === 'Hex' ? hex(content.bytes) : text} isCut={isCut} />
         </div>
       </div>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must reach a text that scrolls */}
       <pre class={view === 'Hex' ? 'hex' : ''} tabIndex={0}>
-        {view === 'Decoded' && <Json text={data.decoded!.json} />}
-        {view === 'JSON' && <Json text={content.text} />}
-        {view === 'Text' && content.text}
-        {view === 'Hex' && hexDump(content.bytes)}
+        {view === 'Decoded' || view === 'JSON' ? <Json text={text} /> : text}
       </pre>
-      {isCut && <p class="note">Only the beginning of {size(data.bytes)} is shown. The download has all of it.</p>}
-      {notes.map((note) => (
-        <p key={note} class="note">
-          {note}
-        </p>
-      ))}
+      {isCut && <CutNote bytes={data.bytes} showAll={showAll} />}
+      {data.decoded && <SchemaNote {...data.decoded} />}
+      {note && <p class="note">{note}</p>}
     </section>
   )
 }
 
+export const CutNote = ({ bytes, showAll }: { bytes: number } & Pick<FullDataProps, 'showAll'>) => (
+  <p class="note">
+    Only the beginning of {size(bytes)} is shown.{' '}
+    {showAll ? (
+      <button type="button" class="quiet" onClick={showAll}>
+        Show more
+      </button>
+    ) : (
+      'The download has all of it.'
+    )}
+  </p>
+)
+
+const SchemaNote = ({ type, schemaId, subjects, message }: NonNullable<Data['decoded']>) => (
+  <p class="note">
+    {type} schema {schemaId}
+    {subjects.slice(0, MAX_SUBJECT_LINKS).map((name, index) => (
+      <Fragment key={name}>
+        {index === 0 ? ' of ' : ', '}
+        <a href={link('subject', { name })}>{name}</a>
+      </Fragment>
+    ))}
+    {subjects.length > MAX_SUBJECT_LINKS && ` and ${subjects.length - MAX_SUBJECT_LINKS} more subjects`}
+    {message && `, message ${message}`}
+  </p>
+)
+
+function textIn(view: View, { decoded }: Data, content: Content): string {
+  if (view === 'Decoded') return decoded!.json
+  if (view === 'Number') return String(content.integer)
+  return view === 'Hex' ? hexDump(content.bytes) : content.text
+}
+
 /** Returns the formats in which the data can be shown, with the most suitable format first. */
-function viewsOf(data: Data): { content: Content; views: View[]; notes: string[] } {
+function viewsOf(data: Data): { content: Content; views: View[]; note?: string } {
   const content = contentOf(data)
   const { decoded, problem } = data
-  if (decoded) {
-    const schema = decoded.schemaId === null ? 'a schema' : `schema ${decoded.schemaId}`
-    return { content, views: ['Decoded', 'Hex', 'Text'], notes: [`${decoded.type}, decoded with ${schema}.`] }
-  }
-  if (content.isBinary) return { content, views: ['Hex', 'Text'], notes: problem ? [`Not decoded: ${problem}`] : [] }
-  if (!/^\s*[[{]/.test(content.text)) return { content, views: ['Text', 'Hex'], notes: [] }
-  const broken = content.isCut ? undefined : jsonProblem(content.text)
-  if (broken !== undefined) return { content, views: ['Text', 'Hex'], notes: [`Not valid JSON: ${broken}`] }
-  return { content, views: content.isCut ? ['Text', 'Hex'] : ['JSON', 'Text', 'Hex'], notes: [] }
+  const number: View[] = content.integer === undefined ? [] : ['Number']
+  if (decoded) return { content, views: ['Decoded', 'Hex', 'Text'] }
+  if (problem) return { content, views: ['Hex', 'Text', ...number], note: `Not decoded: ${problem}` }
+  if (content.isBinary) return { content, views: [...number, 'Hex', 'Text'] }
+  if (content.isCut || !/^\s*[[{]/.test(content.text)) return { content, views: ['Text', 'Hex', ...number] }
+  const broken = jsonProblem(content.text)
+  if (broken !== undefined) return { content, views: ['Text', 'Hex'], note: `Not valid JSON: ${broken}` }
+  return { content, views: ['JSON', 'Text', 'Hex'] }
 }
 
 function Json({ text }: { text: string }) {

@@ -1,13 +1,19 @@
 import type { ShownRecord } from '../../answers.ts'
 import { call, topicPath } from '../api.ts'
-import { toastError } from '../parts/toasts.tsx'
-import { placeOf } from './search.ts'
+import { counted } from '../format.ts'
+import { toast, toastError } from '../parts/toasts.tsx'
+import { inLogOrder, isUncommitted, placeOf } from './search.ts'
 
 const RECORDS_PER_REQUEST = 1000
 
-/** Saves whole records as lines of JSON, in the order of their partitions, as `odradek produce --json` reads them. */
-export async function download(topic: string, records: readonly ShownRecord[]): Promise<void> {
-  const places = records.toSorted((one, other) => one.partition - other.partition || one.offset - other.offset)
+/**
+ * Saves whole records as lines of JSON, in the order of their partitions, as `odradek produce --json` reads them. The
+ * lines do not tell whether a transaction was aborted, so a notification tells the user about such records.
+ *
+ * @param leftOut the number of listed records that are not saved, since their transactions are not committed
+ */
+export async function download(topic: string, records: readonly ShownRecord[], leftOut = 0): Promise<void> {
+  const places = inLogOrder(records)
   const lines: string[] = []
   try {
     while (lines.length < places.length) {
@@ -26,4 +32,8 @@ export async function download(topic: string, records: readonly ShownRecord[]): 
   const href = URL.createObjectURL(new Blob(lines, { type: 'application/octet-stream' }))
   Object.assign(document.createElement('a'), { href, download: `${topic}.jsonl` }).click()
   URL.revokeObjectURL(href)
+  const included = records.filter(isUncommitted).length
+  const uncommitted = (count: number) => `${counted(count, 'record')} that read_committed consumers do not get`
+  if (included > 0) toast(`The file has ${uncommitted(included)}. Its lines do not mark such records.`)
+  if (leftOut > 0) toast(`The file leaves out ${uncommitted(leftOut)}. Select a record to download it anyway.`)
 }

@@ -1,70 +1,132 @@
-import type { ShownRecord, Written } from '../../answers.ts'
+import { useEffect, useState } from 'preact/hooks'
+import type { Data, ShownRecord } from '../../answers.ts'
 import { change, withQuery } from '../address.ts'
-import { call, topicPath, useLoad } from '../api.ts'
+import { topicPath, useLoad } from '../api.ts'
 import { count, dateTime } from '../format.ts'
-import { Action } from '../parts/action.tsx'
 import { Dialog } from '../parts/dialog.tsx'
-import { Input, type Values } from '../parts/fields.tsx'
 import { Facts, Notice, Show } from '../parts/layout.tsx'
 import { Table } from '../parts/table.tsx'
-import { DataLine, FullData } from './data.tsx'
+import { contentOf } from './bytes.ts'
+import { CutNote, DataLine, FullData } from './data.tsx'
 import { download } from './download.ts'
-import { writtenText } from './produce.tsx'
+import { EditAndProduce } from './produce.tsx'
+import { Replay } from './replay.tsx'
+import { utcTime, zoneAt } from './zone.ts'
 
 const TRANSACTIONS = {
   aborted: 'Its transaction was aborted: read_committed consumers skip this record.',
   unstable: 'A transaction at or before this record is still open: read_committed consumers wait for its end.',
 }
 
+const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -1, ArrowDown: 1 }
+
 interface RecordProps {
   readonly topic: string
   /** Partition and offset, such as 0:42. */
   readonly place: string
-  onReplayed(): void
+  onWritten(): void
 }
 
 const close = () => change({ record: undefined })
 
-export function RecordDrawer({ topic, place, onReplayed }: RecordProps) {
-  const loaded = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place }), { once: true })
-  const replay = async ({ to }: Values) => {
-    const written = await call<Written>('POST', topicPath(topic, '/replay'), { place, to })
-    close()
-    onReplayed()
-    return writtenText(written)
-  }
+/** @param places the records of the list, through which the arrow keys move */
+export function RecordDrawer({ places, ...props }: RecordProps & { places: readonly string[] }) {
+  const at = places.indexOf(props.place)
+  const neighbour = (step: number) => (at < 0 ? undefined : places[at + step])
+  const move = (step: number) => neighbour(step) && change({ record: neighbour(step) })
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      const step = STEPS[event.key]
+      if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return
+      if (document.querySelector('dialog.drawer dialog') || scrolls(event)) return
+      event.preventDefault()
+      move(step)
+    }
+    addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  })
+  const stepButton = (step: number, label: string) => (
+    <button type="button" class="quiet" aria-disabled={neighbour(step) === undefined} onClick={() => move(step)}>
+      {label}
+    </button>
+  )
   return (
-    <Dialog title={`Record of ${topic}`} style="drawer" onClose={close}>
-      <Show loaded={loaded}>
-        {(record) => (
-          <>
-            <Facts facts={{ Partition: record.partition, Offset: record.offset, Time: dateTime(record.timestamp) }} />
-            {record.transaction !== null && record.transaction !== 'committed' && (
-              <Notice>{TRANSACTIONS[record.transaction]}</Notice>
-            )}
-            <div class="actions">
-              <Action label="Replay" title="Replay this record" run={replay}>
-                <p>Writes the same key, value and headers as a new record, with the current time.</p>
-                <Input label="To topic" name="to" initial={topic} required />
-              </Action>
-              <button type="button" onClick={() => download(topic, [record])}>
-                Download
-              </button>
-            </div>
-            <FullData name="Key" data={record.key} />
-            <FullData name="Value" data={record.value} />
-            {record.headerCount > 0 && <Headers {...record} />}
-          </>
-        )}
-      </Show>
+    <Dialog title={`Record of ${props.topic}`} style="drawer" onClose={close}>
+      {at >= 0 && places.length > 1 && (
+        <nav class="steps" aria-label="Records of the list">
+          {stepButton(-1, '← Previous')}
+          <span class="muted">
+            {count(at + 1)} of {count(places.length)}
+          </span>
+          {stepButton(1, 'Next →')}
+        </nav>
+      )}
+      <WholeRecord key={props.place} {...props} />
     </Dialog>
   )
 }
 
-const Headers = ({ headers, headerCount }: ShownRecord) => (
-  <section>
+/** Returns whether an arrow key is needed to scroll the focused element or the drawer. */
+function scrolls({ key, target }: KeyboardEvent): boolean {
+  const isVertical = key === 'ArrowUp' || key === 'ArrowDown'
+  return [(target as Element).closest('pre, .table'), document.querySelector('dialog.drawer')].some(
+    (box) => box && (isVertical ? box.scrollHeight > box.clientHeight : box.scrollWidth > box.clientWidth),
+  )
+}
+
+function WholeRecord({ topic, place, onWritten }: RecordProps) {
+  const [wantsAll, setWantsAll] = useState(false)
+  const path = topicPath(topic, '/record')
+  const first = useLoad<ShownRecord>(withQuery(path, { place }), { once: true })
+  const all = useLoad<ShownRecord>(wantsAll ? withQuery(path, { place, view: 'all' }) : null, { once: true })
+  const showAll = wantsAll ? undefined : () => setWantsAll(true)
+  const done = () => {
+    close()
+    onWritten()
+  }
+  return (
+    <Show loaded={all.data ? all : first}>
+      {(record) => (
+        <>
+          <Facts
+            facts={{
+              Partition: record.partition,
+              Offset: record.offset,
+              [`Time, ${zoneAt(record.timestamp)}`]: dateTime(record.timestamp),
+              ...(zoneAt(record.timestamp) !== 'UTC' && { 'Time, UTC': utcTime(record.timestamp) }),
+            }}
+          />
+          {record.transaction !== null && record.transaction !== 'committed' && (
+            <Notice>{TRANSACTIONS[record.transaction]} A download or a replay makes it an ordinary record.</Notice>
+          )}
+          <div class="actions">
+            <Replay topic={topic} records={[record]} label="Replay" onWritten={(_, isDone) => isDone && done()} />
+            <EditAndProduce topic={topic} place={place} onDone={done} />
+            <button type="button" onClick={() => download(topic, [record])}>
+              Download
+            </button>
+          </div>
+          {all.error && <Notice tone="bad">{all.error.message}</Notice>}
+          <FullData name="Key" data={record.key} showAll={showAll} />
+          <FullData name="Value" data={record.value} showAll={showAll} />
+          {record.headerCount > 0 && <Headers {...record} showAll={showAll} />}
+        </>
+      )}
+    </Show>
+  )
+}
+
+type ShowAll = { readonly showAll: (() => void) | undefined }
+
+const Headers = ({ headers, headerCount, showAll }: ShownRecord & ShowAll) => (
+  <section class="headers">
     <h3>
       Headers {headers.length < headerCount && <small>{`the first ${headers.length} of ${count(headerCount)}`}</small>}
+      {headers.length < headerCount && showAll && (
+        <button type="button" class="quiet" onClick={showAll}>
+          Show more
+        </button>
+      )}
     </h3>
     <Table
       label="Headers"
@@ -72,8 +134,15 @@ const Headers = ({ headers, headerCount }: ShownRecord) => (
       keyOf={(header) => headers.indexOf(header)}
       columns={[
         { name: 'Name', style: 'mono wrap', cell: ({ key }) => key },
-        { name: 'Value', style: 'mono wrap', cell: ({ value }) => <DataLine data={value} /> },
+        { name: 'Value', style: 'mono wrap', cell: ({ value }) => <HeaderValue data={value} showAll={showAll} /> },
       ]}
     />
   </section>
+)
+
+const HeaderValue = ({ data, showAll }: { data: Data | null } & ShowAll) => (
+  <>
+    <DataLine data={data} />
+    {data && contentOf(data).isCut && <CutNote bytes={data.bytes} showAll={showAll} />}
+  </>
 )

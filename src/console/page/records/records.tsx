@@ -1,37 +1,18 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { ShownRecord } from '../../answers.ts'
-import { changedLink, go, useAddress } from '../address.ts'
-import { count, counted, time } from '../format.ts'
+import { go, useAddress } from '../address.ts'
+import { count } from '../format.ts'
 import { numberOf } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
 import { Status } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
-import { DataLine } from './data.tsx'
+import { columnsWith, HeaderChoice, recordLink, useHeaderColumns } from './columns.tsx'
 import { download } from './download.ts'
+import { emptyText, Gaps, summary } from './outcome.tsx'
 import { RecordDrawer } from './record.tsx'
-import { type Criteria, type Progress, placeOf, useSearch } from './search.ts'
+import { Replay } from './replay.tsx'
+import { type Criteria, isUncommitted, placeOf, useSearch } from './search.ts'
 import { SearchForm } from './search-form.tsx'
-
-const recordLink = (record: ShownRecord): string => changedLink({ record: placeOf(record) })
-
-const COLUMNS: readonly Column<ShownRecord>[] = [
-  { name: 'Time', style: 'minor muted', cell: ({ timestamp }) => time(timestamp) },
-  { name: 'Partition', style: 'number minor', cell: ({ partition }) => partition },
-  { name: 'Offset', style: 'number', cell: (record) => <a href={recordLink(record)}>{record.offset}</a> },
-  { name: 'Key', style: 'mono key', cell: ({ key }) => <DataLine data={key} /> },
-  {
-    name: 'Value',
-    style: 'mono fill',
-    cell: ({ value, transaction }) => (
-      <>
-        {transaction === 'aborted' && <span class="tag bad">aborted</span>}
-        {transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
-        <DataLine data={value} />
-      </>
-    ),
-  },
-  { name: 'Headers', style: 'number minor muted', cell: ({ headerCount }) => headerCount || '' },
-]
 
 interface RecordsProps {
   readonly topic: string
@@ -41,25 +22,35 @@ interface RecordsProps {
 }
 
 export function Records({ topic, round, searchAgain }: RecordsProps) {
-  const { from = 'newest', at, partition, key, text, live, record: place } = useAddress().query
+  const { from = 'newest', at, partition, key, text, where, live, record: place } = useAddress().query
   const isLive = live !== undefined && from === 'newest'
-  const criteria: Criteria = { from, at: numberOf(at), partition: numberOf(partition), key, text }
+  const headers = useHeaderColumns()
+  const criteria: Criteria = { from, at: numberOf(at), partition: numberOf(partition), key, text, where, headers }
   const { progress, more, stop } = useSearch(topic, criteria, isLive, round)
-  const { records, state, error, problems } = progress
-  const [chosen, selection] = useSelection(records)
-  const isFiltered = key !== undefined || text !== undefined
-  const nothing = isFiltered ? 'No record matches.' : 'No records here.'
+  const { records, state, error, leftOut } = progress
+  const {
+    chosen,
+    deselect,
+    column: selection,
+  } = useSelection(records, JSON.stringify([from, at, partition, key, text, where, round]))
+  const isFiltered = key !== undefined || text !== undefined || where !== undefined
+  const saved = chosen.length > 0 ? chosen : records.filter((record) => !isUncommitted(record))
+  const onReplayed = (written: readonly ShownRecord[], isComplete: boolean) => {
+    deselect(written)
+    if (isComplete) searchAgain()
+  }
   return (
     <>
       <SearchForm key={JSON.stringify(criteria)} criteria={criteria} isLive={isLive} onSearch={searchAgain} />
       {error && !error.isOutage && <Notice tone="bad">{error.message}</Notice>}
-      {problems.length > 0 && <Notice>Left out: {problems.join(' ')}</Notice>}
+      <Gaps {...progress} />
       <div class="results">
         {state === 'searching' && progress.remaining > 0 && (
           <progress aria-label="Search" value={progress.searched} max={progress.searched + progress.remaining} />
         )}
         <span role={state === 'searching' ? undefined : 'status'}>
-          {isLive && <Status tone={error ? 'bad' : 'good'}>Live</Status>} {summary(progress, isFiltered)}
+          {isLive && <Status tone={error ? 'bad' : leftOut.length > 0 ? 'warn' : 'good'}>Live</Status>}{' '}
+          {summary(progress, isFiltered)}
         </span>
         {state === 'searching' && (
           <button type="button" onClick={stop}>
@@ -71,25 +62,40 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
             Continue
           </button>
         )}
-        {records.length > 0 && (
-          <button
-            type="button"
-            class="quiet last"
-            onClick={() => download(topic, chosen.length > 0 ? chosen : records)}
-          >
-            Download {chosen.length > 0 ? `${count(chosen.length)} selected` : count(records.length)}
-          </button>
-        )}
+        <div class="actions last">
+          <HeaderChoice known={progress.headerNames} chosen={headers} />
+          {chosen.length > 0 && (
+            <Replay
+              topic={topic}
+              records={chosen}
+              label={`Replay ${count(chosen.length)} selected`}
+              style="quiet"
+              onWritten={onReplayed}
+            />
+          )}
+          {saved.length > 0 && (
+            <button
+              type="button"
+              class="quiet"
+              onClick={() => download(topic, saved, chosen.length > 0 ? 0 : records.length - saved.length)}
+            >
+              Download {count(saved.length)}
+              {chosen.length > 0 ? ' selected' : saved.length < records.length && ' committed'}
+            </button>
+          )}
+        </div>
       </div>
-      <Table
-        label="Records"
-        first={Number.POSITIVE_INFINITY}
-        rows={records}
-        keyOf={placeOf}
-        columns={[selection, ...COLUMNS]}
-        onRowClick={(record) => go(recordLink(record))}
-        empty={state === 'done' ? nothing : isLive && 'Waiting for records…'}
-      />
+      <div class="records">
+        <Table
+          label="Records"
+          first={Number.POSITIVE_INFINITY}
+          rows={records}
+          keyOf={placeOf}
+          columns={[selection, ...columnsWith(headers)]}
+          onRowClick={(record) => go(recordLink(record))}
+          empty={state === 'done' ? emptyText(progress, isFiltered) : isLive && 'Waiting for records…'}
+        />
+      </div>
       {state === 'paused' && (
         <p class="more">
           <button type="button" onClick={more}>
@@ -97,33 +103,29 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
           </button>
         </p>
       )}
-      {place !== undefined && <RecordDrawer key={place} topic={topic} place={place} onReplayed={searchAgain} />}
+      {place !== undefined && (
+        <RecordDrawer topic={topic} place={place} places={records.map(placeOf)} onWritten={searchAgain} />
+      )}
     </>
   )
 }
 
-function summary({ records, state, searched, remaining, skipped, error }: Progress, isFiltered: boolean): string {
-  const found = counted(records.length, 'record')
-  const part = `${count(searched)} of ${counted(searched + remaining, 'offset')}`
-  if (error?.isOutage) return `Waiting for the broker. ${error.message}`
-  if (state === 'live') return skipped === 0 ? found : `${found}; ${count(skipped)} came too fast and were left out`
-  if (state === 'searching') return remaining === 0 ? 'Searching…' : `${found} in ${part}…`
-  if (state === 'done') return isFiltered ? `${found}; searched all ${counted(searched, 'offset')}` : found
-  if (state === 'paused')
-    return isFiltered
-      ? `${found} in ${part}; the rest is not searched yet`
-      : `${found} of ${count(searched + remaining)}`
-  return `Ended early: ${found} in ${part}`
-}
-
-/** Returns the selected records, and the column of checkboxes. */
-function useSelection(records: readonly ShownRecord[]): [ShownRecord[], Column<ShownRecord>] {
-  const [places, setPlaces] = useState<ReadonlySet<string>>(new Set())
-  const chosen = records.filter((record) => places.has(placeOf(record)))
+/**
+ * Returns the selected records, and the column of checkboxes. A record stays selected when the live view drops it, but
+ * not when the user searches for something else.
+ */
+function useSelection(records: readonly ShownRecord[], search: string) {
+  const [selected, setSelected] = useState<ReadonlyMap<string, ShownRecord>>(new Map())
+  useEffect(() => setSelected(new Map()), [search])
+  const select = (some: readonly ShownRecord[]) =>
+    setSelected((last) => new Map([...last, ...some.map((record) => [placeOf(record), record] as const)]))
+  const deselect = (some: readonly ShownRecord[]) => {
+    const places = new Set(some.map(placeOf))
+    setSelected((last) => new Map([...last].filter(([place]) => !places.has(place))))
+  }
   const box = (label: string, some: readonly ShownRecord[]) => {
-    const own = new Set(some.map(placeOf))
-    const isOn = [...own].every((place) => places.has(place))
-    const flip = () => setPlaces(new Set(isOn ? [...places].filter((place) => !own.has(place)) : [...places, ...own]))
+    const isOn = some.every((record) => selected.has(placeOf(record)))
+    const flip = () => (isOn ? deselect(some) : select(some))
     return (
       <label>
         <input type="checkbox" aria-label={label} checked={isOn} onChange={flip} />
@@ -131,5 +133,6 @@ function useSelection(records: readonly ShownRecord[]): [ShownRecord[], Column<S
     )
   }
   const cell = (record: ShownRecord) => box(`Select offset ${record.offset} of partition ${record.partition}`, [record])
-  return [chosen, { name: 'Selection', style: 'select', head: box('Select all', records), cell }]
+  const column: Column<ShownRecord> = { name: 'Selection', style: 'select', head: box('Select all', records), cell }
+  return { chosen: [...selected.values()], deselect, column }
 }

@@ -18,9 +18,10 @@ export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
   const at = from === criteria.from ? criteria.at : undefined
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
-    const { offset, time, partition, key, text } = valuesOf(event.currentTarget as HTMLFormElement)
+    const { offset, time, partition, key, text, where } = valuesOf(event.currentTarget as HTMLFormElement)
     const start = from === 'newest' ? { from: undefined } : { from, live: undefined }
-    go(changedLink({ ...start, at: time === undefined ? offset : new Date(time).getTime(), partition, key, text }))
+    const startAt = time === undefined ? offset : new Date(time).getTime()
+    go(changedLink({ ...start, at: startAt, partition, key, text, where }))
     onSearch()
   }
   const localTime = dateTime(at ?? Date.now() - 3_600_000).replace(' ', 'T')
@@ -41,6 +42,7 @@ export function SearchForm({ criteria, isLive, onSearch }: SearchFormProps) {
       <Input label="Partition" name="partition" type="number" min={0} hint="all" initial={criteria.partition} />
       <Input label="Key is" name="key" initial={criteria.key} />
       <Input label="Contains" name="text" type="search" hint="in key, value or headers" initial={criteria.text} />
+      <Input label="Where" name="where" type="search" hint="status = PAID and cents > 100" initial={criteria.where} />
       <button type="submit">Search</button>
       <button
         type="button"

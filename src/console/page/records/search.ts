@@ -9,6 +9,7 @@ const PAGE_RECORDS = 50
 const LIVE_RECORDS = 200
 const LIVE_POLL_MS = 500
 const RETRY_MS = 1500
+const MAX_HEADER_NAMES = 200
 
 export interface Criteria {
   readonly from: string
@@ -16,6 +17,9 @@ export interface Criteria {
   readonly partition: number | undefined
   readonly key: string | undefined
   readonly text: string | undefined
+  readonly where: string | undefined
+  /** The names of the headers that are shown as columns. */
+  readonly headers: readonly string[]
 }
 
 export interface Progress {
@@ -29,6 +33,11 @@ export interface Progress {
   /** Number of offsets that the live view skipped, because records arrived faster than it can show them. */
   readonly skipped: number
   readonly problems: readonly string[]
+  readonly leftOut: readonly number[]
+  readonly undecoded: Found['undecoded']
+  /** Tells for each field in the filter whether a searched record had it. */
+  readonly fields: ReadonlyMap<string, boolean>
+  readonly headerNames: readonly string[]
   readonly error: ApiError | undefined
 }
 
@@ -39,10 +48,34 @@ const START: Progress = {
   remaining: 0,
   skipped: 0,
   problems: [],
+  leftOut: [],
+  undecoded: { count: 0, example: null },
+  fields: new Map(),
+  headerNames: [],
   error: undefined,
 }
 
 export const placeOf = ({ partition, offset }: ShownRecord): string => `${partition}:${offset}`
+
+export const inLogOrder = (records: readonly ShownRecord[]): ShownRecord[] =>
+  records.toSorted((one, other) => one.partition - other.partition || one.offset - other.offset)
+
+/** Returns whether read_committed consumers do not get a record: never if it was aborted, or else not yet. */
+export const isUncommitted = ({ transaction }: ShownRecord): boolean =>
+  transaction === 'aborted' || transaction === 'unstable'
+
+/** Returns the parts of the progress that grow with each answer. */
+function accumulated({ undecoded, fields, headerNames }: Progress, found: Found): Partial<Progress> {
+  const seen = found.fields.map(({ name, isFound }) => [name, isFound || fields.get(name) === true] as const)
+  return {
+    undecoded: {
+      count: undecoded.count + found.undecoded.count,
+      example: undecoded.example ?? found.undecoded.example,
+    },
+    fields: new Map([...fields, ...seen]),
+    headerNames: [...new Set([...headerNames, ...found.headerNames])].slice(0, MAX_HEADER_NAMES),
+  }
+}
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
 
@@ -70,12 +103,13 @@ class Search {
         this.#cursor = found.cursor ?? undefined
         this.#ends ??= found.ends ?? undefined
         matches.push(...found.records)
-        const { searched, problems } = this.progress
+        const { searched, problems, leftOut } = this.progress
         this.#set({
           records: [...before, ...(requests > 1 ? this.#inOrder(matches) : matches)],
           searched: searched + found.searched,
           remaining: found.remaining,
           problems: [...new Set([...problems, ...found.problems])],
+          leftOut: [...leftOut, ...found.leftOut],
         })
         if (found.cursor === null) return this.#set({ state: 'done' })
         if (matches.length >= PAGE_RECORDS) return this.#set({ state: 'paused' })
@@ -100,6 +134,7 @@ class Search {
           records: [...arrived, ...records.filter((record) => !places.has(placeOf(record)))].slice(0, LIVE_RECORDS),
           skipped: skipped + (this.#ends === undefined ? 0 : found.remaining),
           problems: found.problems,
+          leftOut: found.leftOut,
         })
         this.#ends = ends!
         do await pause(LIVE_POLL_MS)
@@ -126,7 +161,7 @@ class Search {
     for (;;) {
       try {
         const found = await call<Found>('POST', this.#path, { ...this.#criteria, ...step }, signal)
-        this.#set({ error: undefined })
+        this.#set({ ...accumulated(this.progress, found), error: undefined })
         return found
       } catch (error) {
         if (signal.aborted || !(error as ApiError).isOutage) throw error

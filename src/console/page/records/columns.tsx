@@ -1,0 +1,78 @@
+// The columns of the list of records, and the choice of the headers that get columns of their own.
+import type { Mark, ShownRecord } from '../../answers.ts'
+import { change, changedLink, useAddress } from '../address.ts'
+import { time } from '../format.ts'
+import { named } from '../parts/status.tsx'
+import type { Column } from '../parts/table.tsx'
+import { DataLine, Marked } from './data.tsx'
+import { placeOf } from './search.ts'
+import { zoneAt } from './zone.ts'
+
+const MAX_HEADER_COLUMNS = 10
+
+export const recordLink = (record: ShownRecord): string => changedLink({ record: placeOf(record) })
+
+const markIn = ({ marks }: ShownRecord, part: Mark['part'], header: string | null = null) =>
+  marks.find((mark) => mark.part === part && mark.header === header)
+
+/** Returns the headers that the URL names as columns. The URL has one name on each line. */
+export const useHeaderColumns = (): string[] => useAddress().query.headers?.split('\n', MAX_HEADER_COLUMNS) ?? []
+
+const headerColumn = (name: string): Column<ShownRecord> => ({
+  name: `Header ${name}`,
+  head: <span title={name}>{named(name)}</span>,
+  style: 'mono header',
+  cell: (record) => {
+    const header = record.headers.find(({ key }) => key === name)
+    return header && <DataLine data={header.value} mark={markIn(record, 'header', name)} />
+  },
+})
+
+export const columnsWith = (headers: readonly string[]): Column<ShownRecord>[] => [
+  { name: `Time, ${zoneAt(Date.now())}`, style: 'muted time', cell: ({ timestamp }) => time(timestamp) },
+  { name: 'Partition', style: 'number partition', cell: ({ partition }) => partition },
+  { name: 'Offset', style: 'number offset', cell: (record) => <a href={recordLink(record)}>{record.offset}</a> },
+  { name: 'Key', style: 'mono key', cell: (record) => <DataLine data={record.key} mark={markIn(record, 'key')} /> },
+  {
+    name: 'Value',
+    style: 'mono fill',
+    cell: (record) => (
+      <>
+        {record.transaction === 'aborted' && <span class="tag bad">aborted</span>}
+        {record.transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
+        <DataLine data={record.value} mark={markIn(record, 'value')} />
+        {record.marks
+          .filter(({ header }) => header !== null && !headers.includes(header))
+          .map((mark) => (
+            <div key={mark.header} class="matched">
+              <span class="tag">header</span>
+              <bdi>{mark.header}</bdi>: <Marked {...mark} />
+            </div>
+          ))}
+      </>
+    ),
+  },
+  ...headers.map(headerColumn),
+  { name: 'Headers', style: 'number minor muted', cell: ({ headerCount }) => headerCount || '' },
+]
+
+/** A list that adds a header as a column, or removes that column. */
+export function HeaderChoice({ known, chosen }: { known: readonly string[]; chosen: readonly string[] }) {
+  const others = known.filter((name) => !chosen.includes(name) && !name.includes('\n')).toSorted()
+  const names = [...chosen, ...(chosen.length < MAX_HEADER_COLUMNS ? others : [])]
+  if (names.length === 0) return null
+  const flip = ({ currentTarget }: { currentTarget: HTMLSelectElement }) => {
+    const name = names[currentTarget.selectedIndex - 1]!
+    const next = chosen.includes(name) ? chosen.filter((each) => each !== name) : [...chosen, name]
+    currentTarget.selectedIndex = 0
+    change({ headers: next.length > 0 ? next.join('\n') : undefined })
+  }
+  return (
+    <select aria-label="Header columns" onChange={flip}>
+      <option>Header columns</option>
+      {names.map((name) => (
+        <option key={name}>{`${chosen.includes(name) ? 'Hide' : 'Show'} ${named(name)}`}</option>
+      ))}
+    </select>
+  )
+}

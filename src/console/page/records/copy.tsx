@@ -1,0 +1,35 @@
+import { useEffect, useState } from 'preact/hooks'
+
+const SHOWN_MS = 2000
+
+/** Writes to the clipboard. Browsers offer `navigator.clipboard` only to pages from localhost or over HTTPS. */
+async function copy(text: string): Promise<void> {
+  if (navigator.clipboard) return navigator.clipboard.writeText(text)
+  const fill = (event: ClipboardEvent) => {
+    event.clipboardData?.setData('text/plain', text)
+    event.preventDefault()
+  }
+  addEventListener('copy', fill)
+  const isCopied = document.execCommand('copy')
+  removeEventListener('copy', fill)
+  if (!isCopied) throw new Error('The browser refuses to copy.')
+}
+
+/** A button that copies a text, and shows the result in its own label, since a dialog covers the notifications. */
+export function Copy({ what, text, isCut = false }: { what: string; text: string; isCut?: boolean }) {
+  const [result, setResult] = useState<string | undefined>(undefined)
+  useEffect(() => {
+    const timer = result === undefined ? undefined : setTimeout(() => setResult(undefined), SHOWN_MS)
+    return () => clearTimeout(timer)
+  }, [result])
+  const run = () =>
+    copy(text).then(
+      () => setResult(isCut ? 'Copied the beginning' : 'Copied'),
+      () => setResult('Not copied'),
+    )
+  return (
+    <button type="button" class="quiet" title={`Copy the ${what}`} aria-live="polite" onClick={run}>
+      {result ?? 'Copy'}
+    </button>
+  )
+}

@@ -1,0 +1,109 @@
+// The content of the dialog that produces a record, and its conversion from a stored record and into a request.
+import type { Data, ShownRecord } from '../../answers.ts'
+import { numberOf, pairsOf, type Values } from '../parts/fields.tsx'
+import { indentedText } from '../parts/json.ts'
+import { contentOf } from './bytes.ts'
+import { subjectOf } from './subjects.tsx'
+
+export type Part = 'key' | 'value'
+
+/** The ways to turn the text of a key or value into bytes. The third way is a subject, written as `subject:NAME`. */
+export const FORMATS = { text: 'Text, not encoded', base64: 'Bytes in Base64' }
+
+export const formatOf = (subject: string): string => `subject:${subject}`
+export const subjectIn = (format: string): string | undefined => /^subject:(.*)$/s.exec(format)?.[1]
+
+export interface DraftPart {
+  readonly text: string
+  readonly format: string
+  /** The key or value of the record that is edited. If the user changes nothing, these bytes are written again. */
+  readonly original?: Data | null
+}
+
+export interface Draft extends Readonly<Record<Part, DraftPart>> {
+  readonly headers: string
+  /** The headers of an edited record that do not fit into a line of text. They are written unchanged. */
+  readonly keptHeaders: ShownRecord['headers']
+  readonly partition?: string | undefined
+  readonly acks?: string | undefined
+}
+
+/** Returns an empty draft, which uses the subjects of the topic if they exist. */
+export function emptyDraft(topic: string, subjects: readonly string[]): Draft {
+  const empty = (part: Part) => {
+    const subject = subjectOf(topic, part)
+    return { text: '', format: subjects.includes(subject) ? formatOf(subject) : 'text' }
+  }
+  return { key: empty('key'), value: empty('value'), headers: '', keptHeaders: [] }
+}
+
+/** Returns whether the console has loaded all of a record. Only such a record can be edited without losing bytes. */
+export const isComplete = ({ key, value, headers, headerCount }: ShownRecord): boolean =>
+  headers.length === headerCount &&
+  [key, value, ...headers.map((header) => header.value)].every(
+    (data) => data === null || !(data.decoded?.isCut || contentOf(data).isCut),
+  )
+
+/** Returns a draft with the content of a record, for the given topic. */
+export function draftOf(record: ShownRecord, topic: string, subjects: readonly string[]): Draft {
+  const partOf = (part: Part): DraftPart => {
+    const original = record[part]
+    if (original === null) return { text: '', format: 'text', original }
+    const { decoded } = original
+    const own = subjectOf(topic, part)
+    const subject = decoded && (subjects.includes(own) ? own : decoded.subjects[0])
+    if (subject) return { text: indentedText(decoded.json), format: formatOf(subject), original }
+    const { isBinary, text } = contentOf(original)
+    // A text area turns each line end into a line feed.
+    if (!isBinary) return { text: text.replace(/\r\n?/g, '\n'), format: 'text', original }
+    return { text: original.base64, format: 'base64', original }
+  }
+  const lines = record.headers.map(lineOf)
+  return {
+    key: partOf('key'),
+    value: partOf('value'),
+    headers: lines.filter((line) => line !== undefined).join('\n'),
+    keptHeaders: record.headers.filter((_, index) => lines[index] === undefined),
+  }
+}
+
+/** Returns a header as `name=value`, or undefined if reading that line would not give the same header. */
+function lineOf({ key, value }: ShownRecord['headers'][number]): string | undefined {
+  const content = value && contentOf(value)
+  if (content === null || content.isBinary || key.includes('=')) return undefined
+  const isPlain = [key, content.text].every((text) => text === text.trim() && !/[\r\n]/.test(text))
+  return isPlain ? `${key}=${content.text}` : undefined
+}
+
+/** Returns the draft as the user has filled it in. */
+export const filledIn = (draft: Draft, values: Values): Draft => ({
+  key: { text: values.key ?? '', format: values.keyFormat! },
+  value: { text: values.value ?? '', format: values.valueFormat! },
+  headers: values.headers ?? '',
+  keptHeaders: values.dropHeaders ? [] : draft.keptHeaders,
+  partition: values.partition,
+  acks: values.acks,
+})
+
+/** Returns the record for the route that produces it. @param initial the draft with which the dialog has begun */
+export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): object {
+  const fieldsOf = (part: Part) => {
+    const { text, format } = draft[part]
+    const { original } = initial[part]
+    const subject = subjectIn(format)
+    const isUnchanged = original !== undefined && text === initial[part].text && format === initial[part].format
+    const hasSchemaOf = (name: string) => original?.decoded?.subjects.includes(name) === true
+    if (part === 'value' && isTombstone) return { value: null }
+    if (isUnchanged && (subject === undefined || hasSchemaOf(subject))) return bytesOf(part, original)
+    if (part === 'key' && text === '') return {}
+    if (format === 'base64') return { [part]: text.trim(), [`${part}Encoding`]: 'base64' }
+    const message = subject && format === initial[part].format ? original?.decoded?.message : undefined
+    return { [part]: text, [`${part}Subject`]: subject, [`${part}Message`]: message }
+  }
+  const kept = draft.keptHeaders.map(({ key, value }) => ({ key, ...bytesOf('value', value) }))
+  const headers = [...pairsOf(draft.headers), ...kept]
+  return { ...fieldsOf('key'), ...fieldsOf('value'), headers, partition: numberOf(draft.partition) }
+}
+
+const bytesOf = (part: Part, data: Data | null) =>
+  data === null ? { [part]: null } : { [part]: data.base64, [`${part}Encoding`]: 'base64' }

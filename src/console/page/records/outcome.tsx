@@ -1,0 +1,58 @@
+// Tells the user how far a search has come, and what it could not look at.
+import { changedLink } from '../address.ts'
+import { count, counted, ranges } from '../format.ts'
+import { Notice } from '../parts/layout.tsx'
+import type { Progress } from './search.ts'
+
+export function summary(progress: Progress, isFiltered: boolean): string {
+  const { records, state, searched, remaining, skipped, leftOut, error } = progress
+  const found = counted(records.length, 'record')
+  const part = `${count(searched)} of ${counted(searched + remaining, 'offset')}`
+  if (error?.isOutage) return `Waiting for the broker. ${error.message}`
+  if (state === 'failed' && searched === 0) return 'Nothing was searched.'
+  if (state === 'live') return skipped === 0 ? found : `${found}; ${count(skipped)} came too fast and were left out`
+  if (state === 'searching') return remaining === 0 ? 'Searching…' : `${found} in ${part}…`
+  if (state === 'paused')
+    return isFiltered
+      ? `${found} in ${part}; the rest is not searched yet`
+      : `${found} of ${counted(searched + remaining, 'offset')}`
+  if (state !== 'done') return `Ended early: ${found} in ${part}`
+  const offsets = counted(searched, 'offset')
+  if (leftOut.length > 0) return `Incomplete: ${found} in ${offsets}`
+  if (isFiltered) return `${found}; searched all ${offsets}`
+  return searched > records.length ? `${found} in ${offsets}; the others are transaction markers or compacted` : found
+}
+
+/** Returns the text in place of an empty list. It says "no record" only if all records were looked at. */
+export function emptyText({ leftOut, undecoded }: Progress, isFiltered: boolean): string {
+  if (leftOut.length > 0) return `The partitions that could be read have no ${isFiltered ? 'match' : 'records'}.`
+  if (undecoded.count > 0) return 'None of the records that could be decoded matches.'
+  return isFiltered ? 'No record matches.' : 'No records here.'
+}
+
+export function Gaps({ leftOut, problems, undecoded, fields, state }: Progress) {
+  const unknown = state === 'searching' ? [] : [...fields].flatMap(([name, isFound]) => (isFound ? [] : name))
+  const { example } = undecoded
+  return (
+    <>
+      {leftOut.length > 0 && (
+        <Notice>
+          {leftOut.length === 1 ? 'Partition' : 'Partitions'} {ranges(leftOut)} could not be read.{' '}
+          {problems
+            .map((problem) => problem.replace(/^./, (first) => first.toUpperCase()).replace(/[^.?]$/, '$&.'))
+            .join(' ')}
+        </Notice>
+      )}
+      {example && (
+        <Notice>
+          {counted(undecoded.count, 'record')} could not be decoded, and may match too. See{' '}
+          <a href={changedLink({ record: `${example.partition}:${example.offset}` })}>
+            offset {example.offset} of partition {example.partition}
+          </a>
+          : {example.reason.replace(/\.?$/, '.')}
+        </Notice>
+      )}
+      {unknown.length > 0 && <Notice>None of the compared records has the field {unknown.join(' or ')}.</Notice>}
+    </>
+  )
+}

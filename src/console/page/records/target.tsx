@@ -1,0 +1,62 @@
+// Chooses the topic to which a record is written again.
+import type { ShownRecord, TopicSummary } from '../../answers.ts'
+import { useLoad } from '../api.ts'
+import { counted } from '../format.ts'
+import { Input, Select } from '../parts/fields.tsx'
+import { Notice } from '../parts/layout.tsx'
+import { contentOf } from './bytes.ts'
+import { isUncommitted } from './search.ts'
+
+/** The headers in which Spring for Apache Kafka, Kafka Connect, Kafka Streams and Quarkus name a dead letter's topic. */
+const ORIGIN_HEADERS = [
+  'kafka_dlt-original-topic',
+  'kafka_original-topic',
+  '__connect.errors.topic',
+  '__streams.errors.topic',
+  'dead-letter-topic',
+]
+const DEAD_LETTER_NAME =
+  /[._-](?:dl[tq]|dead[._-]?letters?(?:[._-](?:topic|queue))?)$|^(?:dl[tq]|dead-letters?(?:-topic)?)[._-]/i
+
+interface Origin {
+  /** The topic that is offered first. It is empty for a dead letter whose origin is unknown. */
+  readonly topic: string
+  /** All topics that can be chosen, or undefined if they could not be listed. */
+  readonly topics: readonly string[] | undefined
+}
+
+/** Returns the topic from which a dead letter came, or for other records their own topic; undefined while loading. */
+export function useOrigin(topic: string, record: ShownRecord | undefined): Origin | undefined {
+  const { data, error } = useLoad<TopicSummary[]>('topics', { once: true })
+  if (record === undefined || (data === undefined && error === undefined)) return undefined
+  const topics = data?.filter(({ isInternal }) => !isInternal).map(({ name }) => name)
+  const named = record.headers.flatMap(({ key, value }) =>
+    value && ORIGIN_HEADERS.includes(key) ? contentOf(value).text : [],
+  )
+  const candidates = [...named, topic.replace(DEAD_LETTER_NAME, '')]
+  const found = candidates.find((name) => topics?.includes(name) ?? true)
+  return { topic: found === undefined || (found === topic && named.length > 0) ? '' : found, topics }
+}
+
+export function TargetTopic({ topic, topics, onChange }: Origin & { onChange(topic: string): void }) {
+  const common = { label: 'To topic', name: 'to', initial: topic, onChange }
+  if (topics === undefined) return <Input {...common} required />
+  const choices = topics.map((name) => [name, name])
+  return <Select {...common} options={Object.fromEntries(topic === '' ? [['', 'Choose…'], ...choices] : choices)} />
+}
+
+/** Returns the chosen topic. Throws an error if the user has not chosen a topic. */
+export function targetOf(to: string | undefined): string {
+  if (to === undefined) throw new Error('Choose the topic to write to.')
+  return to
+}
+
+export function UncommittedNotice({ records }: { records: readonly ShownRecord[] }) {
+  const count = records.filter(isUncommitted).length
+  return count === 0 ? null : (
+    <Notice>
+      This includes {counted(count, 'record')} that read_committed consumers do not get. All consumers get the copy of
+      such a record.
+    </Notice>
+  )
+}

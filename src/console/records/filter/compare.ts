@@ -1,0 +1,55 @@
+// Compares one field of a record with the value in a filter.
+import { isList, isNumber, isObject, type Json, own } from '../../../base/json/value.ts'
+import { compareNumbers } from '../../../registry/formats/numbers.ts'
+import type { Comparison } from './parse.ts'
+
+/** The limits on digits keep the exact comparison of two numbers cheap. */
+const NUMBER = /^-?\d{1,100}(?:\.\d{1,100})?(?:e[+-]?\d{1,3})?$/i
+
+const ORDERS = {
+  '=': (order: number) => order === 0,
+  '<': (order: number) => order < 0,
+  '<=': (order: number) => order <= 0,
+  '>': (order: number) => order > 0,
+  '>=': (order: number) => order >= 0,
+}
+
+export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')
+
+/** Returns a pattern that finds exactly this text, in upper or lower case. */
+export const anyCase = (text: string): RegExp => new RegExp(escaped(text), 'iu')
+
+/** Returns the values at a path. A name applies to each item of an array, and an array at the end gives its items. */
+export function valuesAt(json: Json | undefined, path: Comparison['path'], depth = 0, values: Json[] = []): Json[] {
+  if (json === undefined) return values
+  const step = path[depth]
+  if (typeof step === 'number') return isList(json) ? valuesAt(json[step], path, depth + 1, values) : values
+  if (isList(json)) for (const item of json) valuesAt(item, path, depth, values)
+  else if (step === undefined) values.push(json)
+  else if (isObject(json)) valuesAt(own(json, step), path, depth + 1, values)
+  return values
+}
+
+/** Returns the function that tests one value of a field. */
+export function testOf({ operator, value, isQuoted }: Comparison): (field: Json) => boolean {
+  if (operator === 'contains') {
+    const pattern = anyCase(value)
+    return (field) => field !== null && !isObject(field) && pattern.test(String(field))
+  }
+  if (!isQuoted && value === 'null') return (field) => operator === '=' && field === null
+  const holds = ORDERS[operator]
+  if (isQuoted || !NUMBER.test(value))
+    return (field) => {
+      if (field === null || isObject(field) || (operator !== '=' && typeof field !== 'string')) return false
+      const text = String(field)
+      return holds(text < value ? -1 : text > value ? 1 : 0)
+    }
+  const double = Number(value)
+  return (field) => {
+    // Headers, Avro's decimals and Protobuf's 64-bit integers are numbers in the form of text.
+    if (!isNumber(field) && !(typeof field === 'string' && NUMBER.test(field))) return false
+    const difference = (typeof field === 'number' ? field : Number(String(field))) - double
+    // Two numbers with the same nearest double may still differ, as 64-bit ids do.
+    return holds(difference || compareNumbers(field, value))
+  }
+}

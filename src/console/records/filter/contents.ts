@@ -1,0 +1,132 @@
+// Reads the keys, values and headers of records in the form in which the page shows them.
+import { isUtf8 } from 'node:buffer'
+import { headersOf, type LazyRecord } from '../../../../protocol/records/lazy-record.ts'
+import type { RecordHeader } from '../../../../protocol/records/record.ts'
+import type { Json } from '../../../base/json/value.ts'
+import type { Clock } from '../../../base/time.ts'
+import { parseJson, printBounded } from '../../../registry/formats/json.ts'
+import { ValueError } from '../../../registry/formats/schema.ts'
+import type { RecordCodec } from '../../../registry/records/codec.ts'
+import { type RecordPart, type SchemaName, unframe } from '../../../registry/records/framing.ts'
+import { hasControls, integerOf } from '../../binary.ts'
+import { isPlainInteger, MAX_DECODED_BYTES, MAX_HEADERS, TOO_LARGE } from '../kept.ts'
+
+/** A request stops decoding after this time, since a few bytes can take a tenth of a second with a costly schema. */
+const MAX_DECODING_MS = 10_000
+/** The most schemas that one request looks up. Binary data that begins with a zero byte can name any schema id. */
+const MAX_SCHEMAS = 200
+const SCHEMA_HEADER_END = Buffer.from('_schema_id')
+const NO_HEADERS: readonly RecordHeader[] = []
+
+/** Work that runs as a generator. Its caller awaits each promise that it yields, and may pause at each step. */
+export type Steps<T> = Generator<Promise<unknown> | undefined, T, void>
+
+/** A key, a value, or the value of a header. */
+export interface Content {
+  readonly bytes: Buffer | null
+  /** The result of decoding, if the bytes name a schema. */
+  readonly decoded?: Json
+  /** Says why bytes that name a schema were not decoded. */
+  readonly problem?: string
+}
+
+type Decoder = (payload: Buffer) => Json
+
+const invalid = (problem: string) => new ValueError(`it ${problem}`)
+
+export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || hasControls(bytes.toString('latin1'))
+
+/** Returns the number that the page shows for binary data of 4 or 8 bytes. */
+export const shownInteger = (bytes: Buffer): bigint | undefined =>
+  (bytes.length === 4 || bytes.length === 8) && isBinary(bytes) ? integerOf(bytes) : undefined
+
+/** Returns the text that the page shows for a decoded value or a number, and otherwise the bytes as UTF-8. */
+export function textOf({ bytes, decoded }: Content): string {
+  if (decoded !== undefined) return printBounded(decoded, invalid)
+  return bytes === null ? 'null' : String(shownInteger(bytes) ?? bytes)
+}
+
+/**
+ * Returns the content as JSON, in which a filter can look up fields.
+ *
+ * @param hasFields whether the filter names a field. Otherwise the filter compares the whole text or number.
+ * @throws ValueError if the content cannot be read in that way
+ */
+export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean): Json {
+  if (problem !== undefined) throw new ValueError(problem)
+  if (decoded !== undefined || bytes === null) return decoded ?? null
+  if (bytes.length > MAX_DECODED_BYTES) throw new ValueError(TOO_LARGE)
+  if (!hasFields) return shownInteger(bytes) ?? bytes.toString()
+  if (!isUtf8(bytes) || bytes[0] === 0) throw invalid('is binary data without a known schema')
+  return parseJson(bytes.toString().replace(/^\ufeff/, ''), invalid)
+}
+
+/** Decodes keys and values for one request. It looks up each schema once, and then decodes without waiting. */
+export class Contents {
+  readonly #codec: RecordCodec | undefined
+  readonly #clock: Clock
+  readonly #deadlineMs: number
+  /** The decoder of each schema id or GUID, or the reason why the schema cannot be used. */
+  readonly #decoders = new Map<number | string, Decoder | string>()
+  readonly #lookups = new Map<number | string, Promise<unknown>>()
+
+  constructor(codec: RecordCodec | undefined, clock: Clock) {
+    this.#codec = codec
+    this.#clock = clock
+    this.#deadlineMs = clock.monotonicMs() + MAX_DECODING_MS
+  }
+
+  get hasSchemas(): boolean {
+    return this.#codec !== undefined
+  }
+
+  /** @throws ValueError if the request has used up its time for decoding */
+  checkTime(): void {
+    if (this.#clock.monotonicMs() > this.#deadlineMs)
+      throw new ValueError(`the records before it took more than ${MAX_DECODING_MS / 1000} seconds to decode`)
+  }
+
+  *read(record: LazyRecord, part: RecordPart): Steps<Content> {
+    const bytes = record[part]
+    if (bytes === null || this.#codec === undefined) return { bytes }
+    try {
+      const framed = unframe(bytes, schemaHeadersOf(record), part)
+      if (framed === undefined) return { bytes }
+      if (bytes.length > MAX_DECODED_BYTES) return { bytes, problem: TOO_LARGE }
+      this.checkTime()
+      const { name, payload } = framed
+      const id = 'id' in name ? name.id : name.guid
+      if (!this.#decoders.has(id)) yield this.#lookUp(this.#codec, id, name)
+      const decoder = this.#decoders.get(id)!
+      return typeof decoder === 'string' ? failed(bytes, part, decoder) : { bytes, decoded: decoder(payload) }
+    } catch (error) {
+      if (error instanceof ValueError) return failed(bytes, part, error.message)
+      throw error
+    }
+  }
+
+  #lookUp(codec: RecordCodec, id: number | string, name: SchemaName): Promise<unknown> {
+    if (!this.#lookups.has(id)) {
+      if (this.#lookups.size === MAX_SCHEMAS)
+        throw new ValueError(`the records around it name more than ${MAX_SCHEMAS} schemas`)
+      const found = codec.decoderOf(name).catch((error: Error) => error.message)
+      this.#lookups.set(
+        id,
+        found.then((decoder) => this.#decoders.set(id, decoder)),
+      )
+    }
+    return this.#lookups.get(id)!
+  }
+}
+
+const failed = (bytes: Buffer, part: RecordPart, problem: string): Content =>
+  isPlainInteger(bytes, part) ? { bytes } : { bytes, problem }
+
+/** Returns the first headers of a record, if a header may name a schema. */
+function schemaHeadersOf(record: LazyRecord): readonly RecordHeader[] {
+  if (record.headerCount === 0 || !record.headerBytes.includes(SCHEMA_HEADER_END)) return NO_HEADERS
+  const headers: RecordHeader[] = []
+  for (const { key, value } of headersOf(record))
+    if (headers.push({ key: key.toString('latin1', 0, 100), value }) === MAX_HEADERS) break
+  return headers
+}

@@ -1,0 +1,46 @@
+// Cuts the text of a key, value or header to the places where a search has matched.
+import type { Mark } from '../../answers.ts'
+
+/** The number of characters that are kept before a match. They are few, so that a narrow column shows the match. */
+const BEFORE = 16
+const AFTER = 200
+const MAX_MARKED = 300
+
+/** A place in a record where a criterion has matched. */
+export interface Hit extends Omit<Mark, 'pieces'> {
+  /** Finds the match in the shown text. It is called only for the records that a search may return. */
+  locate(): Place
+}
+
+export interface Place {
+  readonly text: string
+  readonly start: number
+  readonly end: number
+}
+
+/** Returns one mark for each key, value or header with a hit. */
+export function marksOf(hits: readonly Hit[]): Mark[] {
+  const marks: Mark[] = []
+  for (const { part, header } of hits) {
+    const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
+    if (marks.some(isSame)) continue
+    const places = hits.filter(isSame).map((hit) => hit.locate())
+    // A match in the stored bytes has only the text around it, and cannot be combined with other matches.
+    marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
+  }
+  return marks
+}
+
+function piecesOf(places: Place[]): string[] {
+  const { text } = places[0]!
+  const pieces: string[] = []
+  let at = 0
+  for (const { start, end } of places.sort((one, other) => one.start - other.start)) {
+    if (start < at) continue
+    const gap = start - at > 2 * BEFORE ? `…${text.slice(start - BEFORE, start)}` : text.slice(at, start)
+    at = Math.min(end, start + MAX_MARKED)
+    pieces.push(gap, text.slice(start, at))
+  }
+  pieces.push(text.slice(at, at + AFTER) + (at + AFTER < text.length ? '…' : ''))
+  return pieces.map((piece) => piece.toWellFormed())
+}

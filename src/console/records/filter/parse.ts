@@ -1,0 +1,156 @@
+// Parses a filter by field, such as `status = SHIPPED and cents > 10000`. The parser reads each character once, and
+// its result is plain data.
+//
+//   filter     = all { "or" all }
+//   all        = term { "and" term }
+//   term       = "not" term | "(" filter ")" | field operator value
+//   field      = name { "." name | "[" digits "]" }
+import { HttpError } from '../../../http/routes.ts'
+
+/** The longest filter. This limit also bounds the nesting, and the work that a filter does for each byte of a record. */
+export const MAX_FILTER_LENGTH = 500
+
+const SPACE = /\s*/y
+const NAME = /[^\s.[\]()=!<>~"',;&|]+/y
+const INDEX = /\[\d{1,9}\]/y
+const OPERATOR = /==?|!=|<=?|>=?|contains(?![^\s"'])/iy
+const BARE_VALUE = /[^\s()=!<>"'&|]+/y
+const KEYWORDS = { or: /or(?![^\s(])/iy, and: /and(?![^\s(])/iy, not: /not(?=\s*\(|\s+[^\s=!<>])/iy }
+
+export type Operator = '=' | '<' | '<=' | '>' | '>=' | 'contains'
+
+export interface Comparison {
+  readonly kind: 'comparison'
+  /** The field as the filter spells it. */
+  readonly field: string
+  readonly source: 'key' | 'value' | 'header'
+  /** The names and array indexes that lead to the field. The path of a header has only the header's name. */
+  readonly path: readonly (string | number)[]
+  readonly operator: Operator
+  readonly value: string
+  /** A quoted value is always text, also if it looks like a number or like `null`. */
+  readonly isQuoted: boolean
+}
+
+export type Condition =
+  | Comparison
+  | { readonly kind: 'not'; readonly term: Condition }
+  | { readonly kind: 'and' | 'or'; readonly terms: readonly Condition[] }
+
+/** @throws HttpError 400, whose message names the column of the mistake */
+export function parseFilter(text: string): Condition {
+  if (text.length > MAX_FILTER_LENGTH)
+    throw new HttpError(400, `The filter has more than ${MAX_FILTER_LENGTH} characters, which is the limit.`)
+  return new Parser(text).whole()
+}
+
+class Parser {
+  readonly #text: string
+  #at = 0
+
+  constructor(text: string) {
+    this.#text = text
+  }
+
+  whole(): Condition {
+    const condition = this.#any()
+    if (this.#at < this.#text.length) throw this.#expected('"and", "or" or the end (put a value with spaces in quotes)')
+    return condition
+  }
+
+  #any(): Condition {
+    return this.#joined('or', () => this.#joined('and', () => this.#term()))
+  }
+
+  #joined(kind: 'and' | 'or', term: () => Condition): Condition {
+    const terms = [term()]
+    while (this.#token(KEYWORDS[kind])) terms.push(term())
+    return terms.length === 1 ? terms[0]! : { kind, terms }
+  }
+
+  #term(): Condition {
+    if (this.#token(KEYWORDS.not)) return { kind: 'not', term: this.#term() }
+    if (!this.#accept('(')) return this.#comparison()
+    const inner = this.#any()
+    if (!this.#accept(')')) throw this.#expected('"and", "or" or ")"')
+    return inner
+  }
+
+  #comparison(): Condition {
+    const field = this.#field()
+    const sign = this.#token(OPERATOR)?.toLowerCase()
+    if (sign === undefined) throw this.#expected('=, !=, <, <=, >, >= or "contains"')
+    this.#match(SPACE)
+    const quoted = this.#quoted()
+    const value = quoted ?? this.#match(BARE_VALUE)
+    if (value === undefined) throw this.#expected('a value')
+    const operator = sign === '==' || sign === '!=' ? '=' : (sign as Operator)
+    const comparison: Comparison = { kind: 'comparison', ...field, operator, value, isQuoted: quoted !== undefined }
+    return sign === '!=' ? { kind: 'not', term: comparison } : comparison
+  }
+
+  #field(): Pick<Comparison, 'field' | 'source' | 'path'> {
+    const start = this.#at
+    const path: (string | number)[] = [this.#name()]
+    // A first name in quotes is always a field of the value.
+    const prefix = this.#text.slice(start, this.#at)
+    if (prefix === 'header' && this.#text[this.#at] !== '.') throw this.#expected('a dot and the name of a header')
+    for (;;) {
+      const index = prefix === 'header' ? undefined : this.#match(INDEX)
+      if (index !== undefined) path.push(Number(index.slice(1, -1)))
+      else if (this.#accept('.')) path.push(this.#name())
+      else break
+    }
+    const field = this.#text.slice(start, this.#at)
+    if (prefix === 'header') return { field, source: prefix, path: [path.slice(1).join('.')] }
+    if (prefix === 'key' || prefix === 'value') return { field, source: prefix, path: path.slice(1) }
+    return { field, source: 'value', path }
+  }
+
+  #name(): string {
+    const name = this.#quoted() ?? this.#match(NAME)
+    if (name === undefined) throw this.#expected('the name of a field')
+    return name
+  }
+
+  /** Reads a text in single or double quotes. In it, a backslash escapes the quote and the backslash. */
+  #quoted(): string | undefined {
+    const start = this.#at
+    const quote = this.#text[start]
+    if (quote !== '"' && quote !== "'") return undefined
+    let content = ''
+    for (this.#at++; !this.#accept(quote); content += this.#text[this.#at++]) {
+      if (this.#at >= this.#text.length) throw mistakeAt(start, 'the quote is not closed')
+      const next = this.#text[this.#at + 1]
+      if (next === quote || next === '\\') this.#accept('\\')
+    }
+    return content
+  }
+
+  #accept(character: string): boolean {
+    if (this.#text[this.#at] !== character) return false
+    this.#at++
+    return true
+  }
+
+  /** Skips white space, and then reads what the pattern matches. */
+  #token(pattern: RegExp): string | undefined {
+    this.#match(SPACE)
+    return this.#match(pattern)
+  }
+
+  #match(pattern: RegExp): string | undefined {
+    pattern.lastIndex = this.#at
+    const found = pattern.exec(this.#text)?.[0]
+    this.#at += found?.length ?? 0
+    return found
+  }
+
+  #expected(what: string): HttpError {
+    const rest = /^\s*\S{1,20}/u.exec(this.#text.slice(this.#at))?.[0]
+    return mistakeAt(this.#at, `expected ${what}, got ${rest === undefined ? 'the end' : JSON.stringify(rest)}`)
+  }
+}
+
+const mistakeAt = (at: number, problem: string): HttpError =>
+  new HttpError(400, `The filter has a mistake at column ${at + 1}: ${problem}.`)
