@@ -4,7 +4,10 @@ import { API_KEY } from '../protocol/api/index.ts'
 import { buildBatch } from '../protocol/records/build.ts'
 import type { Found } from '../src/console/answers.ts'
 import { restMs } from '../src/console/page/rest.ts'
-import { startPart, withBroker } from './child.ts'
+import { RecordCodec } from '../src/registry/records/codec.ts'
+import { RegistryClient } from '../src/registry/records/registry-client.ts'
+import { type StartedBroker, startPart, withBroker } from './child.ts'
+import { buildCommit } from './commit.ts'
 import { Connection } from './connection.ts'
 import { percentilesOf } from './latency.ts'
 import type { LoadResult } from './load.ts'
@@ -13,11 +16,35 @@ import { median, round } from './numbers.ts'
 import { batchOf, createTopic, PRODUCE_VERSION, produceRequest } from './workload.ts'
 
 const BIG = 'big'
+const AVRO = 'avro'
 const PARTITIONS = 4
 const RECORDS = 1_000_000
 const BATCH_RECORDS = 100
 const TOPICS = 2000
 const WARM_UP_REQUESTS = 10_000
+const ARGS = ['--console', '0', '--schema-registry', '0']
+
+const ORDER = {
+  type: 'record',
+  name: 'Order',
+  fields: [
+    { name: 'id', type: 'long' },
+    { name: 'status', type: { type: 'enum', name: 'Status', symbols: ['PLACED', 'PAID', 'SHIPPED'] } },
+    { name: 'cents', type: 'int' },
+    { name: 'address', type: 'string' },
+    { name: 'coupon', type: ['null', 'string'] },
+    { name: 'placedAt', type: { type: 'long', logicalType: 'timestamp-millis' } },
+  ],
+}
+
+/** Searches that match no record, and so read the whole topic. */
+const SEARCHES = {
+  key: [BIG, { key: 'absent' }],
+  text: [BIG, { text: 'absent' }],
+  jsonField: [BIG, { where: 'total < 0' }],
+  avroText: [AVRO, { text: 'absent' }],
+  avroField: [AVRO, { where: 'status = SHIPPED and cents > 1000000' }],
+} as const
 
 /** The routes that each page of the console loads in parallel. */
 const PAGES = {
@@ -32,55 +59,96 @@ const PAGES = {
 }
 
 type Lap = Pick<LoadResult, 'latenciesMs' | 'lateMs'>
+type Call = ReturnType<typeof routesAt>
+type SearchName = keyof typeof SEARCHES
+/** Kinds of console work by name. Each function works until the given time of `performance.now()`. */
+type Works = Readonly<Record<string, (endMs: number) => Promise<unknown>>>
+type Latencies = Map<string, number[]>
 
 /**
- * Measures the console of a broker with a million records in one topic, 2,000 more topics and 2,000 groups. It reports
- * the time until the data of each page has arrived, the rate of a search without a match, and a producer's p99 latency
- * while pages load and while the search runs.
+ * Measures the console of a broker with a million JSON records, a million Avro records, 2,000 more topics and 2,000
+ * groups. It reports the time until the data of each page has arrived, the rates of searches without a match, and a
+ * producer's p99 latency while pages load and while searches run. With a commit, it compares only the searches.
  */
-export function consoleBench({ rounds, perSecond, seconds }: Settings): Promise<object> {
-  return withBroker(
-    async ({ address, output }) => {
-      const call = routesAt(/^console: (\S+)/m.exec(output)![1]!)
-      await fill(address)
-      // Flushes the new files now. Otherwise the operating system would write them half a minute later, during a
-      // measurement.
-      spawnSync('sync')
-      const loadPage = (routes: readonly string[]) => timeOf(() => Promise.all(routes.map((route) => call(route))))
-      const search = async (criteria: object) => {
-        let cursor: string | null | undefined
-        while (cursor !== null) cursor = (await call<Found>(`topics/${BIG}/search`, { ...criteria, cursor })).cursor
-      }
-      const timesOf = async (work: () => Promise<number>) => {
-        const times: number[] = []
-        while (times.length < rounds) times.push(await work())
-        return times
-      }
-      // This unmeasured call loads Node's HTTP client. The real console page also requests this route first.
-      await call('about')
-      const pageMs: Record<string, object> = {}
-      for (const [name, routes] of Object.entries(PAGES)) {
-        const times = await timesOf(() => loadPage(routes))
-        pageMs[name] = { first: round(times[0]!, 0), median: round(median(times), 0) }
-      }
-      const rateOf = async (criteria: object) =>
-        round((RECORDS * 1000) / median(await timesOf(() => timeOf(() => search(criteria)))), 0)
-      const searchedPerSecond = { key: await rateOf({ key: 'absent' }), text: await rateOf({ text: 'absent' }) }
-      const producer = await besideProducer(
-        address,
-        { rounds, perSecond, seconds },
-        {
-          idle: (endMs) => sleep(endMs - performance.now()),
-          searching: async (endMs) => {
-            while (performance.now() < endMs) await search({ text: 'absent' })
-          },
-          overviewOpen: (endMs) => keepOpen(PAGES.overview, call, endMs),
-        },
-      )
-      return { records: RECORDS, topics: TOPICS, groups: TOPICS, pageMs, searchedPerSecond, producer }
-    },
-    ['--console', '0'],
-  )
+export function consoleBench(settings: Settings): Promise<object> {
+  if (settings.commit !== null) return againstCommit(settings, settings.commit)
+  const { rounds } = settings
+  return withBroker(async (broker) => {
+    await fillWithGroups(broker.address)
+    const call = await filledWithRecords(broker)
+    const pageMs: Record<string, object> = {}
+    for (const [name, routes] of Object.entries(PAGES)) {
+      const times = await timesOf(rounds, () => Promise.all(routes.map((route) => call(route))))
+      pageMs[name] = { first: round(times[0]!, 0), median: round(median(times), 0) }
+    }
+    const searchedPerSecond = await searchRates(call, Object.keys(SEARCHES) as SearchName[], Math.min(rounds, 3))
+    const works: Works = {
+      ...searchWorks(call, ['text', 'avroField']),
+      overviewOpen: (endMs) => keepOpen(PAGES.overview, call, endMs),
+    }
+    const latencies: Latencies = new Map()
+    await besideProducer(broker.address, settings, works, latencies)
+    return { records: RECORDS, topics: TOPICS, groups: TOPICS, pageMs, searchedPerSecond, producer: p99Of(latencies) }
+  }, ARGS)
+}
+
+/** Compares a producer's latency during searches with that on another commit. The two brokers take turns. */
+async function againstCommit(settings: Settings, commit: string): Promise<object> {
+  const built = buildCommit(commit)
+  const compare = async (own: StartedBroker, other: StartedBroker) => {
+    const [ownCall, otherCall] = [await filledWithRecords(own), await filledWithRecords(other)]
+    const searchedPerSecond = {
+      thisBuild: await searchRates(ownCall, ['text', 'avroField'], 1),
+      commit: await searchRates(otherCall, ['text'], 1),
+    }
+    const [owns, others]: [Latencies, Latencies] = [new Map(), new Map()]
+    const oneRound = { ...settings, rounds: 1 }
+    for (let done = 0; done < settings.rounds; done++) {
+      await besideProducer(own.address, oneRound, searchWorks(ownCall, ['text', 'avroField']), owns)
+      await besideProducer(other.address, oneRound, searchWorks(otherCall, ['text']), others)
+    }
+    const producer = { thisBuild: p99Of(owns), commit: p99Of(others) }
+    const ratioOf = (name: SearchName) => round(p99In(owns, name) / p99In(others, 'text'), 2)
+    const p99ToCommit = { text: ratioOf('text'), avroField: ratioOf('avroField') }
+    return { records: RECORDS, against: commit, searchedPerSecond, producer, p99ToCommit }
+  }
+  try {
+    return await withBroker((own) => withBroker((other) => compare(own, other), ARGS, built.binary), ARGS)
+  } finally {
+    built.remove()
+  }
+}
+
+/** Searches a whole topic, or until `endMs`. @throws Error if the console has skipped any record */
+async function search(call: Call, name: SearchName, endMs = Number.POSITIVE_INFINITY): Promise<void> {
+  const [topic, criteria] = SEARCHES[name]
+  for (let cursor: string | null | undefined; cursor !== null && performance.now() < endMs; ) {
+    const found: Found = await call<Found>(`topics/${topic}/search`, { ...criteria, cursor })
+    // An older commit does not count undecoded records.
+    if (found.problems.length > 0 || found.undecoded?.count > 0) throw new Error(`${name}: ${JSON.stringify(found)}`)
+    cursor = found.cursor
+  }
+}
+
+async function searchRates(call: Call, names: readonly SearchName[], rounds: number): Promise<object> {
+  const rates: Record<string, number | null> = {}
+  for (const name of names)
+    rates[name] = round((RECORDS * 1000) / median(await timesOf(rounds, () => search(call, name))), 0)
+  return rates
+}
+
+function searchWorks(call: Call, names: readonly SearchName[]): Works {
+  const repeating = (name: SearchName) => async (endMs: number) => {
+    while (performance.now() < endMs) await search(call, name, endMs)
+  }
+  const idle = (endMs: number) => sleep(endMs - performance.now())
+  return { idle, ...Object.fromEntries(names.map((name) => [name, repeating(name)])) }
+}
+
+async function timesOf(rounds: number, work: () => Promise<unknown>): Promise<number[]> {
+  const times: number[] = []
+  while (times.length < rounds) times.push(await timeOf(work))
+  return times
 }
 
 const routesAt =
@@ -119,13 +187,13 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
   await Promise.all(routes.map(poll))
 }
 
-/** Runs each kind of console work for a minimum time in each round. Returns a producer's latencies over all rounds. */
+/** Runs each kind of console work for a minimum time in each round. Adds a producer's latencies to `latencies`. */
 async function besideProducer(
   address: string,
   { rounds, perSecond, seconds }: Pick<Settings, 'rounds' | 'perSecond' | 'seconds'>,
-  works: Readonly<Record<string, (endMs: number) => Promise<unknown>>>,
-): Promise<object> {
-  await createTopic(address, 'latency', 1)
+  works: Works,
+  latencies: Latencies,
+): Promise<void> {
   const load = startPart<Lap>('load', {
     address,
     request: produceRequest('latency', 1, batchOf(1024, 900)).toString('base64'),
@@ -137,37 +205,76 @@ async function besideProducer(
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
   await sleep(2000)
-  const latencies = new Map(Object.keys(works).map((name) => [name, [] as number[]]))
   for (let done = 0; done < rounds; done++) {
     for (const [name, work] of Object.entries(works)) {
       await load.ask('lap')
       await work(performance.now() + seconds * 1000)
-      latencies.set(name, [...latencies.get(name)!, ...(await load.ask('lap')).latenciesMs])
+      latencies.set(name, [...(latencies.get(name) ?? []), ...(await load.ask('lap')).latenciesMs])
     }
   }
   await load.stop()
-  const p99Of = (name: string) => percentilesOf({ latenciesMs: latencies.get(name)!, lateMs: 0 }).p99
-  const rows = Object.keys(works).map((name) => [
-    name,
-    { p99Ms: round(p99Of(name), 2), ratio: round(p99Of(name) / p99Of('idle'), 2) },
-  ])
-  return Object.fromEntries(rows)
 }
 
-async function fill(address: string): Promise<void> {
-  await createTopic(address, BIG, PARTITIONS)
+const p99In = (latencies: Latencies, name: string): number =>
+  percentilesOf({ latenciesMs: latencies.get(name)!, lateMs: 0 }).p99
+
+/** Returns the p99 latency during each kind of work, and its ratio to the p99 of the idle console. */
+function p99Of(latencies: Latencies): object {
+  const p99 = (name: string) => p99In(latencies, name)
+  const row = (name: string) => ({ p99Ms: round(p99(name), 2), ratio: round(p99(name) / p99('idle'), 2) })
+  return Object.fromEntries([...latencies.keys()].map((name) => [name, row(name)]))
+}
+
+/** Writes the records to search, and returns the function that calls the routes of the broker's console. */
+async function filledWithRecords({ address, output }: StartedBroker): Promise<Call> {
+  const registry = new RegistryClient(/^schema registry: ([^\s,]+)/m.exec(output)![1]!)
+  await registry.request('POST', `/subjects/${AVRO}-value/versions`, { schema: JSON.stringify(ORDER) })
+  const codec = new RecordCodec(registry)
+  await createTopic(address, 'latency', 1)
+  await fill(address, BIG, async (id) =>
+    Buffer.from(JSON.stringify({ id, state: 'paid', total: id / 100, address: `${id} Long Street, Springfield` })),
+  )
+  await fill(address, AVRO, (id) => {
+    const status = ['PLACED', 'PAID', 'SHIPPED'][id % 3]
+    const order = {
+      id,
+      status,
+      cents: id,
+      address: `${id} Long Street, Springfield`,
+      coupon: null,
+      placedAt: Date.now(),
+    }
+    return codec.encode(`${AVRO}-value`, JSON.stringify(order))
+  })
+  // Flushes the new files now. Otherwise the operating system would write them half a minute later, during a
+  // measurement.
+  spawnSync('sync')
+  const call = routesAt(/^console: (\S+)/m.exec(output)![1]!)
+  // This unmeasured call loads Node's HTTP client. The real console page also requests this route first.
+  await call('about')
+  return call
+}
+
+async function fill(address: string, topic: string, valueFor: (id: number) => Promise<Buffer>): Promise<void> {
+  await createTopic(address, topic, PARTITIONS)
   const connection = await Connection.open(address)
   for (let first = 0; first < RECORDS / PARTITIONS; first += BATCH_RECORDS) {
-    const records = Array.from({ length: BATCH_RECORDS }, (_, at) => {
-      const id = first + at
-      const value = JSON.stringify({ id, state: 'paid', total: id / 100, address: `${id} Long Street, Springfield` })
-      return { timestamp: Date.now(), key: Buffer.from(`order-${id}`), value: Buffer.from(value) }
+    const recordOf = async (id: number) => ({
+      timestamp: Date.now(),
+      key: Buffer.from(`order-${id}`),
+      value: await valueFor(id),
     })
+    const records = await Promise.all(Array.from({ length: BATCH_RECORDS }, (_, at) => recordOf(first + at)))
     await new Promise<void>((resolve, reject) => {
       connection.listen(() => resolve(), reject)
-      connection.write(produceRequest(BIG, PARTITIONS, buildBatch({ records })))
+      connection.write(produceRequest(topic, PARTITIONS, buildBatch({ records })))
     })
   }
+  connection.close()
+}
+
+async function fillWithGroups(address: string): Promise<void> {
+  const connection = await Connection.open(address)
   const names = Array.from({ length: TOPICS }, (_, at) => `topic-${at}`)
   const topics = names.map((name) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }))
   await connection.call(API_KEY.CREATE_TOPICS, 4, { topics, timeoutMs: 60_000, validateOnly: false })

@@ -18,6 +18,8 @@ import { transactions } from './transactions.ts'
 const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|registry|transactions|tls-crowd|console|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
+       npm run bench -- console --against COMMIT [options]
+                    compares a producer's latency during a search of the console with that on another commit
        npm run bench -- guard COMMIT [WORKLOAD ...] [options]
                     compares this build with another commit; exits with 1 if it is slower
        npm run bench -- growth [CASE ...]
@@ -57,7 +59,7 @@ export interface Settings {
   seconds: number
   bootstrap: string | null
   pid: number | null
-  /** The commit to compare this build with. Only the benches `guard` and `start` use it. */
+  /** The commit to compare this build with. The benches `guard`, `start` and `console` use it. */
   commit: string | null
   /** The workloads that guard, compare, growth and cost should run. An empty list means all. */
   workloads: readonly string[]
