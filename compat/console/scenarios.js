@@ -5,6 +5,7 @@ import { anyKafka } from './any-kafka.js'
 import { DESKTOP, openTab, PHONE } from './browser.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
+import { recordScenarios } from './records.js'
 import { register, Shop } from './shop.js'
 
 const MARKUP = `<img src=x onerror="throw 1"><marquee>&amp;/../?#%</marquee>`
@@ -31,6 +32,7 @@ scenario('the page weighs at most 300 kB', async ({ note }) => {
 })
 
 anyKafka({ tab, shop, ...cluster })
+recordScenarios({ tab, shop, ...cluster })
 
 scenario('schemas: an Avro record is decoded, and two versions stand side by side', async () => {
   await open('topic', { name: 'customers' })

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Sample, ShownRecord, Written } from '../../answers.ts'
 import { withQuery } from '../address.ts'
-import { call, topicPath, useLoad } from '../api.ts'
+import { call, type Loaded, topicPath, useLoad } from '../api.ts'
 import { counted } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Checkbox, Input, Select, type Values } from '../parts/fields.tsx'
@@ -33,7 +33,8 @@ export const writtenText = ({ topic, partition, offset }: Written): string =>
 type Initial = { current: Draft | undefined }
 
 async function produce(topic: string, initial: Initial, values: Values): Promise<string> {
-  if (initial.current === undefined || values.valueFormat === undefined) throw new Error('There is nothing to write.')
+  if (initial.current === undefined || values.valueFormat === undefined)
+    throw new Error('Nothing was written, since the fields are not loaded.')
   const draft = filledIn(initial.current, values)
   const record = recordOf(draft, initial.current, values.tombstone !== undefined)
   return writtenText(await call<Written>('POST', topicPath(topic, '/records'), { record, acks: draft.acks }))
@@ -41,16 +42,18 @@ async function produce(topic: string, initial: Initial, values: Values): Promise
 
 export function Produce({ topic, onDone }: { topic: string; onDone(): void }) {
   const initial: Initial = useRef(undefined)
+  // The subjects are kept up to date while the dialog is closed, so that it opens with its fields.
+  const subjects = useSubjects({ once: false })
   const run = async (values: Values) => {
     if (values.valueFormat) lastDrafts.set(topic, filledIn(initial.current!, values))
     const written = await produce(topic, initial, values)
     onDone()
     return written
   }
-  const begin = (subjects: readonly string[]) => lastDrafts.get(topic) ?? emptyDraft(topic, subjects)
+  const begin = (names: readonly string[]) => lastDrafts.get(topic) ?? emptyDraft(topic, names)
   return (
     <Action label="Produce" title={`Produce a record to ${topic}`} style="primary" isWide run={run}>
-      <RecordFields topic={topic} begin={begin} initial={initial} />
+      <RecordFields topic={topic} loaded={subjects} begin={begin} initial={initial} />
     </Action>
   )
 }
@@ -78,6 +81,7 @@ export function EditAndProduce({ topic, place, onDone }: EditProps) {
 function EditFields({ topic, place, initial }: { topic: string; place: string; initial: Initial }) {
   const loaded = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place, view: 'all' }), { once: true })
   const origin = useOrigin(topic, loaded.data)
+  const subjects = useSubjects()
   const [chosen, choose] = useState<string | undefined>(undefined)
   return (
     <Show loaded={loaded}>
@@ -85,12 +89,12 @@ function EditFields({ topic, place, initial }: { topic: string; place: string; i
         if (!isComplete(record))
           return <Notice>This record is too large to edit here. Download it, and use odradek produce --json.</Notice>
         if (origin === undefined) return <p class="loading">Loading…</p>
-        const begin = (subjects: readonly string[]) => draftOf(record, origin.topic, subjects)
+        const begin = (names: readonly string[]) => draftOf(record, origin.topic, names)
         return (
           <>
             <TargetTopic {...origin} onChange={choose} />
             <UncommittedNotice records={[record]} />
-            <RecordFields topic={chosen ?? origin.topic} begin={begin} initial={initial} />
+            <RecordFields topic={chosen ?? origin.topic} loaded={subjects} begin={begin} initial={initial} />
           </>
         )
       }}
@@ -100,12 +104,12 @@ function EditFields({ topic, place, initial }: { topic: string; place: string; i
 
 interface RecordFieldsProps {
   readonly topic: string
+  readonly loaded: Loaded<string[]>
   readonly initial: Initial
   begin(subjects: readonly string[]): Draft
 }
 
-function RecordFields({ topic, begin, initial }: RecordFieldsProps) {
-  const { data, error } = useSubjects()
+function RecordFields({ topic, loaded: { data, error }, begin, initial }: RecordFieldsProps) {
   const subjects = data ?? (error && [])
   const first = useRef<Draft | undefined>(undefined)
   if (subjects === undefined) return <p class="loading">Loading…</p>
@@ -157,13 +161,14 @@ function PartFields({ part, topic, subjects, ...first }: PartFieldsProps) {
     ...Object.fromEntries([...listed].map((each) => [formatOf(each), `Schema of ${each}`])),
   }
   const text = example ?? first.text
+  const rows = part === 'value' ? 8 : Math.min(4, text.split('\n').length)
   return (
     <div class="part">
       <Input
         key={example}
         label={name}
         name={part}
-        rows={part === 'value' ? 8 : Math.min(4, text.split('\n').length)}
+        {...(rows > 1 && { rows })}
         hint={part === 'key' || first.original === null ? 'null' : ''}
         initial={text}
         onChange={(typed) => {

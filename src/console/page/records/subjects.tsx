@@ -8,10 +8,10 @@ export const subjectOf = (topic: string, part: 'key' | 'value'): string => `${to
 
 export const topicOfSubject = (subject: string): string | undefined => /^([\w.-]+)-(?:key|value)$/.exec(subject)?.[1]
 
-/** Loads the names of all subjects once. Without a schema registry the list is empty. */
-export function useSubjects(): Loaded<string[]> {
+/** Loads the names of all subjects. Without a schema registry the list is empty. */
+export function useSubjects({ once = true } = {}): Loaded<string[]> {
   const { hasRegistry } = useAbout()
-  const loaded = useLoad<string[]>(hasRegistry ? 'subjects' : null, { once: true })
+  const loaded = useLoad<string[]>(hasRegistry ? 'subjects' : null, { once })
   return hasRegistry ? loaded : NO_REGISTRY
 }
 

@@ -1,4 +1,5 @@
 // Chooses the topic to which a record is written again.
+import { useEffect } from 'preact/hooks'
 import type { ShownRecord, TopicSummary } from '../../answers.ts'
 import { useLoad } from '../api.ts'
 import { counted } from '../format.ts'
@@ -39,6 +40,8 @@ export function useOrigin(topic: string, record: ShownRecord | undefined): Origi
 }
 
 export function TargetTopic({ topic, topics, onChange }: Origin & { onChange(topic: string): void }) {
+  // The field appears after its dialog has opened, so the dialog could not give it the focus.
+  useEffect(() => document.querySelector<HTMLElement>('dialog [name=to]')?.focus(), [])
   const common = { label: 'To topic', name: 'to', initial: topic, onChange }
   if (topics === undefined) return <Input {...common} required />
   const choices = topics.map((name) => [name, name])
