@@ -93,7 +93,7 @@ async function plan({ bootstrapServer, drain, topic: topics, json }: PlanArgumen
 async function planned(client: Client, options: { drain: number[]; topics: string[] }): Promise<Move[]> {
   const view = await planView(client, options)
   const unknown = options.topics.find((name) => !view.partitions.some(({ topic }) => topic === name))
-  if (unknown !== undefined) throw new CommandError(`Topic ${unknown} does not exist.`)
+  if (unknown !== undefined) throw new CommandError(`There is no topic ${unknown}.`)
   const moves = planRebalance(view)
   const stay = keptOnDrained(view, moves, options.drain)
   if (stay > 0)

@@ -2,6 +2,7 @@ import type { HostPort } from '../base/network.ts'
 import { createSystem } from '../base/system/create-system.ts'
 import { Client } from '../client/client.ts'
 import { InternalTopicError } from '../client/internal-topics.ts'
+import { withNearestTopic } from '../client/missing-topic.ts'
 import { VERSION } from '../node/version.ts'
 import { CommandError } from './command-error.ts'
 import type { Bootstrap } from './options.ts'
@@ -32,7 +33,8 @@ export async function withClient<T>(
     client = await Client.connect(createSystem(), addresses, options)
     return await use(client)
   } catch (error) {
-    throw error instanceof InternalTopicError ? new CommandError(messageOf(error)) : error
+    if (error instanceof InternalTopicError) throw new CommandError(messageOf(error))
+    throw client ? await withNearestTopic(client, error) : error
   } finally {
     clearInterval(keepAlive)
     await client?.close()

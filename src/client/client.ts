@@ -346,9 +346,12 @@ export function check(errorCode: number, about: string, message?: string | null)
   throw new ClientError(errorText(about, errorCode, message), errorCode, message)
 }
 
-export const errorText = (about: string, errorCode: number, message?: string | null): string =>
+export function errorText(about: string, errorCode: number, message?: string | null): string {
+  const missing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && /^Topic (\S+)$/.exec(about)?.[1]
   // Some responses have an empty error message.
-  `${about}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`
+  const text = missing ? `There is no topic ${missing}.` : `${about}: ${message || errorMessage(errorCode)}`
+  return `${text} (${errorName(errorCode)})`
+}
 
 /** Returns whether an error is a failure of a connection that another attempt may overcome. */
 export const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)

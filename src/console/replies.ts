@@ -5,6 +5,7 @@ import { InternalTopicError } from '../client/internal-topics.ts'
 import { longJsonReply } from '../http/long-reply.ts'
 import { HttpError, jsonReply, type Reply } from '../http/routes.ts'
 import { PeerError } from '../net/peer.ts'
+import { sentence } from './sentence.ts'
 
 /** Returns a JSON reply that browsers must not cache, since records may be confidential. */
 export const answer = async (json: unknown): Promise<Reply> => ({
@@ -32,9 +33,9 @@ function statusOf(error: Error, otherwise: number): number {
 }
 
 export function failure(error: Error, otherwise: number): Reply {
-  const sentence =
+  const message =
     error instanceof InternalTopicError
       ? `${error.topic} is an internal topic, which the console does not change.`
-      : error.message.replace(/[^.?]$/, '$&.')
-  return jsonReply({ error: sentence }, statusOf(error, otherwise))
+      : sentence(error.message)
+  return jsonReply({ error: message }, statusOf(error, otherwise))
 }

@@ -74,7 +74,7 @@ t.test('commands for a single broker', async (t) => {
       await odradek(['reassign', 'start', '--file', join(home, 'null.json')]),
       /null\.json is not a plan: write/,
     )
-    refused(t, await odradek(['reassign', 'plan', '--topic', 'missing']), /missing does not exist/)
+    refused(t, await odradek(['reassign', 'plan', '--topic', 'missing']), /There is no topic missing/)
     refused(t, await odradek(['reassign', 'plan', '--drain', '9']), /Broker 9 is not registered, and has no replicas/)
     refused(t, await odradek(['topics', 'alter', 'lonely', '--replication-factor', '2']), /fewer than 2 brokers/)
     refused(t, await odradek(['topics', 'alter', 'lonely']), /--partitions N or --replication-factor N/)

@@ -1,0 +1,25 @@
+import { ErrorCode } from '../../protocol/errors.ts'
+import { nearestName } from '../base/nearest-name.ts'
+import type { Client } from './client.ts'
+import { ClientError } from './client-error.ts'
+
+/** Matches the sentence with which `errorText` reports a missing topic. */
+const MISSING = /There is no topic (\S+)\.(?= \()/g
+/** A message about many missing topics gets suggestions only for this many topics. */
+const MAX_SUGGESTIONS = 10
+
+/**
+ * Adds the most similar existing name to an error about a missing topic, and returns any other error unchanged. The
+ * suggestion needs the list of all topics, so call this function only for an error that a user will read.
+ */
+export async function withNearestTopic(client: Client, error: unknown): Promise<unknown> {
+  if (!(error instanceof ClientError) || error.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return error
+  const topics = await client.topics(null).catch(() => [])
+  const names = new Map(topics.map(({ name }) => [name.toLowerCase(), name]))
+  let suggestions = 0
+  const message = error.message.replace(MISSING, (sentence, missing: string) => {
+    const nearest = suggestions++ < MAX_SUGGESTIONS && names.get(nearestName(names.keys(), missing) ?? '')
+    return nearest && nearest !== missing ? `${sentence} Did you mean ${nearest}?` : sentence
+  })
+  return new ClientError(message, error.errorCode, error.brokerMessage)
+}
