@@ -3,6 +3,7 @@ import { allOf, basicLogin, type Login, localHost, loginOf, sameOrigin } from '.
 import { type Guard, HttpError, type HttpRequest } from '../http/routes.ts'
 import { ACL_CODES } from '../metadata/acls.ts'
 import { passwordGuard } from './password-guard.ts'
+import { type NodeImages, rightsOf } from './rights.ts'
 import { isOverloaded, isWrongLogin, keyOf, Sessions, type Target } from './sessions.ts'
 
 const REALM = 'Odradek console'
@@ -18,11 +19,13 @@ export class Access {
   readonly #hasUsers: boolean
   /**
    * The logins known to be allowed to use the test controls. They are remembered, so that a user can start a node when
-   * all brokers are down.
+   * all brokers are down. Each login maps to the digest of its rights, and counts only while that digest stays the same.
    */
-  readonly #operators = new Set<string>()
+  readonly #operators = new Map<string, string>()
+  readonly #images: () => NodeImages
 
-  constructor(target: Target, password: string | null) {
+  constructor(target: Target, password: string | null, images: () => NodeImages = () => []) {
+    this.#images = images
     this.sessions = new Sessions(target)
     this.#hasUsers = target.mechanisms.length > 0
     const others =
@@ -43,9 +46,13 @@ export class Access {
       return true
     } catch (error) {
       if (isWrongLogin(error)) this.#operators.delete(keyOf(login))
-      else if (isOverloaded(error) || !this.#operators.has(keyOf(login))) throw error
+      else if (isOverloaded(error) || !this.#isStillOperator(login)) throw error
       return !isWrongLogin(error)
     }
+  }
+
+  #isStillOperator(login: Login): boolean {
+    return this.#operators.get(keyOf(login)) === rightsOf(login.user, this.#images()).digest
   }
 
   /**
@@ -55,18 +62,20 @@ export class Access {
   async mayControl(request: HttpRequest): Promise<boolean> {
     const login = this.loginOf(request)
     if (login === undefined) return true
+    const { digest, isKnownToAll } = rightsOf(login.user, this.#images())
+    if (!isKnownToAll) return this.#isStillOperator(login)
     const operations = await this.sessions
-      .clientOf(login)
+      .clientOf(login, 'brokers', digest)
       .then(clusterOperations)
       .catch((error) => {
         if (isOverloaded(error) || isWrongLogin(error)) throw error
         return undefined
       })
     const key = keyOf(login)
-    if (operations === undefined) return this.#operators.has(key)
+    if (operations === undefined) return this.#isStillOperator(login)
     const mayAlter = (operations & (1 << ACL_CODES.OPERATION.ALTER)) !== 0
     this.#operators.delete(key)
-    if (mayAlter && this.#operators.size < MAX_OPERATORS) this.#operators.add(key)
+    if (mayAlter && this.#operators.size < MAX_OPERATORS) this.#operators.set(key, digest)
     return mayAlter
   }
 

@@ -11,6 +11,7 @@ import { metadataVersion } from './metadata-version.ts'
 import type { OpenConsole } from './open.ts'
 import { type OwnListener, ownTarget } from './own-target.ts'
 import { localRegistry } from './registry.ts'
+import type { NodeImages } from './rights.ts'
 import { openConsole } from './server.ts'
 import { isPasswordMechanism } from './sessions.ts'
 import { RouteThread } from './thread/route-thread.ts'
@@ -21,12 +22,14 @@ const KEY = 'odradek.console.listener'
  * Opens the web console for the nodes of this process.
  *
  * @param running returns the running nodes of this process, at first all. They keep their addresses when they start again.
+ * @param images returns the metadata of a cluster whose nodes can be down while the console runs
  * @throws ConfigError or NetworkError
  */
 export async function openNodeConsole(
   config: BrokerConfig,
   running: () => readonly Node[],
   controlled: Controlled | undefined,
+  images?: () => NodeImages,
 ): Promise<OpenConsole> {
   const at = parseHttpAddress(config[KEY]!)!
   const nodes = running()
@@ -64,6 +67,7 @@ export async function openNodeConsole(
     registry,
     // A console without a login must not offer test controls that are protected by a token.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
+    images,
     thread,
   }).catch(async (error) => {
     await thread.close()

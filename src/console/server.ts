@@ -1,5 +1,6 @@
 // The HTTP server of the console. This file is loaded only when a console is opened.
 
+import { withNearestTopic } from '../client/missing-topic.ts'
 import { type HttpAddress, httpUrl } from '../http/address.ts'
 import { inputOf } from '../http/endpoint.ts'
 import { allOf } from '../http/guards.ts'
@@ -18,6 +19,7 @@ import type { OpenConsole } from './open.ts'
 import { CONTROLS, consoleOpenApi } from './openapi.ts'
 import type { Registry } from './registry.ts'
 import { answer, failure } from './replies.ts'
+import type { NodeImages } from './rights.ts'
 import { ENDPOINTS } from './routes/index.ts'
 import type { Target } from './sessions.ts'
 import type { RouteThread } from './thread/route-thread.ts'
@@ -36,6 +38,8 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
    */
   readonly registry: (() => Registry) | undefined
   readonly controlled: Controlled | undefined
+  /** Returns the metadata of the nodes in this process, which shows whether a user's rights have changed. */
+  readonly images?: (() => NodeImages) | undefined
   /** Runs the `readsAll` routes of a console in a broker's process. Closing the console ends the thread. */
   readonly thread?: RouteThread
 }
@@ -43,7 +47,7 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
 /** Starts the console's HTTP server. @throws NetworkError if it cannot listen at the address, or ConfigError */
 export async function openConsole(options: ConsoleOptions): Promise<OpenConsole> {
   const { at, key, tls, target, password, isReadOnly, controlled } = options
-  const access = new Access(target, password)
+  const access = new Access(target, password, options.images)
   const unlessReadOnly = (route: Route, onlyReads = false): Route =>
     isReadOnly && route.method !== 'GET' && !onlyReads ? { ...route, run: refuseChange } : route
   const controls: RouteTable = {
@@ -101,7 +105,13 @@ function routeOf(endpoint: ConsoleEndpoint, options: ConsoleOptions, access: Acc
       if (thread && endpoint.readsAll) return thread.run({ path: endpoint.path, topic, input, login })
       const client = await access.sessions.clientOf(login)
       const controller = () => access.sessions.clientOf(login, 'controller').then(controllerView)
-      return answer(await endpoint.run({ client, topic, registry: registry?.(), clock, controller }, input, path))
+      try {
+        return await answer(
+          await endpoint.run({ client, topic, registry: registry?.(), clock, controller }, input, path),
+        )
+      } catch (error) {
+        throw await withNearestTopic(client, error)
+      }
     },
   }
 }

@@ -58,9 +58,18 @@ export class Sessions {
     this.#target = target
   }
 
-  /** Returns the Kafka client for a login. @throws HttpError for a wrong login, or if no broker answers */
-  async clientOf(login: Login | undefined, purpose: 'brokers' | 'controller' = 'brokers'): Promise<Client> {
-    const key = purpose + keyOf(login)
+  /**
+   * Returns the Kafka client for a login.
+   *
+   * @param version a text whose change makes the user log in to the cluster again
+   * @throws HttpError for a wrong login, or if no broker answers
+   */
+  async clientOf(
+    login: Login | undefined,
+    purpose: 'brokers' | 'controller' = 'brokers',
+    version = '',
+  ): Promise<Client> {
+    const key = purpose + keyOf(login) + version
     const known = this.#current.get(key)
     if (known !== undefined) return known
     if (this.#current.size >= MAX_SESSIONS) throw new HttpError(429, 'The console has too many logins at a time.')

@@ -11,6 +11,8 @@ import { type AdminOptions, openAdmin } from '../node/metrics/admin-server.ts'
 import { Node } from '../node/node.ts'
 import type { NodeLinks } from './node-links.ts'
 
+type Image = NonNullable<Node['components']>['loader']['image']
+
 /** How long a start waits until a node's metadata image has the new topics. */
 const TOPICS_APPEAR_MS = 10_000
 
@@ -45,6 +47,7 @@ export class ClusterMember {
   #ports: Ports
   #voters: readonly string[] = []
   #run: Run | undefined
+  #lastImage: Image | undefined
   #stopping: Promise<unknown> | undefined
   /**
    * The node's admin HTTP server. If the test controls are enabled, it keeps running while the node is down, so that a
@@ -74,6 +77,12 @@ export class ClusterMember {
   /** The running node, or undefined while it is stopped. */
   get broker(): Node | undefined {
     return this.#run?.broker
+  }
+
+  /** The newest metadata image that the node has had, also while the node is down or catches up after a restart. */
+  get image(): Image | undefined {
+    const current = this.broker?.components?.loader.image
+    return current && current.offset >= (this.#lastImage?.offset ?? -1) ? current : this.#lastImage
   }
 
   async bind(): Promise<void> {
@@ -161,6 +170,7 @@ export class ClusterMember {
 
   #endRun(): Run | undefined {
     const run = this.#run
+    this.#lastImage = this.image
     this.#run = undefined
     run?.ended.abort()
     return run

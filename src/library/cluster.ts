@@ -175,6 +175,7 @@ export class Cluster {
         this.#common,
         running,
         this.controls && { controls: this.controls, members },
+        () => this.nodes.flatMap(({ image, isRunning }) => (image ? { image, isRunning } : [])),
       )
     } catch (error) {
       await this.stop()

@@ -11,6 +11,7 @@ import { Access } from '../../src/console/access.ts'
 import type { About, TopicSummary } from '../../src/console/answers.ts'
 import type { HttpRequest } from '../../src/http/routes.ts'
 import { startBroker } from '../../src/library/start-broker.ts'
+import { startCluster } from '../../src/library/start-cluster.ts'
 import { loggedIn, routesAt } from './routes.ts'
 
 const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
@@ -119,6 +120,34 @@ t.test(
     await t.rejects(access.mayControl(request), /too many logins/)
   },
 )
+
+t.test('an operator whose rights were revoked cannot use the controls while no broker answers', async (t) => {
+  await using cluster = await startCluster({
+    brokers: 1,
+    console: true,
+    sasl: { users: { admin: 'a', kept: 'k', revoked: 'r' } },
+    config: { ...AUTHORIZER, 'super.users': 'User:admin;User:ANONYMOUS' },
+  })
+  const as = (login: string) => routesAt(cluster.consoleUrl, loggedIn(login))
+  const [admin, kept, revoked] = [as('admin:a'), as('kept:k'), as('revoked:r')]
+  const resource = { resourceType: 'CLUSTER', patternType: 'LITERAL', resourceName: 'kafka-cluster' }
+  const aclOf = (user: string) => ({
+    ...resource,
+    principal: `User:${user}`,
+    permission: 'ALLOW',
+    operation: 'ALTER',
+    host: '*',
+  })
+  for (const user of ['kept', 'revoked']) await admin.post('acls', aclOf(user))
+  for (const user of [revoked, kept]) await user.until<About>('about', ({ hasControls }) => hasControls)
+  await admin.ok('DELETE', `acls?${new URLSearchParams(aclOf('revoked'))}`)
+  await admin.until<unknown[]>('acls', ({ length }) => length === 1)
+  await cluster.node(1).kill()
+  t.match(await revoked.refusal('POST', 'controls/nodes/1/start'), /^(403|503)/)
+  t.notOk(cluster.node(1).isRunning)
+  await kept.post('controls/nodes/1/start')
+  t.ok(cluster.node(1).isRunning, 'an operator whose rights have stayed the same can start a node')
+})
 
 t.test('input that is too long is refused, and the console keeps serving', async (t) => {
   await using broker = await startBroker({ console: true, topics: ['a'] })

@@ -118,6 +118,18 @@ t.test(
   },
 )
 
+t.test('the console and the commands say that a topic does not exist, and suggest the nearest name', async (t) => {
+  t.equal(await refusal('GET', 'topics/nope'), '404 There is no topic nope.')
+  for (const [method, path] of [
+    ['GET', 'topics/ordres'],
+    ['DELETE', 'topics/ordres'],
+    ['GET', 'topics/ordres/configs'],
+  ])
+    t.equal(await refusal(method!, path!), '404 There is no topic ordres. Did you mean orders?')
+  const { stderr } = await run(['consume', 'ordres', '--exit', '-b', broker.bootstrapServers])
+  t.equal(stderr, 'odradek: There is no topic ordres. Did you mean orders? (UNKNOWN_TOPIC_OR_PARTITION)\n')
+})
+
 t.test('odradek console refuses to listen beyond loopback without a login', async (t) => {
   const { code, stderr } = await run(['console', '--host', '192.0.2.1', '-b', broker.bootstrapServers])
   t.match({ code, stderr }, { code: 1, stderr: /needs --login or \$ODRADEK_CONSOLE_PASSWORD/ })
