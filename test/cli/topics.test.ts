@@ -114,6 +114,10 @@ t.test('topics', async (t) => {
   t.test('if topics delete fails for one topic, it names the topics that it has deleted', async (t) => {
     await printed('create', 'doomed')
     const result = await odradek('delete', 'misspelt', 'doomed')
-    t.match(result, { code: 1, stdout: 'Deleted topic doomed.\n', stderr: /There is no topic misspelt\. .*UNKNOWN_TOPIC/ })
+    t.match(result, {
+      code: 1,
+      stdout: 'Deleted topic doomed.\n',
+      stderr: /There is no topic misspelt\. .*UNKNOWN_TOPIC/,
+    })
   })
 })
