@@ -122,6 +122,27 @@ export interface NodeEvidence {
   readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
 }
 
+/** The time between two samples of the offsets. All brokers take their samples at multiples of this time. */
+export const TREND_STEP_MS = 5000
+/** The number of samples that a broker keeps, which covers five minutes. */
+export const TREND_STEPS = 61
+
+/** The recent values of a partition's high watermark, or of a group's committed offset if `groupId` is set. */
+export interface OffsetTrend {
+  readonly groupId?: string | undefined
+  readonly topic: string
+  readonly partition: number
+  /** Each sample in which the offset has changed, oldest first. The offset null means that the broker has none. */
+  readonly changes: readonly (readonly [sample: number, offset: number | null])[]
+}
+
+/** The offsets of the last minutes. The number of a sample is its real time divided by TREND_STEP_MS. */
+export interface Trends {
+  /** The numbers of the oldest and the newest sample, or null if the broker has no samples. */
+  readonly samples: { readonly first: number; readonly last: number } | null
+  readonly offsets: readonly OffsetTrend[]
+}
+
 /** The observations that a client can ask for. `requests` takes a client id, and `events` takes a group id. */
 export interface Observations {
   readonly clients: readonly ObservedClient[]
@@ -129,6 +150,8 @@ export interface Observations {
   readonly events: readonly ObservedGroupEvent[]
   readonly evidence: Evidence
   readonly node: NodeEvidence
+  /** This question takes the name of a topic, or nothing for all topics. */
+  readonly trends: Trends
 }
 
 export const observationKey = (question: keyof Observations, about = ''): string =>
@@ -137,7 +160,7 @@ export const observationKey = (question: keyof Observations, about = ''): string
 /** Parses a config key that asks for observations. Returns undefined for any other key. */
 export function parseObservationKey(key: string): { question: keyof Observations; about: string } | undefined {
   const [, question, about = ''] =
-    /^odradek\.observations\.(clients|requests|events|evidence|node):(.*)$/s.exec(key) ?? []
+    /^odradek\.observations\.(clients|requests|events|evidence|node|trends):(.*)$/s.exec(key) ?? []
   return question === undefined ? undefined : { question: question as keyof Observations, about }
 }
 

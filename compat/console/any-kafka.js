@@ -13,6 +13,10 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
   const field = (label) => page.getByLabel(label, { exact: true }).last()
   const hasRows = (table, count) =>
     eventually(`${count} rows in ${table}`, async () => (await rows(table).count()) === count)
+  const committed = async (groupId, topic = 'orders') =>
+    (await shop.admin.fetchOffsets({ groupId, topics: [topic] }))[0].partitions
+      .sort((one, other) => one.partition - other.partition)
+      .map(({ offset }) => offset)
   const odradek = (args, input) =>
     execFileSync(process.execPath, [BINARY, ...args, '-b', bootstrap], { input }).toString()
 
@@ -38,12 +42,16 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
     await sees('2 h', rows('Configuration').filter({ hasText: 'set here' }))
     await page.getByRole('link', { name: 'Partitions' }).click()
     await hasRows('Partitions', 2)
+    const confirmed = async (action) => {
+      await page.getByRole('link', { name: 'Configuration' }).click()
+      await button(action).click()
+      await page.getByRole('dialog').getByRole('button', { name: action }).click()
+    }
+    await confirmed('Delete all records')
+    await sees('All records of notes are deleted.')
     await page.getByRole('link', { name: 'Records' }).click()
-    await button('Empty').click()
-    await button('Delete all records').click()
     await sees('No records here.')
-    await button('Delete').click()
-    await button('Delete the topic').click()
+    await confirmed('Delete the topic')
     await sees('Topic notes is deleted.')
     await eventually('notes is gone', async () => !(await shop.admin.listTopics()).includes('notes'))
     tab.assertNoFaults()
@@ -122,14 +130,48 @@ export function anyKafka({ tab, shop, url, bootstrap }) {
     await page.locator('select[name=to]').selectOption('shift')
     await page.locator('input[name=value]').fill('-30')
     await sees('reads 30 again', rows('Preview'))
-    const committed = async () =>
-      (await shop.admin.fetchOffsets({ groupId: 'reports', topics: ['orders'] }))[0].partitions.map(
-        ({ offset }) => offset,
-      )
-    assert.deepEqual(await committed(), ['100', '100', '100'])
+    assert.deepEqual(await committed('reports'), ['100', '100', '100'])
     await button('Reset').click()
     await sees('Reset the offsets of 3 partitions.')
-    assert.deepEqual(await committed(), ['70', '70', '70'])
+    assert.deepEqual(await committed('reports'), ['70', '70', '70'])
+    await button('Reset offsets').click()
+    await page.locator('select[name=partition]').selectOption('2')
+    await hasRows('Preview', 1)
+    await button('Reset').click()
+    await sees('Reset the offsets of 1 partition.')
+    assert.deepEqual(await committed('reports'), ['70', '70', '0'])
+    tab.assertNoFaults()
+  })
+
+  scenario('groups: a bad record is skipped in one partition, and the consumer gets past it', async () => {
+    await shop.admin.createTopics({ topics: [{ topic: 'invoices', numPartitions: 2 }] })
+    const messages = [
+      ['bad', 1],
+      ['after', 1],
+      ['other', 0],
+    ].map(([value, partition]) => ({ value, partition }))
+    await shop.producer.send({ topic: 'invoices', messages })
+    const partitions = [0, 1].map((partition) => ({ partition, offset: '0' }))
+    await shop.admin.setOffsets({ groupId: 'invoicing', topic: 'invoices', partitions })
+    // The first consumer makes no progress, like a consumer whose handler keeps failing.
+    const stuck = await shop.consume('invoicing', 'invoicing-1', 'invoices', { autoCommit: false })
+    await open('group', { id: 'invoicing' })
+    await page.getByTitle('Skip the next record of invoices-1').click()
+    const dialog = page.getByRole('dialog')
+    const skip = dialog.getByRole('button', { name: 'Skip this record' })
+    await sees('the record at offset 0', dialog)
+    await sees('Stop its consumers', dialog)
+    assert(await skip.isDisabled())
+    assert.deepEqual(await tab.violations(), [])
+    await stuck.disconnect()
+    await skip.click()
+    await sees('Group invoicing skips offset 0 of invoices-1.')
+    assert.deepEqual(await committed('invoicing', 'invoices'), ['0', '1'])
+    const read = []
+    const eachMessage = async ({ message }) => read.push(String(message.value))
+    await shop.consume('invoicing', 'invoicing-2', 'invoices', { eachBatch: undefined, eachMessage })
+    await eventually('the other records are read', () => read.length === 2)
+    assert.deepEqual(read.sort(), ['after', 'other'])
     tab.assertNoFaults()
   })
 }

@@ -29,6 +29,12 @@ export async function openTab(options = {}) {
       await page.waitForFunction(() => !/Loading…|Searching…/.test(document.body.textContent))
     },
     button: (name) => page.getByRole('button', { name, exact: true }).last(),
+    /** Kills a node with the button on the open page. */
+    async killNode(id) {
+      await page.getByRole('button', { name: `Kill node ${id}` }).click()
+      await page.getByRole('button', { name: 'Kill', exact: true }).click()
+      await page.getByText(`Node ${id} is killed.`).waitFor()
+    },
     rows: (table) => page.getByRole('table', { name: table, exact: true }).locator('tbody tr'),
     sees: (text, within = page) => within.getByText(text).first().waitFor(),
     assertNoFaults: () => assert.deepEqual(faults.splice(0), []),

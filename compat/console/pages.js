@@ -14,6 +14,7 @@ export const PAGES = [
   ['clients', 'clients'],
   ['client', 'client', { id: 'billing-1' }],
   ['cluster', 'cluster'],
+  ['broker', 'broker', { id: '3' }],
   ['access', 'access'],
   ['controls', 'controls'],
 ]

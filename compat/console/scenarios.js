@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
 import { DESKTOP, openTab, PHONE } from './browser.js'
+import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
 import { recordScenarios } from './records.js'
@@ -61,14 +62,34 @@ scenario('findings: a consumer of a misspelt topic is on the first page', async 
   await shop.consume('typo', 'typo-1', 'order')
   await open('')
   await sees('What to change', page.getByRole('article').filter({ hasText: 'typo' }))
+  await page
+    .getByRole('navigation')
+    .getByRole('img', { name: /^\d+ finding/ })
+    .waitFor()
   tab.assertNoFaults()
 })
+
+scenario(
+  'plots: a page that has just been opened shows the last minutes, with the value under the pointer',
+  async () => {
+    await open('topic', { name: 'orders', tab: 'partitions' })
+    await page.reload()
+    const plot = page.locator('.plot')
+    await plot.locator('polyline').first().waitFor({ state: 'attached' })
+    const firstX = async () => Number.parseFloat(await plot.locator('polyline').first().getAttribute('points'))
+    assert((await firstX()) < 90, 'the line begins before the page was loaded')
+    await plot.locator('svg').hover()
+    await sees(/^at \d\d:\d\d:\d\d$/, plot)
+    tab.assertNoFaults()
+  },
+)
 
 scenario('controls: a fault is a switch, and the client has its errors', async () => {
   await open('controls')
   const fails = page.getByRole('switch', { name: 'Writes fail' })
   await fails.click()
   await sees('Produce: NOT_ENOUGH_REPLICAS', rows('Faults'))
+  await sees('A fault is on: Produce: NOT_ENOUGH_REPLICAS.', page.locator('.state-line'))
   const producer = await shop.producerOf('unlucky', { retry: { retries: 0 } })
   await assert.rejects(producer.send({ topic: 'orders', messages: [{ value: 'lost' }] }))
   await fails.click()
@@ -165,7 +186,7 @@ scenario(
     }
     for (const [name, path, query] of PAGES) {
       // The topic page is filtered to a few rows, which makes the check much faster and still covers the same markup.
-      await open(path, path === 'topic' ? { ...query, key: 'order-42', q: 'cleanup' } : query)
+      await open(path, path === 'topic' || path === 'broker' ? { ...query, key: 'order-42', q: 'cleanup' } : query)
       await examine(name)
     }
     await button('Add fault').click()
@@ -182,23 +203,24 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   await post('topics', { name: 'ledger', partitions: 1, replicationFactor: 3, configs: { 'min.insync.replicas': 3 } })
   await open('topic', { name: 'ledger', tab: 'partitions' })
   const follower = Number.parseInt(await page.locator('.replicas .follower').first().textContent(), 10)
-  const flip = () => page.getByRole('switch', { name: `Node ${follower}` }).click()
   const produce = async () => {
     await button('Produce').click()
     await page.locator('form button[type=submit]').click()
   }
-  await flip()
+  await tab.killNode(follower)
   await sees(`${follower} out of sync`, rows('Partitions'))
   await sees('Below min. ISR')
   await produce()
   await sees('NOT_ENOUGH_REPLICAS', page.getByRole('dialog'))
   await button('Cancel').click()
-  await flip()
+  await button(`Start node ${follower}`).click()
   await sees('In sync', rows('Partitions'))
   await produce()
   await sees('Written to ledger, partition 0, offset 0.')
   tab.assertNoFaults()
 })
+
+outage({ tab, ...cluster })
 
 scenario('a broker that goes away is said, and the page recovers', async () => {
   await cluster.stop()

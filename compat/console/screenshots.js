@@ -1,4 +1,5 @@
-// Saves each page as FOLDER/NAME-light.png, -dark.png and -phone.png. Further arguments choose pages by name.
+// Saves each page as FOLDER/NAME-light.png, -dark.png and -phone.png, and again with one and with two
+// of the three nodes killed. Further arguments choose pages by name.
 // docs/console.png is the upper part of overview-light.png.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -7,8 +8,11 @@ import { PAGES } from './pages.js'
 import { startCluster } from './program.js'
 import { ORDERS, order, Shop } from './shop.js'
 
-/** Time to wait until the plots of a page have collected enough points. */
-const PLOT_MS = 12_000
+/** Time to wait until the brokers have enough samples to fill the plots. */
+const PLOT_MS = 52_000
+/** Time to wait until a page has loaded its data twice, which rates need. */
+const SETTLE_MS = 2000
+const FAILOVER_MS = 10_000
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
 
 const [folder, ...names] = process.argv.slice(2)
@@ -32,21 +36,35 @@ await shop.admin.createTopics({ topics: [{ topic: 'order', numPartitions: 1 }] }
 await shop.consume('shipping', 'shipping-1', 'order')
 
 let next = ORDERS
-setInterval(() => {
-  const length = Math.round(60 + 30 * Math.sin(Date.now() / 1700))
+const writer = setInterval(() => {
+  const length = Math.round(60 + 30 * Math.sin(Date.now() / 5000))
   void shop.producer.send({ topic: 'orders', messages: Array.from({ length }, () => order(next++)) })
 }, 500)
 
 const { page } = tab
-for (const [name, path, query] of PAGES.filter(([name]) => names.length === 0 || names.includes(name))) {
-  await tab.open(cluster.url, path, query)
-  if (name === 'overview') await page.getByRole('article').first().waitFor()
-  if ((await page.locator('.plot').count()) > 0) await sleep(PLOT_MS)
-  for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
-    await page.emulateMedia({ colorScheme })
-    await page.setViewportSize(viewport)
-    await page.screenshot({ path: join(folder, `${name}-${look}.png`) })
+async function savePages(suffix) {
+  for (const [name, path, query] of PAGES.filter(([name]) => names.length === 0 || names.includes(name))) {
+    await tab.open(cluster.url, path, query)
+    if (name === 'overview') await page.getByRole('article').first().waitFor()
+    await sleep(SETTLE_MS)
+    for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
+      await page.emulateMedia({ colorScheme })
+      await page.setViewportSize(viewport)
+      await page.screenshot({ path: join(folder, `${name}${suffix}-${look}.png`), fullPage: look === 'phone' })
+    }
   }
+}
+
+await sleep(PLOT_MS)
+await savePages('')
+clearInterval(writer)
+for (const [id, suffix] of [
+  [1, '-one-down'],
+  [2, '-two-down'],
+]) {
+  await fetch(`${cluster.url}/api/controls/nodes/${id}/kill`, { method: 'POST' })
+  await sleep(FAILOVER_MS)
+  await savePages(suffix)
 }
 tab.assertNoFaults()
 await tab.close()

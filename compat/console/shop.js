@@ -86,12 +86,12 @@ export class Shop {
     return this.#connected(this.#kafka(clientId).producer(options))
   }
 
-  /** Resolves when the consumer has joined its group. */
-  async consume(groupId, clientId, topic = 'orders') {
+  /** Resolves when the consumer has joined its group. `options` are passed to the consumer's `run`. */
+  async consume(groupId, clientId, topic = 'orders', options = {}) {
     const consumer = this.#kafka(clientId).consumer({ groupId, heartbeatInterval: 300, maxWaitTimeInMs: 300 })
     await this.#connected(consumer)
     await consumer.subscribe({ topic, fromBeginning: true })
-    await consumer.run({ eachBatch: async () => {} })
+    await consumer.run({ eachBatch: async () => {}, ...options })
     return consumer
   }
 

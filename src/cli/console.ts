@@ -57,6 +57,7 @@ async function serve(args: ConsoleArguments): Promise<void> {
     throw new CommandError(`--host ${host}: others reach the console there, so it needs --login or $${PASSWORD}.`)
   const { openConsole } = await import('../console/server.ts')
   const { servers, security, timeoutMs } = bootstrap
+  const registry = registryAt(args)
   const stop = stopSignal()
   const { url, close } = await openConsole({
     at: { host, port },
@@ -70,7 +71,8 @@ async function serve(args: ConsoleArguments): Promise<void> {
     },
     password,
     isReadOnly: readOnly,
-    registry: registryAt(args),
+    registry,
+    registryUrl: registry && registryClient(args).shownUrl,
     controlled: undefined,
   })
   process.stdout.write(`console: ${url}\n`)

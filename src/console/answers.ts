@@ -6,6 +6,8 @@ const count = orNull(integer)
 const timeMs = doc(integer, 'Milliseconds since 1970.')
 const PARTITION = { topic: text, partition: integer }
 
+const unchecked = doc(list(text), 'What the cluster or the login could not tell, in sentences.')
+
 export const Done = object({})
 
 export const About = object({
@@ -16,14 +18,49 @@ export const About = object({
   hasControls: boolean,
   hasNodeControls: boolean,
   hasRegistry: boolean,
+  registryUrl: orNull(text),
+  isInBroker: doc(
+    boolean,
+    "Whether the console runs in a broker's process, so that `version` is the broker's version.",
+  ),
+  usesTls: boolean,
+  saslMechanism: orNull(text),
+  faults: doc(list(text), 'The injected faults. A user who may not use the controls gets no details.'),
+  clockAheadMs: doc(integer, "How far the controls have set the brokers' clock forward."),
 })
 export type About = TypeOf<typeof About>
+
+const Severity = oneOf('error', 'warning')
+
+export const State = object({
+  brokers: doc(list(integer), 'The ids of all registered brokers.'),
+  down: doc(list(integer), 'The ids of the brokers and controllers that are down or cut off.'),
+  voters: list(integer),
+  controllerId: count,
+  troubles: doc(
+    list(object({ kind: text, severity: Severity, summary: text })),
+    'The findings about the cluster itself.',
+  ),
+  unchecked,
+})
+export type State = TypeOf<typeof State>
+
+export const Past = list(
+  object({
+    agoMs: integer,
+    written: doc(integer, 'Sum of the high watermarks.'),
+    committed: doc(integer, 'Sum of the committed offsets.'),
+    lag: integer,
+  }),
+)
+export type Past = TypeOf<typeof Past>
 
 const Health = oneOf('offline', 'under-min-isr', 'under-replicated', 'healthy')
 export type Health = TypeOf<typeof Health>
 
 export const Cluster = object({
   clusterId: text,
+  metadataVersion: doc(count, 'The level of the feature metadata.version.'),
   nodes: list(
     object({
       id: integer,
@@ -48,8 +85,17 @@ export const Cluster = object({
   partitions: integer,
   written: doc(count, 'Sum of the high watermarks of all topics that are not internal.'),
   unhealthy: doc(
-    list(object({ ...PARTITION, health: Health, leader: count, replicas: list(integer), isr: list(integer) })),
-    'Offline partitions first.',
+    list(
+      object({
+        ...PARTITION,
+        isInternal: boolean,
+        health: Health,
+        leader: count,
+        replicas: list(integer),
+        isr: list(integer),
+      }),
+    ),
+    'Offline partitions first. A replica whose broker does not answer counts neither as leader nor as in sync.',
   ),
   reassignments: list(
     object({ ...PARTITION, adding: list(integer), removing: list(integer), copiedBytes: count, totalBytes: count }),
@@ -67,8 +113,18 @@ export const TopicSummary = object({
   health: Health,
   records: offsets,
   bytes: doc(count, 'Size on the leaders.'),
+  written: doc(count, 'Sum of the high watermarks.'),
 })
 export type TopicSummary = TypeOf<typeof TopicSummary>
+
+export const TopicUse = object({
+  name: text,
+  lastWriteMs: doc(count, 'The highest timestamp of a record, or -1 if the topic has no records.'),
+  cleanupPolicy: orNull(text),
+  retentionMs: count,
+  retentionBytes: count,
+})
+export type TopicUse = TypeOf<typeof TopicUse>
 
 export const Topic = object({
   name: text,
@@ -156,7 +212,13 @@ export type Found = TypeOf<typeof Found>
 export const Written = object({ ...PARTITION, offset: integer })
 export type Written = TypeOf<typeof Written>
 
-const GROUP = { id: text, type: doc(text, 'Such as classic, consumer, share or streams.'), state: text, lag: count }
+const GROUP = {
+  id: text,
+  type: doc(text, 'Such as classic, consumer, share or streams.'),
+  state: text,
+  lag: count,
+  isLagMissing: doc(boolean, 'Whether `lag` is null because an offset could not be read, and not for lack of commits.'),
+}
 
 export const GroupSummary = object({ ...GROUP, members: count, topics: list(text) })
 export type GroupSummary = TypeOf<typeof GroupSummary>
@@ -171,6 +233,17 @@ export const Group = object({
   partitions: list(object({ ...PARTITION, committed: count, end: count, lag: count })),
 })
 export type Group = TypeOf<typeof Group>
+
+export const NextRecord = object({
+  ...PARTITION,
+  offset: doc(integer, 'The offset of the first record at or after the committed offset, without transaction markers.'),
+  timestamp: timeMs,
+  ageMs: integer,
+})
+export type NextRecord = TypeOf<typeof NextRecord>
+
+export const NextRecords = object({ records: list(NextRecord), unchecked })
+export type NextRecords = TypeOf<typeof NextRecords>
 
 export const Reset = object({
   changes: list(object({ ...PARTITION, current: count, offset: integer })),
@@ -193,6 +266,9 @@ export const Transaction = object({
   ),
 })
 export type Transaction = TypeOf<typeof Transaction>
+
+export const Transactions = object({ transactions: list(Transaction), unchecked })
+export type Transactions = TypeOf<typeof Transactions>
 
 export const Subject = object({ name: text, compatibility: orNull(text), versions: list(integer) })
 export type Subject = TypeOf<typeof Subject>
@@ -230,17 +306,16 @@ const entity = doc(orNull(text), 'A name, or <default>.')
 export const Quota = object({ user: entity, clientId: entity, ip: entity, key: text, value: number })
 export type Quota = TypeOf<typeof Quota>
 
-const unchecked = doc(list(text), 'What the cluster or the login could not tell, in sentences.')
-
 export const Findings = object({
   findings: list(
     object({
       kind: text,
-      severity: oneOf('error', 'warning'),
+      severity: Severity,
       summary: text,
       evidence: list(text),
       advice: text,
       topic: orNull(text),
+      partition: count,
       groupId: orNull(text),
       clientId: orNull(text),
     }),

@@ -65,6 +65,7 @@ export async function openNodeConsole(
     password,
     isReadOnly: config['odradek.console.read.only'],
     registry,
+    registryUrl: nodes[0]!.registry?.url,
     // A console without a login must not offer test controls that are protected by a token.
     controlled: hasLogin || config['odradek.controls.token'] === null ? controlled : undefined,
     images,

@@ -27,6 +27,23 @@ type Partition = TopicMetadata['partitions'][number]
 export const HEALTH_ORDER: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
 
 /**
+ * Returns the topics without the leaders and in-sync replicas whose brokers refuse connections. The metadata keeps
+ * listing a dead broker until the controller fences it, and for good while there is no active controller.
+ */
+export async function withoutDeadBrokers(client: Client, topics: readonly TopicMetadata[]): Promise<TopicMetadata[]> {
+  const ids = [...client.brokers.keys()]
+  const connections = await Promise.allSettled(ids.map((id) => client.broker(id)))
+  const dead = new Set(ids.filter((_, at) => connections[at]!.status === 'rejected'))
+  if (dead.size === 0) return [...topics]
+  const corrected = (partition: Partition): Partition => ({
+    ...partition,
+    leaderId: dead.has(partition.leaderId) ? NO_LEADER : partition.leaderId,
+    isrNodes: partition.isrNodes.filter((id) => !dead.has(id)),
+  })
+  return topics.map((topic) => ({ ...topic, partitions: topic.partitions.map(corrected) }))
+}
+
+/**
  * Returns two functions: one gives a partition's health, the other a topic's min.insync.replicas. That config is loaded
  * only for topics that have replicas out of sync.
  */

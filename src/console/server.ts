@@ -37,6 +37,8 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
    * broker.
    */
   readonly registry: (() => Registry) | undefined
+  /** The address of the schema registry that the page shows to users. It has no password. */
+  readonly registryUrl?: string | undefined
   readonly controlled: Controlled | undefined
   /** Returns the metadata of the nodes in this process, which shows whether a user's rights have changed. */
   readonly images?: (() => NodeImages) | undefined
@@ -89,6 +91,14 @@ async function about(options: ConsoleOptions, access: Access, request: HttpReque
     hasControls,
     hasNodeControls: hasControls && controlled.members !== undefined,
     hasRegistry: registry !== undefined,
+    registryUrl: options.registryUrl ?? null,
+    isInBroker: target.isBesideBroker ?? false,
+    usesTls: target.security.tls !== undefined,
+    saslMechanism: target.mechanisms[0] ?? target.security.login?.mechanism ?? null,
+    faults: controlled?.controls.faults.list().map(({ description }) => (hasControls ? description : 'hidden')) ?? [],
+    clockAheadMs: controlled
+      ? Math.max(0, Math.round(controlled.controls.clock.now.getTime() - target.system.clock.wallMs()))
+      : 0,
   }
 }
 

@@ -1,9 +1,12 @@
 import fc from 'fast-check'
 import t from 'tap'
+import { CLIENT_SETTINGS } from '../../src/console/page/client-settings.ts'
 import { dateTime, duration, ranges, size } from '../../src/console/page/format.ts'
 import { indentedText } from '../../src/console/page/parts/json.ts'
+import { rebalanceLines } from '../../src/console/page/rebalances.ts'
 import { runsOf } from '../../src/console/page/schemas/fold.ts'
 import { sideBySide } from '../../src/console/page/schemas/side-by-side.ts'
+import { sentence } from '../../src/console/sentence.ts'
 
 t.test('JSON is indented as JSON.stringify does it, but keeps large numbers and repeated names', async (t) => {
   const property = fc.property(fc.jsonValue({ maxDepth: 5 }), fc.constantFrom(0, 1), (value, space) => {
@@ -45,4 +48,39 @@ t.test('a diff folds the unchanged lines, except for three lines on each side of
   t.equal(runs('..........x..........x.......'), '(7)...x...(4)...x...(4)')
   t.equal(runs('x........x.....'), 'x........x.....')
   t.equal(runs('............'), '............')
+})
+
+t.test('a join that causes a rebalance is listed once, and members are named by their client ids', async (t) => {
+  const classic = 'billing-1-3f2b8c1e-5a6d-4e7f-8a9b-0c1d2e3f4a5b'
+  const events = [
+    ['join', `member ${classic} joined`],
+    ['rebalance', `member ${classic} joined`],
+    ['join', 'member AbC joined'],
+    ['rebalance', `left: member ${classic}`],
+  ].map(([event, reason]) => ({ atMs: 0, event: event!, reason: reason! }))
+  const lines = rebalanceLines(events, [{ id: 'AbC', clientId: 'billing-2', host: '', partitions: [] }])
+  t.same(
+    lines.map(({ event, reason }) => `${event}: ${reason}`),
+    ['rebalance: Client billing-1 joined', 'join: Client billing-2 joined', 'rebalance: Client billing-1 left'],
+  )
+})
+
+t.test('a message of the console ends with exactly one punctuation mark', async (t) => {
+  t.same(['is it running?', 'it closed', 'Too few. (NOT_ENOUGH_REPLICAS)'].map(sentence), [
+    'is it running?',
+    'it closed.',
+    'Too few (NOT_ENOUGH_REPLICAS).',
+  ])
+})
+
+t.test("the settings for clients have the cluster's security protocol and the user's name", async (t) => {
+  const cluster = { bootstrapServers: 'a:1,b:2', usesTls: true, saslMechanism: 'SCRAM-SHA-512', user: "o'neil" }
+  t.same(CLIENT_SETTINGS['Java (properties)']!(cluster), [
+    'bootstrap.servers=a:1,b:2',
+    'security.protocol=SASL_SSL',
+    'sasl.mechanism=SCRAM-SHA-512',
+    `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="o'neil" password="PASSWORD";`,
+  ])
+  t.match(CLIENT_SETTINGS.kcat!(cluster)[0], `-X 'sasl.username=o'\\''neil'`)
+  t.same(CLIENT_SETTINGS.kcat!({ ...cluster, usesTls: false, saslMechanism: null }), ['kcat -L -b a:1,b:2'])
 })

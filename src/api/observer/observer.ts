@@ -12,6 +12,7 @@ import { firstError } from './first-error.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
 import { READERS } from './readers.ts'
+import { OffsetTrends, type TrendOptions } from './trends.ts'
 
 const SAMPLE_MS = 60_000
 
@@ -25,6 +26,7 @@ export interface ObserverOptions {
   connections(): Iterable<ClientConnection>
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
+  readonly trends: TrendOptions
 }
 
 /** Says which groups and topics the client that requests the observations may describe. */
@@ -39,6 +41,7 @@ export interface Rights {
  */
 export class Observer {
   readonly #options: ObserverOptions
+  readonly #trends: OffsetTrends
   #clients = new ClientHistories()
   #groups = new GroupHistories()
   #partitions = new PartitionHistories()
@@ -50,6 +53,7 @@ export class Observer {
 
   constructor(options: ObserverOptions) {
     this.#options = options
+    this.#trends = new OffsetTrends(options.trends)
   }
 
   /**
@@ -84,6 +88,11 @@ export class Observer {
 
   answer(question: keyof Observations, about: string, may: Rights): Observations[keyof Observations] {
     if (question === 'events') return may.group(about) ? this.#groups.events(about) : []
+    if (question === 'trends')
+      return this.#trends.answer(
+        ({ topic, groupId }) =>
+          topic === (about || topic) && may.topic(topic) && (groupId === undefined || may.group(groupId)),
+      )
     if (question === 'evidence') return this.#evidence(may)
     if (question === 'node') return this.#node(may)
     const clients = [...this.#clients.all(this.#options.connections())]
@@ -92,6 +101,7 @@ export class Observer {
   }
 
   clear(): void {
+    this.#trends.clear()
     this.#clients = new ClientHistories()
     this.#groups = new GroupHistories()
     this.#partitions = new PartitionHistories()
@@ -101,6 +111,7 @@ export class Observer {
 
   close(): void {
     this.#isClosed = true
+    this.#trends.close()
     this.clear()
   }
 

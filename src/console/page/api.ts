@@ -4,6 +4,8 @@ import type { About } from '../answers.ts'
 import { restMs } from './rest.ts'
 
 const UNAVAILABLE = 503
+/** A reload that takes longer than this marks the data on the page as outdated. */
+const LATE_MS = 4000
 
 export class ApiError extends Error {
   readonly status: number
@@ -44,6 +46,19 @@ export interface Loaded<T> {
   readonly data?: T
   readonly atMs?: number
   readonly error?: ApiError
+  /** True while a reload takes so long that `data` may be outdated. */
+  readonly isLate?: boolean
+}
+
+/** Returns the loaded data only if it is current. */
+export const fresh = <T>({ data, error, isLate }: Loaded<T>): T | undefined => (error || isLate ? undefined : data)
+
+interface LoadOptions {
+  /** Loads an answer that does not change only once. */
+  readonly once?: boolean
+  /** The bounds of the pause between two loads, which otherwise depends on how long the loads take. */
+  readonly leastMs?: number
+  readonly mostMs?: number
 }
 
 const reloads = new Set<() => void>()
@@ -59,9 +74,9 @@ document.addEventListener('visibilitychange', () => document.hidden || reloadAll
  * Loads the data of a route, and reloads it periodically while the page is visible.
  *
  * @param path null loads nothing
- * @param once for an answer that does not change
  */
-export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T> {
+export function useLoad<T>(path: string | null, options: LoadOptions = {}): Loaded<T> {
+  const { once = false, leastMs = 0, mostMs = Number.POSITIVE_INFINITY } = options
   const [state, setState] = useState<Loaded<T> & { path?: string }>({})
   useEffect(() => {
     if (path === null) return
@@ -77,17 +92,24 @@ export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T
       request = new AbortController()
       const { signal } = request
       const startMs = Date.now()
+      timer = setTimeout(() => setState((last) => ({ ...last, isLate: true })), LATE_MS)
       try {
         const data = await call<T>('GET', path, undefined, signal)
         setState({ path, data, atMs: Date.now() })
-        if (once) return void reloads.delete(load)
+        if (once) {
+          reloads.delete(load)
+          return end()
+        }
       } catch (cause) {
         if (signal.aborted) return
         const error = cause as ApiError
-        setState((last) => ({ ...(error.isOutage && last.path === path && last), path, error }))
+        setState((last) => ({ ...(error.isOutage && last.path === path && last), path, error, isLate: false }))
       }
       const tookMs = Date.now() - startMs
-      if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), restMs(tookMs, lastTookMs))
+      if (signal.aborted) return
+      clearTimeout(timer)
+      const pauseMs = Math.min(mostMs, Math.max(leastMs, restMs(tookMs, lastTookMs)))
+      timer = setTimeout(() => document.hidden || load(), pauseMs)
       lastTookMs = tookMs
     }
     reloads.add(load)
@@ -96,7 +118,7 @@ export function useLoad<T>(path: string | null, { once = false } = {}): Loaded<T
       reloads.delete(load)
       end()
     }
-  }, [path, once])
+  }, [path, once, leastMs, mostMs])
   return state.path === path ? state : {}
 }
 

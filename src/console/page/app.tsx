@@ -4,6 +4,7 @@ import type { About } from '../answers.ts'
 import { link, useAddress } from './address.ts'
 import { AboutContext, useLoad } from './api.ts'
 import { AccessPage } from './pages/access.tsx'
+import { BrokerPage } from './pages/broker.tsx'
 import { ClientPage, ClientsPage } from './pages/clients.tsx'
 import { ClusterPage } from './pages/cluster.tsx'
 import { ControlsPage } from './pages/controls.tsx'
@@ -15,6 +16,7 @@ import { TopicPage } from './pages/topic.tsx'
 import { TopicsPage } from './pages/topics.tsx'
 import { TransactionsPage } from './pages/transactions.tsx'
 import { Empty, Heading, Show } from './parts/layout.tsx'
+import { FindingCount, MOST_STATE_MS, StateLine, useWatch, WatchContext } from './parts/state-line.tsx'
 import { ThemeChoice } from './parts/theme.tsx'
 import { Toasts } from './parts/toasts.tsx'
 
@@ -26,21 +28,21 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, ComponentType>>>
   Transactions: { transactions: TransactionsPage },
   Schemas: { schemas: SchemasPage, subject: SubjectPage },
   Clients: { clients: ClientsPage, client: ClientPage },
-  Cluster: { cluster: ClusterPage },
+  Cluster: { cluster: ClusterPage, broker: BrokerPage },
   Access: { access: AccessPage },
   Controls: { controls: ControlsPage },
 }
 
 export function App() {
   const { path, query } = useAddress()
-  const about = useLoad<About>('about')
+  const about = useLoad<About>('about', { mostMs: MOST_STATE_MS })
+  const watched = useWatch()
   const main = useRef<HTMLElement>(null)
   const current = Object.values(SECTIONS).find((pages) => Object.hasOwn(pages, path))
   const Page = current?.[path] ?? NoPage
   const place = `${path} ${query.name ?? query.id}`
   const shownPlace = useRef(place)
   useEffect(() => {
-    document.querySelector('.side [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
     if (shownPlace.current === place) return
     shownPlace.current = place
     // Move the focus to the new page's content, so that screen readers and the Tab key start there, as after a page
@@ -50,7 +52,7 @@ export function App() {
   }, [place])
   useEffect(() => addEventListener('keydown', focusFilter), [])
   return (
-    <>
+    <WatchContext.Provider value={watched}>
       <header class="side">
         <button type="button" class="skip" onClick={() => main.current?.focus()}>
           Skip to the page
@@ -63,6 +65,7 @@ export function App() {
           {Object.entries(SECTIONS).map(([name, pages]) => (
             <a key={name} href={link(Object.keys(pages)[0]!)} aria-current={pages === current ? 'page' : undefined}>
               {name}
+              {name === 'Overview' && <FindingCount />}
             </a>
           ))}
         </nav>
@@ -75,6 +78,7 @@ export function App() {
       <main ref={main} tabIndex={-1}>
         {about.data ? (
           <AboutContext.Provider value={about.data}>
+            <StateLine />
             <Page key={place} />
           </AboutContext.Provider>
         ) : (
@@ -82,7 +86,7 @@ export function App() {
         )}
       </main>
       <Toasts />
-    </>
+    </WatchContext.Provider>
   )
 }
 

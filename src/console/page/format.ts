@@ -47,3 +47,14 @@ export function ranges(numbers: readonly number[]): string {
   }
   return runs.map(([first, last]) => (first === last ? first : `${first}–${last}`)).join(', ')
 }
+
+/** Joins items as in a sentence: "1, 2 and 3". */
+export const listed = (items: readonly (string | number)[]): string =>
+  items.length < 2 ? items.join() : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
+
+/** Returns "node 1" or "nodes 1 and 2". */
+export const nodesText = (ids: readonly number[]): string => `node${ids.length === 1 ? '' : 's'} ${listed(ids)}`
+
+/** Like `count`, with one decimal for a small rate, which would otherwise look like 0. */
+export const rate = (value: number | null): string =>
+  value !== null && value < 10 ? String(Number(value.toFixed(1))) : count(value)

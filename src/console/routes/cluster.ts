@@ -1,16 +1,20 @@
 import { groupBy } from '../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
 import { clusterInfo, type Reassignment, reassignmentKey } from '../../client/cluster-info.ts'
+import { describeFeatures } from '../../client/features.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import type { QuorumInfo, QuorumReplica } from '../../client/quorum-info.ts'
 import { type OfReplicas, replicaSizes } from '../../client/replicas.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
-import { optional } from '../../http/fields.ts'
+import { optional, required } from '../../http/fields.ts'
+import { list } from '../../http/shape.ts'
+import { RESOURCE } from '../../metadata/image.ts'
 import { formatHostPort } from '../../net/listener.ts'
-import { Cluster } from '../answers.ts'
+import { Cluster, Config } from '../answers.ts'
+import { shownConfigs } from '../configs.ts'
 import { byName, type Call, endpoint } from '../endpoint.ts'
-import { HEALTH_ORDER, judgeHealth, knownOffsets } from '../partitions.ts'
+import { HEALTH_ORDER, judgeHealth, knownOffsets, withoutDeadBrokers } from '../partitions.ts'
 import { sum } from '../sum.ts'
 
 /** A controller is considered down if it has not fetched from the quorum's leader for this many milliseconds. */
@@ -27,7 +31,7 @@ export const CLUSTER = [
     run: async (call, query) => {
       const { client } = call
       const { quorum, moves } = await call.controller()
-      const topics = await client.topics(null)
+      const topics = await withoutDeadBrokers(client, await client.topics(null))
       const ownTopics = topics.filter((topic) => !isInternal(topic))
       const partitions = ledPartitions(ownTopics)
       const sizes: OfReplicas = query.sizes === 'none' ? new Map() : await replicaSizes(client, null)
@@ -37,6 +41,7 @@ export const CLUSTER = [
       const nodes = new Map([...controllers, ...brokers].map((node) => [node.id, node]))
       return {
         clusterId,
+        metadataVersion: (await describeFeatures(client)).levels.get('metadata.version') ?? null,
         nodes: [...nodes.values()].sort((one, other) => one.id - other.id),
         quorum: quorum === undefined ? null : shownQuorum(quorum),
         topics: ownTopics.length,
@@ -46,6 +51,14 @@ export const CLUSTER = [
         reassignments: progressOf(moves, topics, sizes),
       }
     },
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/broker/configs',
+    doc: 'Returns the configuration of a broker, its own values first. Passwords are null.',
+    fields: { id: required('integer', 'Id of the broker.') },
+    returns: list(Config),
+    run: ({ client }, { id }) => shownConfigs(client, { resourceType: RESOURCE.BROKER, resourceName: String(id) }),
   }),
 ]
 
@@ -109,8 +122,9 @@ async function unhealthy(call: Call, topics: readonly TopicMetadata[]): Promise<
       const health = healthOf(topic, each)
       if (health === 'healthy') return []
       const { partitionIndex: partition, leaderId, replicaNodes: replicas, isrNodes: isr } = each
-      const shown = { topic, partition, health, leader: leaderId === NO_LEADER ? null : leaderId, replicas, isr }
-      return { shown, rank: 2 * HEALTH_ORDER.indexOf(health) + Number(isInternal(metadata)) }
+      const leader = leaderId === NO_LEADER ? null : leaderId
+      const shown = { topic, partition, isInternal: isInternal(metadata), health, leader, replicas, isr }
+      return { shown, rank: 2 * HEALTH_ORDER.indexOf(health) + Number(shown.isInternal) }
     }),
   )
   return found

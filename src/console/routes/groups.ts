@@ -1,5 +1,5 @@
 import { groupBy } from '../../base/group-by.ts'
-import type { Client } from '../../client/client.ts'
+import type { Client, Connection } from '../../client/client.ts'
 import { alterOffsets, type CommittedOffset, offsetsOfGroups } from '../../client/group-offsets.ts'
 import { GROUP_TYPES, type GroupInfo } from '../../client/group-types.ts'
 import { deleteGroups, describeGroup, describeGroups, listGroupsAt } from '../../client/groups.ts'
@@ -7,11 +7,13 @@ import { inParts, partSize } from '../../client/in-parts.ts'
 import { newOffsets, type ResetTarget } from '../../client/offset-reset.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { checkAll, hasSucceeded } from '../../client/outcomes.ts'
-import { byTopicAndPartition, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { byTopicAndPartition, ledPartitions, namedPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import { oneOfTexts, optional, required } from '../../http/fields.ts'
 import { HttpError } from '../../http/routes.ts'
-import { Done, Group, Groups, Reset } from '../answers.ts'
+import { Done, Group, Groups, NextRecords, Reset } from '../answers.ts'
+import { fromCoordinators } from '../coordinators.ts'
 import { byName, endpoint } from '../endpoint.ts'
+import { nextRecords } from '../next-records.ts'
 import { knownOffsets } from '../partitions.ts'
 import { sum } from '../sum.ts'
 
@@ -20,11 +22,12 @@ const ID = required('string', 'Id of the group.')
 interface Found extends Pick<GroupInfo, 'groupId' | 'type' | 'state' | 'assignor' | 'members'> {
   /** False if the coordinator has listed the group but not described it, so that its members are unknown. */
   readonly isDescribed: boolean
+  /** False if the coordinator has not returned the offsets of the group. */
+  readonly hasOffsets: boolean
   readonly offsets: readonly CommittedOffset[]
 }
 
-async function groupsAt(client: Client, nodeId: number): Promise<Found[]> {
-  const broker = await client.broker(nodeId)
+async function groupsAt(client: Client, broker: Connection): Promise<Found[]> {
   const listed = await listGroupsAt(broker)
   const active = listed.filter(({ state }) => state !== 'Empty')
   const described = await describeGroups(client, broker, active)
@@ -32,13 +35,15 @@ async function groupsAt(client: Client, nodeId: number): Promise<Found[]> {
   for (const [type, ofType] of groupBy(listed, (group) => group.type)) {
     const groupIds = GROUP_TYPES.has(type) ? ofType.map(({ groupId }) => groupId) : []
     for await (const part of inParts(client, groupIds))
-      for (const group of await offsetsOfGroups(broker, type, part)) offsets.set(group.groupId, group.offsets)
+      for (const group of await offsetsOfGroups(broker, type, part))
+        if (hasSucceeded(group)) offsets.set(group.groupId, group.offsets)
   }
   return listed.map((group) => {
     const info = described.get(group.groupId)
     const { assignor = '', members = [] } = info ?? {}
     const isDescribed = info === undefined ? group.state === 'Empty' : hasSucceeded(info)
-    return { ...group, assignor, members, isDescribed, offsets: offsets.get(group.groupId) ?? [] }
+    const hasOffsets = offsets.has(group.groupId) || !GROUP_TYPES.has(group.type)
+    return { ...group, assignor, members, isDescribed, hasOffsets, offsets: offsets.get(group.groupId) ?? [] }
   })
 }
 
@@ -47,7 +52,12 @@ async function oneGroup(client: Client, id: string): Promise<Found> {
   const group = await describeGroup(coordinator, id)
   if (group.state === 'Dead') throw new HttpError(404, `There is no group ${id}.`)
   const [found] = await offsetsOfGroups(coordinator, group.type, [id])
-  return { ...group, isDescribed: true, offsets: found?.offsets ?? [] }
+  return {
+    ...group,
+    isDescribed: true,
+    hasOffsets: found === undefined || hasSucceeded(found),
+    offsets: found?.offsets ?? [],
+  }
 }
 
 /** Returns the partitions for which a group has an offset or a member. A partition without an offset has -1. */
@@ -68,8 +78,10 @@ async function withLeaders(client: Client, partitions: readonly CommittedOffset[
 
 async function withLag(client: Client, groups: readonly Found[]): Promise<Group[]> {
   const ofGroups = groups.map(partitionsOf)
-  const { offsets: ends } = await knownOffsets(client, await withLeaders(client, ofGroups.flat()), OFFSET_OF.LATEST)
-  return groups.map(({ groupId: id, type, state, assignor, members: all }, at) => {
+  const led = await withLeaders(client, ofGroups.flat())
+  const existing = new Set(led.map(partitionKey))
+  const { offsets: ends } = await knownOffsets(client, led, OFFSET_OF.LATEST)
+  return groups.map(({ groupId: id, type, state, assignor, members: all, hasOffsets }, at) => {
     const members = all.map(({ memberId, clientId, clientHost: host, partitions }) => ({
       id: memberId,
       clientId,
@@ -82,7 +94,11 @@ async function withLag(client: Client, groups: readonly Found[]): Promise<Group[
       return { topic, partition, committed, end, lag: lag ?? behind }
     })
     const lags = partitions.flatMap(({ lag }) => lag ?? [])
-    return { id, type, state, assignor, members, partitions, lag: lags.length === 0 ? null : sum(lags) }
+    const isLagMissing =
+      !hasOffsets ||
+      partitions.some((one) => one.committed !== null && one.lag === null && existing.has(partitionKey(one)))
+    const lag = isLagMissing || lags.length === 0 ? null : sum(lags)
+    return { id, type, state, assignor, members, partitions, lag, isLagMissing }
   })
 }
 
@@ -114,25 +130,12 @@ export const GROUPS = [
     readsAll: true,
     returns: Groups,
     run: async ({ client }) => {
-      await client.topics([])
-      const problems: string[] = []
-      const without = (nodeId: number) => (error: Error) => {
-        problems.push(`The groups of broker ${nodeId} are missing: ${error.message}.`)
-        return []
-      }
-      const answers = await Promise.all([...client.brokers.keys()].map((id) => groupsAt(client, id).catch(without(id))))
+      const { items, unchecked: problems } = await fromCoordinators(client, 'groups', (at) => groupsAt(client, at))
       // While a coordinator moves, two brokers may list a group.
-      const found = [...new Map(answers.flat().map((group) => [group.groupId, group])).values()]
-      const groups = (await withLag(client, found)).map(({ id, type, state, lag, members, partitions }, at) => {
+      const found = [...new Map(items.map((group) => [group.groupId, group])).values()]
+      const groups = (await withLag(client, found)).map(({ assignor: _, members, partitions, ...group }, at) => {
         const topics = [...new Set(partitions.map(({ topic }) => topic))]
-        return {
-          id,
-          type,
-          state,
-          lag,
-          topics,
-          members: found[at]!.isDescribed ? members.length : null,
-        }
+        return { ...group, topics, members: found[at]!.isDescribed ? members.length : null }
       })
       return { groups: groups.sort((one, other) => byName(one.id, other.id)), problems }
     },
@@ -144,6 +147,27 @@ export const GROUPS = [
     fields: { id: ID },
     returns: Group,
     run: async ({ client }, { id }) => (await withLag(client, [await oneGroup(client, id)]))[0]!,
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/group/next-records',
+    doc: 'Returns the record that a group reads next in the partitions with the most lag, and the age of that record.',
+    fields: {
+      id: ID,
+      topic: optional('string', 'Default: all topics of the group.'),
+      partition: optional('integer', 'Default: all partitions.'),
+    },
+    returns: NextRecords,
+    run: async (call, { id, topic, partition }) => {
+      const [group] = await withLag(call.client, [await oneGroup(call.client, id)])
+      const lagging = group!.partitions
+        .filter(
+          (one) => one.lag && one.topic === (topic ?? one.topic) && one.partition === (partition ?? one.partition),
+        )
+        .sort((one, other) => other.lag! - one.lag!)
+        .flatMap(({ committed, ...place }) => (committed === null ? [] : { ...place, offset: committed }))
+      return nextRecords(call, lagging, await withLeaders(call.client, lagging))
+    },
   }),
   endpoint({
     method: 'DELETE',
@@ -163,16 +187,21 @@ export const GROUPS = [
     fields: {
       id: ID,
       topic: optional('string', 'Default: all topics of the group.'),
+      partition: optional('integer', 'Default: all partitions of the topic.'),
       to: required('string', 'earliest, latest, offset, shift or time.'),
       value: optional('string', 'The offset, the number of offsets to shift by, or milliseconds since 1970.'),
     },
     returns: Reset,
-    run: async ({ client }, { id, topic, to, value }) => {
+    run: async ({ client }, { id, topic, partition, to, value }) => {
+      if (partition !== undefined && topic === undefined) throw new HttpError(400, 'A partition needs its topic.')
       const target = targetOf(to, value)
       const own = partitionsOf(await oneGroup(client, id))
       const committed = own.filter(({ offset }) => offset >= 0)
       const topics = new Set(topic === undefined ? own.map((one) => one.topic) : [topic])
-      const all = ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
+      const all =
+        partition === undefined
+          ? ledPartitions((await client.topics(null)).filter(({ name }) => topics.has(name)))
+          : await namedPartitions(client, [`${topic}:${partition}`])
       // Partitions without a committed offset are reset too, so that auto.offset.reset does not apply to them. The
       // exception is a relative shift, which needs an offset to start from.
       const hasOffset = new Set(committed.map(partitionKey))

@@ -5,11 +5,13 @@ import { GROUPS } from './groups.ts'
 import { OBSERVATIONS } from './observations.ts'
 import { RECORDS } from './records.ts'
 import { SCHEMAS } from './schemas.ts'
+import { STATE } from './state.ts'
 import { TOPICS } from './topics.ts'
 import { TRANSACTIONS } from './transactions.ts'
 
 /** All JSON routes of the console. Both the HTTP server and its worker thread use this list. */
 export const ENDPOINTS: readonly ConsoleEndpoint[] = [
+  STATE,
   CLUSTER,
   TOPICS,
   RECORDS,

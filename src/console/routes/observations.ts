@@ -26,8 +26,18 @@ export const OBSERVATIONS = [
       const { findings, unchecked } = await examine(client)
       return {
         findings: findings.map(
-          ({ kind, severity, summary, evidence, advice, topic = null, groupId = null, clientId = null }) => {
-            return { kind, severity, summary, evidence, advice, topic, groupId, clientId }
+          ({
+            kind,
+            severity,
+            summary,
+            evidence,
+            advice,
+            topic = null,
+            partition = null,
+            groupId = null,
+            clientId = null,
+          }) => {
+            return { kind, severity, summary, evidence, advice, topic, partition, groupId, clientId }
           },
         ),
         unchecked,

@@ -1,5 +1,5 @@
 import type { TopicMetadata } from '../../client/client.ts'
-import { alterConfigs, CONFIG_SOURCE, describeConfigs, topicResource } from '../../client/configs.ts'
+import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { guardInternalTopics, isInternal } from '../../client/internal-topics.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { checkAll } from '../../client/outcomes.ts'
@@ -9,10 +9,12 @@ import { ALL_RECORDS, addPartitions, createTopics, deleteRecords, deleteTopics }
 import { optional, required } from '../../http/fields.ts'
 import { HttpError } from '../../http/routes.ts'
 import { list } from '../../http/shape.ts'
-import { Config, Done, Topic, TopicSummary } from '../answers.ts'
+import { Config, Done, Topic, TopicSummary, TopicUse } from '../answers.ts'
+import { shownConfigs } from '../configs.ts'
 import { byName, type Call, endpoint } from '../endpoint.ts'
-import { HEALTH_ORDER, judgeHealth, knownOffsets } from '../partitions.ts'
+import { HEALTH_ORDER, judgeHealth, knownOffsets, withoutDeadBrokers } from '../partitions.ts'
 import { sum } from '../sum.ts'
+import { topicUses } from '../topic-use.ts'
 
 /** Returns the topic of the path. @throws ClientError if it does not exist */
 export const topicOf = async ({ client, topic }: Pick<Call, 'client' | 'topic'>): Promise<TopicMetadata> =>
@@ -26,7 +28,8 @@ async function rangesOf({ client }: Call, topics: readonly TopicMetadata[]) {
 }
 
 async function summaries(call: Call): Promise<TopicSummary[]> {
-  const topics = (await call.client.topics(null)).sort((one, other) => byName(one.name, other.name))
+  const topics = await withoutDeadBrokers(call.client, await call.client.topics(null))
+  topics.sort((one, other) => byName(one.name, other.name))
   const { starts, ends } = await rangesOf(call, topics)
   const sizes = await replicaSizes(call.client, null)
   const { healthOf } = await judgeHealth(call, topics)
@@ -41,6 +44,7 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
       partitions: partitions.length,
       replicationFactor: partitions[0]?.replicaNodes.length ?? 0,
       health: HEALTH_ORDER.find((health) => healths.includes(health)) ?? 'healthy',
+      written: end ?? null,
       records: start == null || end == null ? null : end - start,
       bytes: sum(partitions.map(({ leaderId }, at) => sizes.get(leaderId)?.get(keys[at]!))),
     }
@@ -48,7 +52,7 @@ async function summaries(call: Call): Promise<TopicSummary[]> {
 }
 
 async function details(call: Call): Promise<Topic> {
-  const topic = await topicOf(call)
+  const topic = (await withoutDeadBrokers(call.client, [await topicOf(call)]))[0]!
   const { name } = topic
   const { partitions: led, starts, ends } = await rangesOf(call, [topic])
   // Log end offsets are read after the high watermarks, so that a log end never appears to be below its high watermark.
@@ -100,6 +104,14 @@ export const TOPICS = [
     readsAll: true,
     returns: list(TopicSummary),
     run: summaries,
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/topic-uses',
+    doc: 'Lists the last write, the retention and the cleanup policy of each topic.',
+    readsAll: true,
+    returns: list(TopicUse),
+    run: ({ client }) => topicUses(client),
   }),
   endpoint({
     method: 'POST',
@@ -164,14 +176,7 @@ export const TOPICS = [
     path: '/api/topics/{topic}/configs',
     doc: 'Returns the configuration of a topic, its own values first.',
     returns: list(Config),
-    run: async ({ client, topic }) => {
-      const configs = await describeConfigs(client, topicResource(topic), { includeDocumentation: true })
-      return configs
-        .map(({ name, value, configSource, documentation: doc }) => {
-          return { name, value, isOwn: configSource === CONFIG_SOURCE.DYNAMIC_TOPIC_CONFIG, doc }
-        })
-        .sort((one, other) => Number(other.isOwn) - Number(one.isOwn) || byName(one.name, other.name))
-    },
+    run: ({ client, topic }) => shownConfigs(client, topicResource(topic)),
   }),
   endpoint({
     method: 'POST',

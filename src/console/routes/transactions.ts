@@ -1,4 +1,3 @@
-import type { Client } from '../../client/client.ts'
 import { OFFSET_OF } from '../../client/offsets.ts'
 import { openTransactions } from '../../client/open-transactions.ts'
 import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
@@ -6,20 +5,14 @@ import { describeOpenTransactions, fenceProducer, transactionInfo } from '../../
 import { required } from '../../http/fields.ts'
 import { HttpError } from '../../http/routes.ts'
 import { list } from '../../http/shape.ts'
-import { Done, Transaction } from '../answers.ts'
+import { Done, Transaction, Transactions } from '../answers.ts'
+import { fromCoordinators } from '../coordinators.ts'
 import { type Call, endpoint } from '../endpoint.ts'
 import { knownOffsets } from '../partitions.ts'
 
-async function openAtCoordinators(client: Client) {
-  await client.topics([])
-  // Unreachable brokers are skipped, since other brokers soon take over their transactions.
-  const brokers = await Promise.all([...client.brokers.keys()].map((id) => client.broker(id).catch(() => [])))
-  return (await Promise.all(brokers.flat().map(describeOpenTransactions))).flat()
-}
-
-async function open({ client, clock }: Call): Promise<Transaction[]> {
-  const states = await openAtCoordinators(client)
-  if (states.length === 0) return []
+async function open({ client, clock }: Call): Promise<Transactions> {
+  const { items: states, unchecked } = await fromCoordinators(client, 'transactions', describeOpenTransactions)
+  if (states.length === 0) return { transactions: [], unchecked }
   const partitionsOf = ({ topics }: (typeof states)[number]) =>
     topics.flatMap(({ topic, partitions }) => partitions.map((partition) => ({ topic, partition })))
   const wanted = new Set(states.flatMap(partitionsOf).map(partitionKey))
@@ -42,7 +35,7 @@ async function open({ client, clock }: Call): Promise<Transaction[]> {
       return { ...partition, firstOffset, heldUp }
     }),
   }))
-  return transactions.sort((one, other) => other.ageMs - one.ageMs)
+  return { transactions: transactions.sort((one, other) => other.ageMs - one.ageMs), unchecked }
 }
 
 export const TRANSACTIONS = [
@@ -51,6 +44,13 @@ export const TRANSACTIONS = [
     path: '/api/transactions',
     doc: 'Lists the open transactions, the oldest first.',
     returns: list(Transaction),
+    run: async (call) => (await open(call)).transactions,
+  }),
+  endpoint({
+    method: 'GET',
+    path: '/api/transactions/open',
+    doc: 'Lists the open transactions, the oldest first, and says which coordinators did not answer.',
+    returns: Transactions,
     run: open,
   }),
   endpoint({

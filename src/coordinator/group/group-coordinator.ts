@@ -183,6 +183,14 @@ export class GroupCoordinator {
     }
   }
 
+  /** Yields the committed offsets of all groups that this node coordinates. */
+  *allOffsets(): Iterable<{ groupId: string; topic: string; partition: number; offset: number }> {
+    for (const { offsets } of this.#runtime.states())
+      for (const groupId of offsets.groupIds())
+        for (const { topic, partition, offset } of offsets.committedOf(groupId))
+          yield { groupId, topic, partition, offset: Number(offset) }
+  }
+
   /** Fails pending requests with NOT_COORDINATOR and stops all timers. */
   shutdown(): void {
     this.#runtime.close()

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../protocol/errors.ts'
 import { Dispatcher } from '../../api/dispatcher.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../api/internal-topics.ts'
 import { Observer } from '../../api/observer/observer.ts'
+import type { CurrentOffset } from '../../api/observer/trends.ts'
 import type { Services } from '../../api/services.ts'
 import type { Offset } from '../../base/brand.ts'
 import { heapLimitBytes } from '../../base/system/heap.ts'
@@ -354,6 +355,12 @@ export class BrokerPart {
     return { clock, timers: time ?? system.timers, wallMs: () => clock.wallMs() }
   }
 
+  *#currentOffsets(): Iterable<CurrentOffset> {
+    for (const { topic, index, highWatermark } of this.replicas.partitions())
+      yield { topic, partition: index, offset: highWatermark }
+    yield* this.groups.allOffsets()
+  }
+
   #createObserver(): Observer {
     const { live, quorum } = this.#resources
     const { clock, timers } = this.#recordTime
@@ -366,6 +373,11 @@ export class BrokerPart {
       connections: () => this.server.connections,
       isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
       isCleanerOn: () => live.values['log.cleaner.enable'],
+      trends: {
+        time: this.#resources.system,
+        offsets: () => this.#currentOffsets(),
+        isServing: () => !this.lifecycle.isFenced,
+      },
     })
   }
 

@@ -45,6 +45,11 @@ export class RegistryClient implements SchemaLookup {
     this.#options = options
   }
 
+  /** The registry's URL without a password. */
+  get shownUrl(): string {
+    return urlForLog(this.#url).replace(/\/$/, '')
+  }
+
   byId(id: number): Promise<SchemaSource | undefined> {
     return this.#remembered(`/schemas/ids/${id}`)
   }
@@ -78,7 +83,7 @@ export class RegistryClient implements SchemaLookup {
 
   /** Sends a request, and returns the JSON of the response. Redirects are not followed. @throws RegistryClientError */
   async request<T>(method: string, path: string, body?: object): Promise<T> {
-    const where = `The schema registry at ${urlForLog(this.#url).replace(/\/$/, '')}`
+    const where = `The schema registry at ${this.shownUrl}`
     const { status, text } = await this.#exchange(method, path, body).catch((cause: Error) => {
       throw new RegistryClientError(`${where} cannot be reached: ${cause.message}`)
     })

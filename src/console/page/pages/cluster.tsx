@@ -1,9 +1,10 @@
-import type { Cluster } from '../../answers.ts'
-import { topicLink } from '../address.ts'
-import { useLoad } from '../api.ts'
-import { clockTime, count, size } from '../format.ts'
-import { Facts, Heading, Section, Show } from '../parts/layout.tsx'
-import { NodeSwitches } from '../parts/node-switches.tsx'
+import type { Cluster, State } from '../../answers.ts'
+import { link, topicLink } from '../address.ts'
+import { fresh, useAbout, useLoad } from '../api.ts'
+import { clockTime, count, counted, size } from '../format.ts'
+import { Facts, Heading, Section, Show, Unchecked } from '../parts/layout.tsx'
+import { NodeButtons } from '../parts/node-buttons.tsx'
+import { lacksController, useWatched } from '../parts/state-line.tsx'
 import { HealthStatus, Status } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
 
@@ -13,59 +14,103 @@ const placeOf = ({ topic, partition }: Place): string => `${topic}-${partition}`
 
 const PARTITION = {
   name: 'Partition',
-  style: 'fill',
+  style: 'fill name',
   cell: (place: Place) => <a href={topicLink(place.topic, { tab: 'partitions' })}>{placeOf(place)}</a>,
 }
 
+type Node = Cluster['nodes'][number]
+type Unhealthy = Cluster['unhealthy'][number]
+
+export const isUp = ({ id, isLive }: Node, state: State | undefined): boolean => isLive && !state?.down.includes(id)
+
 export function ClusterPage() {
+  const loaded = useLoad<Cluster>('cluster')
+  const state = fresh(useWatched().state)
+  const { isInBroker, version, registryUrl } = useAbout()
   return (
     <>
-      <Heading title="Cluster">
-        <NodeSwitches />
-      </Heading>
-      <Show loaded={useLoad<Cluster>('cluster')}>
+      <Heading title="Cluster" />
+      <Show loaded={loaded}>
         {(cluster) => {
-          const { clusterId, quorum, unhealthy, reassignments } = cluster
+          const { clusterId, metadataVersion, unhealthy, reassignments } = cluster
+          const quorum = lacksController(state) ? null : cluster.quorum
+          const controllerId = quorum?.leaderId ?? state?.controllerId ?? null
           const offline = unhealthy.filter(({ health }) => health === 'offline').length
+          const current = (figure: number) => count(fresh(loaded) ? figure : null)
+          const controller = controllerId === null || !fresh(loaded) ? 'unknown' : `Node ${controllerId}`
           return (
             <>
               <Facts
                 facts={{
-                  Controller: quorum === null ? '–' : `Node ${quorum.leaderId}`,
-                  'Offline partitions': count(offline),
-                  'Under-replicated': count(unhealthy.length - offline),
+                  Controller: lacksController(state) ? <Status tone="bad">None</Status> : controller,
+                  'Offline partitions': current(offline),
+                  'Under-replicated': current(unhealthy.length - offline),
+                  ...(isInBroker ? { Version: `Odradek ${version}` } : { 'metadata.version': count(metadataVersion) }),
                   'Cluster id': <code>{clusterId}</code>,
+                  ...(registryUrl && { 'Schema registry': <code>{registryUrl}</code> }),
                 }}
               />
-              <UnhealthyPartitions partitions={unhealthy} />
+              <Unchecked unchecked={state?.unchecked ?? []} />
+              <Nodes
+                nodes={cluster.nodes}
+                state={state}
+                controllerId={controllerId}
+                isCurrent={fresh(loaded) !== undefined}
+              />
+              <UnhealthyPartitions {...cluster} />
               {reassignments.length > 0 && <Reassignments {...cluster} />}
-              <Nodes {...cluster} />
-              {quorum && <Quorum {...quorum} />}
+              {quorum ? <Quorum {...quorum} /> : state && lacksController(state) && <LostQuorum {...state} />}
             </>
           )
         }}
       </Show>
+      <NodeButtons />
     </>
   )
 }
 
-export function UnhealthyPartitions({ partitions }: { partitions: Cluster['unhealthy'] }) {
-  if (partitions.length === 0) return null
+/** Returns a sentence for each node that has replicas out of sync, with the number of those replicas. */
+function causesOf({ nodes, unhealthy }: Cluster): string[] {
+  return nodes.flatMap(({ id, isLive }) => {
+    const lacking = unhealthy.filter(
+      ({ replicas, isr, leader }) => replicas.includes(id) && (!isr.includes(id) || (!isLive && leader === null)),
+    )
+    if (lacking.length === 0) return []
+    const internal = lacking.filter(({ isInternal }) => isInternal).length
+    const parts = [
+      lacking.length > internal && counted(lacking.length - internal, 'partition'),
+      internal > 0 && `${counted(internal, 'partition')} of internal topics`,
+    ]
+    return `Node ${id} is ${isLive ? 'out of sync' : 'down'}, which affects ${parts.filter(Boolean).join(' and ')}.`
+  })
+}
+
+/** Says which nodes the partitions lack. The list of partitions is folded unless clients are refused. */
+export function UnhealthyPartitions(cluster: Cluster) {
+  const { unhealthy } = cluster
+  if (unhealthy.length === 0) return null
+  const isUrgent = unhealthy.some(({ health }) => health !== 'under-replicated')
   return (
     <Section title="Partitions that lack replicas">
-      <Table<Cluster['unhealthy'][number]>
-        label="Partitions that lack replicas"
-        rows={partitions}
-        first={8}
-        keyOf={placeOf}
-        columns={[
-          PARTITION,
-          { name: 'State', cell: ({ health }) => <HealthStatus health={health} /> },
-          { name: 'Leader', style: 'number minor', cell: ({ leader }) => leader ?? 'none' },
-          { name: 'Replicas', style: 'minor', cell: ({ replicas }) => replicas.join(', ') },
-          { name: 'ISR', cell: ({ isr }) => isr.join(', ') },
-        ]}
-      />
+      <p>
+        {causesOf(cluster).join(' ')} {!isUrgent && 'All of these partitions have a leader and accept writes.'}
+      </p>
+      <details key={isUrgent} open={isUrgent}>
+        <summary>List of the partitions</summary>
+        <Table<Unhealthy>
+          label="Partitions that lack replicas"
+          rows={unhealthy}
+          first={8}
+          keyOf={placeOf}
+          columns={[
+            PARTITION,
+            { name: 'State', cell: ({ health }) => <HealthStatus health={health} /> },
+            { name: 'Leader', style: 'number minor', cell: ({ leader }) => leader ?? 'none' },
+            { name: 'Replicas', style: 'minor', cell: ({ replicas }) => replicas.join(', ') },
+            { name: 'ISR', cell: ({ isr }) => isr.join(', ') || 'none' },
+          ]}
+        />
+      </details>
     </Section>
   )
 }
@@ -95,29 +140,39 @@ const Reassignments = ({ reassignments }: Cluster) => (
   </Section>
 )
 
-function Nodes({ nodes, quorum }: Cluster) {
-  const rolesOf = ({ id, isBroker }: Cluster['nodes'][number]) => {
-    const isVoter = quorum?.members.some((member) => member.id === id && member.isVoter)
-    return [isBroker && 'broker', isVoter && (id === quorum?.leaderId ? 'active controller' : 'controller')]
-  }
+const NodeStatus = ({ isUp }: { isUp: boolean }) => <Status tone={isUp ? 'good' : 'bad'}>{isUp ? 'Up' : 'Down'}</Status>
+
+interface NodesProps {
+  readonly nodes: readonly Node[]
+  readonly state: State | undefined
+  readonly controllerId: number | null
+  readonly isCurrent: boolean
+}
+
+function Nodes({ nodes, state, controllerId, isCurrent }: NodesProps) {
+  const rolesOf = ({ id, isBroker }: Node) => [
+    isBroker && 'broker',
+    id === controllerId ? 'active controller' : (!isBroker || state?.voters.includes(id)) && 'controller',
+  ]
   return (
     <Section title="Nodes">
-      <Table<Cluster['nodes'][number]>
+      <Table<Node>
         label="Nodes"
         rows={nodes}
         keyOf={({ id }) => id}
         columns={[
           { name: 'Node', cell: ({ id }) => id },
-          {
-            name: 'State',
-            cell: ({ isLive }) => <Status tone={isLive ? 'good' : 'bad'}>{isLive ? 'Up' : 'Down'}</Status>,
-          },
-          { name: 'Address', style: 'mono', cell: ({ address }) => address },
+          { name: 'State', cell: (node) => (isCurrent ? <NodeStatus isUp={isUp(node, state)} /> : 'unknown') },
+          { name: 'Address', style: 'mono minor', cell: ({ address }) => address },
           { name: 'Roles', style: 'fill minor', cell: (node) => rolesOf(node).filter(Boolean).join(', ') },
           { name: 'Rack', style: 'minor', cell: ({ rack }) => rack ?? '–' },
           numbers('Leaders', ({ leaders }) => leaders),
           numbers('Replicas', ({ replicas }) => replicas, { style: 'minor' }),
           numbers('Size', ({ bytes }) => bytes, { format: size, style: 'minor' }),
+          {
+            name: 'Configuration',
+            cell: ({ id, isBroker }) => isBroker && <a href={link('broker', { id })}>Broker {id}</a>,
+          },
         ]}
       />
     </Section>
@@ -143,6 +198,31 @@ const Quorum = ({ leaderId, epoch, highWatermark, members }: NonNullable<Cluster
         { name: 'Last fetch', style: 'minor', cell: ({ lastFetchMs }) => clockTime(lastFetchMs ?? -1) },
         numbers('Log end', ({ logEnd }) => logEnd),
         numbers('Behind', ({ logEnd }) => (logEnd === null ? null : Math.max(0, highWatermark - logEnd))),
+      ]}
+    />
+  </Section>
+)
+
+/** Shows the voters of a quorum without a leader, which cannot describe itself. */
+const LostQuorum = ({ voters, brokers, down }: State) => (
+  <Section title="Metadata quorum">
+    <p>
+      The quorum has no leader.{' '}
+      {voters.length > 0 &&
+        `An election needs ${Math.floor(voters.length / 2) + 1} of its ${counted(voters.length, 'voter')}.`}
+    </p>
+    <Table<number>
+      label="Metadata quorum"
+      rows={voters}
+      keyOf={(id) => id}
+      columns={[
+        { name: 'Voter', cell: (id) => id },
+        {
+          name: 'State',
+          style: 'fill',
+          cell: (id) =>
+            brokers.includes(id) || down.includes(id) ? <NodeStatus isUp={!down.includes(id)} /> : 'unknown',
+        },
       ]}
     />
   </Section>

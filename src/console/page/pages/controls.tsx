@@ -4,12 +4,10 @@ import { clockTime, count, dateTime, duration } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Checkbox, Input, numberOf, Select, type Values } from '../parts/fields.tsx'
 import { Empty, Heading, Section, Show } from '../parts/layout.tsx'
-import { NodeSwitches } from '../parts/node-switches.tsx'
+import { NodeButtons } from '../parts/node-buttons.tsx'
+import { NOTICEABLE_MS } from '../parts/state-line.tsx'
 import { Table } from '../parts/table.tsx'
 import { toast, toastError } from '../parts/toasts.tsx'
-
-/** The smallest difference between the broker's clock and the browser's clock that the page reports to the user. */
-const NOTICEABLE_MS = 5000
 
 interface Fault {
   readonly id: number
@@ -26,20 +24,14 @@ const COMMON_FAULTS = [
 ] as const
 
 export function ControlsPage() {
-  const { hasControls, hasNodeControls, isReadOnly } = useAbout()
+  const { hasControls, isReadOnly } = useAbout()
   return (
     <>
       <Heading title="Controls" />
       {hasControls ? (
         <>
           <p class="lead">See what your application does when the broker fails.</p>
-          {hasNodeControls && !isReadOnly && (
-            <Section title="Nodes">
-              <div class="card">
-                <NodeSwitches />
-              </div>
-            </Section>
-          )}
+          <NodeButtons />
           <Faults />
           <Clock />
           {!isReadOnly && <Reset />}

@@ -8,6 +8,7 @@ import { Input, Select, type Values } from '../parts/fields.tsx'
 import { Notice, Show } from '../parts/layout.tsx'
 import { Table } from '../parts/table.tsx'
 
+const ALL = 'All partitions'
 const TARGETS = { earliest: 'Earliest', latest: 'Latest', time: 'A time', offset: 'An offset', shift: 'Shift by' }
 
 export function ResetOffsets({ group }: { group: Group }) {
@@ -24,6 +25,7 @@ export function ResetOffsets({ group }: { group: Group }) {
       confirm="Reset"
       style="primary"
       isWide
+      isBlocked={group.members.length > 0}
       run={run}
     >
       <Preview {...group} />
@@ -36,14 +38,27 @@ export function ResetOffsets({ group }: { group: Group }) {
  * committed.
  */
 function Preview({ id, members, partitions }: Group) {
-  const [topic, setTopic] = useState('')
+  const names = [...new Set(partitions.map((one) => one.topic))]
+  const [topic, setTopic] = useState(names.length === 1 ? names[0]! : '')
+  const [partition, setPartition] = useState('')
   const [to, setTarget] = useState('earliest')
   const [typed, setTyped] = useState('')
   const needsValue = to !== 'earliest' && to !== 'latest'
   const value = typed === '' ? undefined : to === 'time' ? new Date(typed).getTime() : typed
-  const path = withQuery('group/reset-preview', { id, topic: topic || undefined, to, value })
+  const path = withQuery('group/reset-preview', {
+    id,
+    topic: topic || undefined,
+    partition: partition || undefined,
+    to,
+    value,
+  })
   const preview = useLoad<Reset>(needsValue && value === undefined ? null : path, { once: true })
-  const topics = Object.fromEntries([['', 'All topics'], ...partitions.map((one) => [one.topic, one.topic])])
+  const topics = Object.fromEntries([['', 'All topics'], ...names.map((name) => [name, name])])
+  const indexes = partitions.flatMap((one) => (one.topic === topic ? String(one.partition) : []))
+  const chooseTopic = (name: string) => {
+    setTopic(name)
+    setPartition('')
+  }
   const choose = (target: string) => {
     setTarget(target)
     setTyped('')
@@ -52,7 +67,16 @@ function Preview({ id, members, partitions }: Group) {
     <>
       {members.length > 0 && <Notice>The group has members. Stop its consumers before you reset its offsets.</Notice>}
       <div class="row">
-        <Select label="Topic" name="topic" options={topics} initial="" onChange={setTopic} />
+        <Select label="Topic" name="topic" options={topics} initial={topic} onChange={chooseTopic} />
+        {topic !== '' && (
+          <Select
+            key={topic}
+            label="Partition"
+            name="partition"
+            options={[ALL, ...indexes]}
+            onChange={(chosen) => setPartition(chosen === ALL ? '' : chosen)}
+          />
+        )}
         <Select label="Continue at" name="to" options={TARGETS} onChange={choose} />
         {needsValue && (
           <Input
@@ -85,7 +109,7 @@ const Changes = ({ changes, notes }: Reset) => (
       keyOf={({ topic, partition }) => `${topic} ${partition}`}
       empty="The group has no offsets to reset."
       columns={[
-        { name: 'Topic', style: 'fill', cell: ({ topic }) => topic },
+        { name: 'Topic', style: 'fill name', cell: ({ topic }) => topic },
         { name: 'Partition', style: 'number', cell: ({ partition }) => partition },
         { name: 'Now', style: 'number', cell: ({ current }) => count(current) },
         { name: 'New', style: 'number', cell: ({ offset }) => count(offset) },

@@ -1,22 +1,32 @@
-import type { Group, GroupEvents } from '../../answers.ts'
+import type { Group, GroupEvents, NextRecords } from '../../answers.ts'
 import { sum } from '../../sum.ts'
-import { clientLink, go, link, topicLink, useAddress, withQuery } from '../address.ts'
-import { call, useLoad } from '../api.ts'
-import { count, ranges, time } from '../format.ts'
+import { change, clientLink, go, link, topicLink, useAddress, withQuery } from '../address.ts'
+import { call, fresh, useAbout, useLoad } from '../api.ts'
+import { count, duration, ranges, time } from '../format.ts'
 import { Action } from '../parts/action.tsx'
-import { Empty, Facts, Heading, Section, Show } from '../parts/layout.tsx'
-import { Plot } from '../parts/plot.tsx'
+import { Empty, Facts, Heading, Section, Show, Unchecked } from '../parts/layout.tsx'
+import { Plot, usePast } from '../parts/plot.tsx'
 import { GroupStatus, named } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
+import { rebalanceLines } from '../rebalances.ts'
 import { ResetOffsets } from './group-reset.tsx'
+import { SkipRecord } from './group-skip.tsx'
 
 const SHOWN_EVENTS = 50
 
+/** Finding the age of the waiting records costs a fetch for each partition, so it is loaded at most this often. */
+const LEAST_AGES_MS = 5000
+
 export function GroupPage() {
-  const { id = '' } = useAddress().query
+  const { id = '', skip } = useAddress().query
   const path = withQuery('group', { id })
   const loaded = useLoad<Group>(path)
   const events = useLoad<GroupEvents>(withQuery('group/events', { id }))
+  const hasLag = loaded.data?.partitions.some(({ lag }) => lag)
+  const next = fresh(
+    useLoad<NextRecords>(hasLag ? withQuery('group/next-records', { id }) : null, { leastMs: LEAST_AGES_MS }),
+  )
+  const past = usePast({ group: id })
   const remove = async () => {
     await call('DELETE', path)
     go(link('groups'))
@@ -27,36 +37,74 @@ export function GroupPage() {
       <Heading title={named(id)} parent={['Groups', link('groups')]}>
         {loaded.data && (
           <>
-            <Action label="Delete" title={`Delete ${id}`} confirm="Delete the group" isDestructive run={remove}>
+            <ResetOffsets group={loaded.data} />
+            <Action
+              label="Delete"
+              title={`Delete ${id}`}
+              confirm="Delete the group"
+              style="danger"
+              isDestructive
+              run={remove}
+            >
               <p>Deletes the committed offsets. Its consumers then begin where their auto.offset.reset says.</p>
             </Action>
-            <ResetOffsets group={loaded.data} />
           </>
         )}
       </Heading>
       <Show loaded={loaded}>
         {(group) => {
-          const { state, type, assignor, members, partitions, lag } = group
-          const read = sum(partitions.map(({ committed }) => committed ?? 0))
+          const { state, type, assignor, members, partitions, lag, isLagMissing } = group
+          const isCurrent = fresh(loaded) !== undefined
+          const read = isCurrent ? sum(partitions.map(({ committed }) => committed ?? 0)) : null
           const facts = { State: <GroupStatus state={state} />, Type: type, Members: count(members.length) }
+          // The brokers keep no past offsets of share groups.
+          const pastOf: typeof past = (field) => (type === 'share' ? [] : past(field))
+          const missing = !isCurrent
+            ? 'The group does not answer.'
+            : isLagMissing
+              ? 'Some partitions do not answer.'
+              : 'No offset is committed.'
           return (
             <>
-              <Facts facts={{ ...facts, ...(assignor && { Assignor: assignor }) }} />
+              <Facts
+                facts={{
+                  ...facts,
+                  ...(assignor && { Assignor: assignor }),
+                  'Lag in time': isCurrent ? lagInTime(group, next) : '–',
+                }}
+              />
               <div class="plots">
-                <Plot id={`lag ${id}`} label="Lag" atMs={loaded.atMs} value={lag} />
-                <Plot id={`read ${id}`} label="Records committed per second" atMs={loaded.atMs} value={read} isRate />
+                <Plot
+                  id={`lag ${id}`}
+                  label="Lag"
+                  atMs={loaded.atMs}
+                  value={isCurrent ? lag : null}
+                  past={pastOf('lag')}
+                  missing={missing}
+                />
+                <Plot
+                  id={`read ${id}`}
+                  label="Records committed per second"
+                  atMs={loaded.atMs}
+                  value={read}
+                  past={pastOf('committed')}
+                  missing={missing}
+                  isRate
+                />
               </div>
               <Section title="Partitions">
-                <GroupPartitions {...group} />
+                <GroupPartitions {...group} next={next} />
+                <Unchecked unchecked={next?.unchecked.slice(0, 2) ?? []} />
               </Section>
               <Section title="Members">
                 <Members {...group} />
               </Section>
               {!events.error?.isOutage && (
                 <Section title="Rebalances">
-                  <Show loaded={events}>{(all) => <TimeLine {...all} />}</Show>
+                  <Show loaded={events}>{(all) => <TimeLine {...all} members={members} />}</Show>
                 </Section>
               )}
+              {skip !== undefined && <SkipRecord group={group} place={skip} />}
             </>
           )
         }}
@@ -65,12 +113,24 @@ export function GroupPage() {
   )
 }
 
-function GroupPartitions({ partitions, members }: Group) {
+/** Returns the age of the oldest record that the group has not read yet. */
+function lagInTime({ lag, isLagMissing }: Group, next: NextRecords | undefined): string {
+  if (lag === 0) return 'none'
+  if (next === undefined) return '–'
+  const isComplete = !isLagMissing && next.unchecked.length === 0
+  if (next.records.length === 0) return isComplete ? 'none' : '–'
+  return `${isComplete ? '' : 'at least '}${duration(Math.max(...next.records.map(({ ageMs }) => ageMs)))}`
+}
+
+function GroupPartitions({ type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
+  // Members of a share group reject a bad record themselves, and the group has no single next record.
+  const canSkip = !useAbout().isReadOnly && type !== 'share'
   const readers = new Map<string, string[]>()
   for (const member of members)
     for (const { topic, partition } of member.partitions)
       readers.set(`${topic} ${partition}`, [...(readers.get(`${topic} ${partition}`) ?? []), named(member.clientId)])
-  const keyOf = ({ topic, partition }: Group['partitions'][number]) => `${topic} ${partition}`
+  const keyOf = ({ topic, partition }: { topic: string; partition: number }) => `${topic} ${partition}`
+  const ages = new Map(next?.records.map((record) => [keyOf(record), record.ageMs]))
   return (
     <Table<Group['partitions'][number]>
       label="Partitions"
@@ -78,7 +138,7 @@ function GroupPartitions({ partitions, members }: Group) {
       keyOf={keyOf}
       empty="The group has no offsets and no assignment."
       columns={[
-        { name: 'Topic', style: 'name', cell: ({ topic }) => <a href={topicLink(topic)}>{topic}</a> },
+        { name: 'Topic', style: 'name narrow', cell: ({ topic }) => <a href={topicLink(topic)}>{topic}</a> },
         numbers('Partition', ({ partition }) => partition),
         { name: 'Read by', style: 'fill minor muted', cell: (row) => readers.get(keyOf(row))?.join(', ') },
         {
@@ -93,6 +153,26 @@ function GroupPartitions({ partitions, members }: Group) {
         },
         numbers('End', ({ end }) => end, { style: 'minor' }),
         numbers('Lag', ({ lag }) => lag),
+        numbers('Lag in time', (row) => (row.lag ? (ages.get(keyOf(row)) ?? null) : null), {
+          format: (ms) => (ms === null ? '–' : duration(ms)),
+          style: 'minor',
+        }),
+        {
+          name: 'Action',
+          style: 'unnamed',
+          cell: ({ topic, partition, lag }) =>
+            canSkip &&
+            Boolean(lag) && (
+              <button
+                type="button"
+                class="quiet"
+                title={`Skip the next record of ${topic}-${partition}`}
+                onClick={() => change({ skip: `${topic}:${partition}` })}
+              >
+                Skip<span class="minor"> this record</span>
+              </button>
+            ),
+        },
       ]}
     />
   )
@@ -118,21 +198,24 @@ const Members = ({ members }: Group) => (
   />
 )
 
-function TimeLine({ events, unchecked }: GroupEvents) {
+function TimeLine({ events, unchecked, members }: GroupEvents & Pick<Group, 'members'>) {
   if (events.length === 0)
     return <Empty>{unchecked.join(' ') || 'The running brokers have seen no rebalance of this group.'}</Empty>
   return (
-    <ol class="timeline" aria-label="Rebalances, the newest first">
-      {events
-        .slice(-SHOWN_EVENTS)
-        .reverse()
-        .map(({ atMs, event, reason }, index) => (
-          <li key={index} class={event}>
-            <time>{time(atMs)}</time>
-            <strong>{event}</strong>
-            <span>{reason}</span>
-          </li>
-        ))}
-    </ol>
+    <>
+      <ol class="timeline" aria-label="Rebalances, the newest first">
+        {rebalanceLines(events, members)
+          .slice(-SHOWN_EVENTS)
+          .reverse()
+          .map(({ atMs, event, reason }, index) => (
+            <li key={index} class={event}>
+              <time>{time(atMs)}</time>
+              <strong>{event}</strong>
+              <span>{reason}</span>
+            </li>
+          ))}
+      </ol>
+      <Unchecked unchecked={unchecked} />
+    </>
   )
 }

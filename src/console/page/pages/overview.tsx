@@ -1,12 +1,15 @@
 import { useState } from 'preact/hooks'
 import type { Cluster, Findings, Groups } from '../../answers.ts'
+import { sum } from '../../sum.ts'
 import { clientLink, groupLink, link, topicLink } from '../address.ts'
-import { useAbout, useLoad } from '../api.ts'
+import { fresh, useAbout, useLoad } from '../api.ts'
 import { count } from '../format.ts'
 import { Facts, Heading, More, Section, Show, Unchecked } from '../parts/layout.tsx'
-import { Plot } from '../parts/plot.tsx'
+import { Plot, usePast } from '../parts/plot.tsx'
+import { isWell, useWatched } from '../parts/state-line.tsx'
 import { named, Status } from '../parts/status.tsx'
-import { UnhealthyPartitions } from './cluster.tsx'
+import { isUp, UnhealthyPartitions } from './cluster.tsx'
+import { Connect } from './connect.tsx'
 import { GroupTable } from './groups.tsx'
 
 const LAGGING_GROUPS = 5
@@ -15,46 +18,69 @@ const FIRST_FINDINGS = 10
 export function OverviewPage() {
   const cluster = useLoad<Cluster>('cluster?sizes=none')
   const groups = useLoad<Groups>('groups')
-  const findings = useLoad<Findings>('findings')
-  const all = groups.data?.groups
-  const lagging = (all ?? []).filter(({ lag }) => lag).sort((one, other) => other.lag! - one.lag!)
-  const lag = all && lagging.reduce((total, group) => total + group.lag!, 0)
+  const { state, findings } = useWatched()
+  const past = usePast()
+  const all = fresh(groups)?.problems.length === 0 ? groups.data!.groups : undefined
+  const lagging = (groups.data?.groups ?? []).filter(({ lag }) => lag).sort((one, other) => other.lag! - one.lag!)
+  const isLagKnown = all?.every(({ isLagMissing }) => !isLagMissing)
+  const lag = isLagKnown ? sum(lagging.map((group) => group.lag)) : groups.data || groups.error ? null : undefined
+  // The brokers keep no past lag of share groups.
+  const pastLag = groups.data?.groups.every(({ type }) => type !== 'share') ? past('lag') : []
   const { bootstrapServers } = useAbout()
   return (
     <>
       <Heading title="Overview">
         <code class="muted">{bootstrapServers.replaceAll(',', ', ')}</code>
+        <Connect />
       </Heading>
       <Show loaded={cluster}>
-        {({ nodes, topics, partitions, written, unhealthy }) => {
-          const brokers = nodes.filter(({ isBroker }) => isBroker)
-          const live = brokers.filter(({ isLive }) => isLive).length
+        {(data) => {
+          const brokers = data.nodes.filter(({ isBroker }) => isBroker)
+          const live = brokers.filter((node) => isUp(node, fresh(state))).length
           return (
             <>
               <Facts
                 facts={{
                   Brokers: (
                     <a href={link('cluster')}>
-                      <Status tone={live < brokers.length ? 'bad' : 'good'}>{`${live} of ${brokers.length}`}</Status>
+                      <Status tone={live < brokers.length ? 'bad' : 'good'}>
+                        {`${count(fresh(cluster) ? live : null)} of ${brokers.length}`}
+                      </Status>
                     </a>
                   ),
-                  Topics: <a href={link('topics')}>{count(topics)}</a>,
-                  Partitions: count(partitions),
+                  Topics: <a href={link('topics')}>{count(data.topics)}</a>,
+                  Partitions: count(data.partitions),
                   Groups: <a href={link('groups')}>{count(all?.length ?? null)}</a>,
                 }}
               />
               <div class="plots">
-                <Plot id="written" label="Records per second" atMs={cluster.atMs} value={written} isRate />
-                <Plot id="lag" label="Lag of all groups" atMs={groups.atMs} value={lag} />
+                <Plot
+                  id="written"
+                  label="Records per second"
+                  atMs={cluster.atMs}
+                  value={fresh(cluster)?.written ?? null}
+                  past={past('written')}
+                  missing="Some partitions do not answer."
+                  isRate
+                />
+                <Plot
+                  id="lag"
+                  label="Lag of all groups"
+                  atMs={groups.atMs}
+                  value={lag}
+                  past={pastLag}
+                  missing={all ? 'Some partitions do not answer.' : 'Some groups are missing.'}
+                />
               </div>
-              {!findings.error?.isOutage && (
+              {!(findings.error?.isOutage && cluster.error) && (
                 <Section title="Findings">
-                  <Show loaded={findings}>{(found) => <FindingList {...found} />}</Show>
+                  <Show loaded={findings}>{(found) => <FindingList {...found} isWell={isWell(state)} />}</Show>
                 </Section>
               )}
-              <UnhealthyPartitions partitions={unhealthy} />
+              <UnhealthyPartitions {...data} />
               {lagging.length > 0 && (
                 <Section title="Groups with the most lag">
+                  <Unchecked unchecked={groups.data!.problems} />
                   <GroupTable groups={lagging.slice(0, LAGGING_GROUPS)} />
                 </Section>
               )}
@@ -66,18 +92,22 @@ export function OverviewPage() {
   )
 }
 
-function FindingList({ findings, unchecked }: Findings) {
+function FindingList({ findings, unchecked, isWell }: Findings & { isWell: boolean }) {
   const [shown, setShown] = useState(FIRST_FINDINGS)
+  const { isReadOnly } = useAbout()
+  const isComplete = isWell && unchecked.length === 0
   return (
     <>
       {findings.length === 0 && (
         <p class="card">
-          <Status tone="good">No findings</Status>
+          <Status tone={isComplete ? 'good' : 'idle'}>
+            {isComplete ? 'No findings' : 'Nothing was found, but not everything has been checked.'}
+          </Status>
         </p>
       )}
       {findings
         .slice(0, shown)
-        .map(({ kind, severity, summary, evidence, advice, topic, groupId, clientId }, index) => (
+        .map(({ kind, severity, summary, evidence, advice, topic, partition, groupId, clientId }, index) => (
           <article key={`${kind} ${index}`} class="card finding">
             <h3>
               <span class={`tag ${severity === 'error' ? 'bad' : 'warn'}`}>{severity}</span> {summary}
@@ -98,6 +128,9 @@ function FindingList({ findings, unchecked }: Findings) {
                     {topic !== null && <a href={topicLink(topic)}>Topic {topic}</a>}
                     {groupId !== null && <a href={groupLink(groupId)}>Group {named(groupId)}</a>}
                     {clientId !== null && <a href={clientLink(clientId)}>Client {named(clientId)}</a>}
+                    {kind === 'group-stuck' && !isReadOnly && (
+                      <a href={link('group', { id: groupId, skip: `${topic}:${partition}` })}>Skip this record</a>
+                    )}
                   </dd>
                 </>
               )}

@@ -1,15 +1,13 @@
 import type { Config } from '../../answers.ts'
-import { call, topicPath, useLoad } from '../api.ts'
-import { duration, size } from '../format.ts'
+import { go, link } from '../address.ts'
+import { call, topicPath, useAbout } from '../api.ts'
 import { Action } from '../parts/action.tsx'
+import { ConfigTable } from '../parts/config-table.tsx'
 import { Checkbox, Input, type Values } from '../parts/fields.tsx'
-import { Show, useFilter } from '../parts/layout.tsx'
-import { Table } from '../parts/table.tsx'
+import { Section } from '../parts/layout.tsx'
 
 export function TopicConfigs({ topic, isEditable }: { topic: string; isEditable: boolean }) {
   const path = topicPath(topic, '/configs')
-  const loaded = useLoad<Config[]>(path)
-  const [matches, filter] = useFilter('Filter keys')
   const edit = ({ name, value, isOwn, doc }: Config) => {
     const run = async (values: Values) => {
       await call('POST', path, values.remove ? { name } : { name, value: values.value ?? '' })
@@ -25,36 +23,39 @@ export function TopicConfigs({ topic, isEditable }: { topic: string; isEditable:
   }
   return (
     <>
-      <div class="toolbar">{filter}</div>
-      <Show loaded={loaded}>
-        {(configs) => (
-          <Table
-            label="Configuration"
-            rows={configs.filter(({ name }) => matches(name))}
-            keyOf={({ name }) => name}
-            empty="No key matches the filter."
-            columns={[
-              { name: 'Key', style: 'mono wrap', cell: ({ name }) => name },
-              { name: 'Value', style: 'wrap', cell: (config) => <Value {...config} /> },
-              { name: 'Action', style: 'unnamed', cell: (config) => isEditable && edit(config) },
-            ]}
-          />
-        )}
-      </Show>
+      <ConfigTable path={path} action={(config) => isEditable && edit(config)} />
+      {isEditable && <Deletion topic={topic} />}
     </>
   )
 }
 
-/** Returns a large number of milliseconds or bytes in a larger unit. */
-function readable({ name, value }: Config): string | undefined {
-  if (value === '9223372036854775807') return 'no limit'
-  if (!(Number(value) >= 1000)) return undefined
-  return name.endsWith('.ms') ? duration(Number(value)) : name.endsWith('.bytes') ? size(Number(value)) : undefined
+function Deletion({ topic }: { topic: string }) {
+  const empty = async () => {
+    await call('DELETE', topicPath(topic, '/records'))
+    return `All records of ${topic} are deleted.`
+  }
+  const remove = async () => {
+    await call('DELETE', topicPath(topic))
+    go(link('topics'))
+    return `Topic ${topic} is deleted.`
+  }
+  if (useAbout().isReadOnly) return null
+  return (
+    <Section title="Delete">
+      <div class="card actions">
+        <Action
+          label="Delete all records"
+          title={`Delete all records of ${topic}`}
+          style="danger"
+          isDestructive
+          run={empty}
+        >
+          <p>Deletes all records for good. The topic, its configuration and the offsets of groups stay.</p>
+        </Action>
+        <Action label="Delete the topic" title={`Delete ${topic}`} style="danger" isDestructive run={remove}>
+          <p>Deletes the topic with all its records for good.</p>
+        </Action>
+      </div>
+    </Section>
+  )
 }
-
-const Value = (config: Config) => (
-  <>
-    {config.isOwn && <span class="tag own">set here</span>}
-    <code>{config.value}</code> {readable(config) && <span class="muted">({readable(config)})</span>}
-  </>
-)

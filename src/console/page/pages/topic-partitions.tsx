@@ -6,8 +6,8 @@ import { count, size } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Input, numberOf, type Values } from '../parts/fields.tsx'
 import { Notice } from '../parts/layout.tsx'
-import { NodeSwitches } from '../parts/node-switches.tsx'
-import { Plot } from '../parts/plot.tsx'
+import { NodeButtons } from '../parts/node-buttons.tsx'
+import { Plot, usePast } from '../parts/plot.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { numbers, Table } from '../parts/table.tsx'
 
@@ -16,17 +16,22 @@ type Partition = Topic['partitions'][number]
 export const leaderBytes = ({ leader, replicas }: Partition): number | null =>
   replicas.find(({ nodeId }) => nodeId === leader)?.bytes ?? null
 
-export function Partitions({ topic, atMs }: { topic: Topic; atMs: number | undefined }) {
+/** Returns the number of offsets in the longest replica of a partition. */
+const lengthOf = ({ logStart, highWatermark, replicas }: Partition): number =>
+  logStart === null ? 0 : Math.max(highWatermark ?? 0, ...replicas.map(({ logEnd }) => logEnd ?? 0)) - logStart
+
+export function Partitions({ topic, atMs, isCurrent }: { topic: Topic; atMs: number | undefined; isCurrent: boolean }) {
   const { name, partitions, minIsr, isInternal } = topic
   const grow = async (values: Values) => {
     await call('POST', topicPath(name, '/partitions'), { count: numberOf(values.count) })
     return `Topic ${name} has ${values.count} partitions.`
   }
-  const written = sum(partitions.map(({ highWatermark }) => highWatermark))
+  const written = isCurrent ? sum(partitions.map(({ highWatermark }) => highWatermark)) : null
+  const past = usePast({ topic: name })('written')
+  const longest = partitions.reduce((most, partition) => Math.max(most, lengthOf(partition)), 1)
   return (
     <>
       <div class="toolbar">
-        <NodeSwitches />
         <div class="actions last">
           {!isInternal && (
             <Action label="Add partitions" title={`Add partitions to ${name}`} run={grow}>
@@ -59,25 +64,35 @@ export function Partitions({ topic, atMs }: { topic: Topic; atMs: number | undef
           {
             name: 'Replicas and their log ends',
             style: 'fill picture',
-            cell: (partition) => <Replicas {...partition} />,
+            cell: (partition) => <Replicas {...partition} longest={longest} />,
           },
           numbers('Log start', ({ logStart }) => logStart, { style: 'minor' }),
           numbers('High watermark', ({ highWatermark }) => highWatermark, { style: 'minor' }),
           numbers('Size', leaderBytes, { format: size, style: 'minor' }),
         ]}
       />
-      <p class="note">A bar reaches from the log start to the log end of a replica. The line is the high watermark.</p>
+      <p class="note">
+        A bar reaches from the log start to the log end of a replica, and all bars have the same scale. The line is the
+        high watermark.
+      </p>
       <div class="plots">
-        <Plot id={`written ${name}`} label="Records per second" atMs={atMs} value={written} isRate />
+        <Plot
+          id={`written ${name}`}
+          label="Records per second"
+          atMs={atMs}
+          value={written}
+          past={past}
+          missing="Some partitions do not answer."
+          isRate
+        />
       </div>
+      <NodeButtons />
     </>
   )
 }
 
-function Replicas({ leader, replicas, logStart, highWatermark }: Partition) {
-  const start = logStart ?? 0
-  const end = Math.max(highWatermark ?? 0, ...replicas.map(({ logEnd }) => logEnd ?? 0))
-  const share = (offset: number) => `${(100 * Math.max(0, offset - start)) / (end - start || 1)}%`
+function Replicas({ leader, replicas, logStart, highWatermark, longest }: Partition & { longest: number }) {
+  const share = (offset: number) => `${(100 * Math.max(0, offset - (logStart ?? offset))) / longest}%`
   return (
     <ul class="replicas">
       {replicas.map(({ nodeId, isInSync, logEnd }) => {

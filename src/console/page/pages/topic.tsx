@@ -1,11 +1,10 @@
 import { useState } from 'preact/hooks'
 import type { Groups, Topic } from '../../answers.ts'
 import { sum } from '../../sum.ts'
-import { go, link, useAddress } from '../address.ts'
-import { call, topicPath, useLoad } from '../api.ts'
+import { link, useAddress } from '../address.ts'
+import { fresh, topicPath, useLoad } from '../api.ts'
 import { count, size } from '../format.ts'
-import { Action } from '../parts/action.tsx'
-import { Facts, Heading, Show, useTabs } from '../parts/layout.tsx'
+import { Facts, Heading, Show, Unchecked, useTabs } from '../parts/layout.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { Produce } from '../records/produce.tsx'
 import { Records } from '../records/records.tsx'
@@ -20,30 +19,10 @@ export function TopicPage() {
   const [tab, tabs] = useTabs(['Records', 'Partitions', 'Groups', 'Configuration'], { q: undefined, sort: undefined })
   const [round, setRound] = useState(0)
   const searchAgain = () => setRound((last) => last + 1)
-  const empty = async () => {
-    await call('DELETE', topicPath(name, '/records'))
-    searchAgain()
-    return `Topic ${name} is empty.`
-  }
-  const remove = async () => {
-    await call('DELETE', topicPath(name))
-    go(link('topics'))
-    return `Topic ${name} is deleted.`
-  }
   return (
     <>
       <Heading title={name} parent={['Topics', link('topics')]}>
-        {loaded.data?.isInternal === false && (
-          <>
-            <Action label="Empty" title={`Empty ${name}`} confirm="Delete all records" isDestructive run={empty}>
-              <p>Deletes all records for good. The topic, its configuration and the offsets of groups stay.</p>
-            </Action>
-            <Action label="Delete" title={`Delete ${name}`} confirm="Delete the topic" isDestructive run={remove}>
-              <p>Deletes the topic with all its records for good.</p>
-            </Action>
-            <Produce topic={name} onDone={searchAgain} />
-          </>
-        )}
+        {loaded.data?.isInternal === false && <Produce topic={name} onDone={searchAgain} />}
       </Heading>
       <Show loaded={loaded}>
         {(topic) => (
@@ -51,7 +30,9 @@ export function TopicPage() {
             <TopicFacts {...topic} />
             {tabs}
             {tab === 'Records' && <Records topic={name} round={round} searchAgain={searchAgain} />}
-            {tab === 'Partitions' && <Partitions topic={topic} atMs={loaded.atMs} />}
+            {tab === 'Partitions' && (
+              <Partitions topic={topic} atMs={loaded.atMs} isCurrent={fresh(loaded) !== undefined} />
+            )}
             {tab === 'Groups' && <TopicGroups topic={name} />}
             {tab === 'Configuration' && <TopicConfigs topic={name} isEditable={loaded.data?.isInternal === false} />}
           </>
@@ -85,8 +66,14 @@ function TopicFacts({ name, partitions }: Topic) {
 
 const TopicGroups = ({ topic }: { topic: string }) => (
   <Show loaded={useLoad<Groups>('groups')}>
-    {({ groups }) => (
-      <GroupTable groups={groups.filter(({ topics }) => topics.includes(topic))} empty="No group reads this topic." />
+    {({ groups, problems }) => (
+      <>
+        <Unchecked unchecked={problems} />
+        <GroupTable
+          groups={groups.filter(({ topics }) => topics.includes(topic))}
+          empty={problems.length === 0 && 'No group reads this topic.'}
+        />
+      </>
     )}
   </Show>
 )

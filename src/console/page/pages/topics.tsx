@@ -1,31 +1,86 @@
-import type { TopicSummary } from '../../answers.ts'
+import { useRef } from 'preact/hooks'
+import type { TopicSummary, TopicUse } from '../../answers.ts'
 import { go, topicLink, useAddress } from '../address.ts'
-import { call, useLoad } from '../api.ts'
-import { counted, size } from '../format.ts'
+import { call, fresh, type Loaded, useLoad } from '../api.ts'
+import { clockTime, counted, duration, rate, size } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import { Input, numberOf, pairsOf, type Values } from '../parts/fields.tsx'
 import { Heading, Option, Show, useFilter } from '../parts/layout.tsx'
+import { perSecond } from '../parts/samples.ts'
+import { useEmptyText } from '../parts/state-line.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { type Column, numbers, Table } from '../parts/table.tsx'
 
-const COLUMNS: readonly Column<TopicSummary>[] = [
-  { name: 'Name', style: 'fill', cell: ({ name }) => <a href={topicLink(name)}>{name}</a>, sortBy: ({ name }) => name },
+/** The rate of a topic is the growth of its offsets over this many loads of the list. */
+const RATE_LOADS = 4
+
+type Row = TopicSummary & Partial<TopicUse> & { readonly perSecond: number | null }
+
+function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: Row): string {
+  if (cleanupPolicy == null || retentionMs == null || retentionBytes == null) return '–'
+  const limits = [retentionMs >= 0 && duration(retentionMs), retentionBytes >= 0 && size(retentionBytes)]
+  return (cleanupPolicy.includes('delete') && limits.filter(Boolean).join(', ')) || 'no limit'
+}
+
+const lastWriteText = (ms: number | null): string => (ms === null ? '–' : ms < 0 ? 'none' : clockTime(ms))
+
+const COLUMNS: readonly Column<Row>[] = [
+  {
+    name: 'Name',
+    style: 'fill name',
+    cell: ({ name }) => <a href={topicLink(name)}>{name}</a>,
+    sortBy: ({ name }) => name,
+  },
   {
     name: 'Replicas',
     cell: ({ health }) => <HealthStatus health={health} />,
     sortBy: ({ health }) => healthRank(health),
   },
   numbers('Partitions', ({ partitions }) => partitions, { style: 'minor' }),
-  numbers('Replication', ({ replicationFactor }) => replicationFactor, { style: 'minor' }),
-  numbers('Records', ({ records }) => records),
+  numbers('Replication', ({ replicationFactor }) => replicationFactor, { style: 'minor extra' }),
+  numbers('Offsets', ({ records }) => records),
+  numbers('Per second', ({ perSecond }) => perSecond, { format: rate, style: 'minor' }),
+  numbers('Last write', ({ lastWriteMs }) => lastWriteMs ?? null, { format: lastWriteText, style: 'minor' }),
   numbers('Size', ({ bytes }) => bytes, { format: size, style: 'minor' }),
+  {
+    name: 'Retention',
+    style: 'number minor extra',
+    cell: retentionText,
+    sortBy: (row) =>
+      retentionText(row) === 'no limit' || row.retentionMs === -1 ? Number.MAX_VALUE : (row.retentionMs ?? -1),
+  },
+  {
+    name: 'Cleanup',
+    style: 'minor extra',
+    cell: ({ cleanupPolicy }) => cleanupPolicy ?? '–',
+    sortBy: ({ cleanupPolicy }) => cleanupPolicy ?? '',
+  },
 ]
+
+/** Returns a function that gives the records per second of a topic, or null until the list was loaded twice. */
+function useRates(loaded: Loaded<TopicSummary[]>): (topic: string) => number | null {
+  const loads = useRef<{ atMs: number; written: Map<string, number | null> }[]>([]).current
+  const { data, atMs } = loaded
+  if (data && atMs && atMs !== loads.at(-1)?.atMs) {
+    loads.push({ atMs, written: new Map(data.map(({ name, written }) => [name, written])) })
+    if (loads.length > RATE_LOADS) loads.shift()
+  }
+  return (topic) => {
+    const totals = loads.map(({ atMs, written }) => ({ atMs, value: written.get(topic) ?? null }))
+    return (fresh(loaded) && perSecond(totals).at(-1)?.value) ?? null
+  }
+}
 
 export function TopicsPage() {
   const loaded = useLoad<TopicSummary[]>('topics')
+  const uses = new Map(fresh(useLoad<TopicUse[]>('topic-uses', { leastMs: 4000 }))?.map((use) => [use.name, use]))
+  const rateOf = useRates(loaded)
   const [matches, filter] = useFilter('Filter topics')
   const { internal, q } = useAddress().query
-  const rows = loaded.data?.filter(({ name, isInternal }) => matches(name) && (internal || !isInternal)) ?? []
+  const none = useEmptyText('topics', 'There are no topics yet.')
+  const rows = (loaded.data ?? [])
+    .filter(({ name, isInternal }) => matches(name) && (internal || !isInternal))
+    .map((topic): Row => ({ ...topic, ...uses.get(topic.name), perSecond: rateOf(topic.name) }))
   return (
     <>
       <Heading title="Topics">
@@ -50,7 +105,7 @@ export function TopicsPage() {
             columns={COLUMNS}
             rows={rows}
             keyOf={({ name }) => name}
-            empty={q ? 'No topic matches the filter.' : 'There are no topics yet.'}
+            empty={q ? 'No topic matches the filter.' : none}
           />
         )}
       </Show>

@@ -1,14 +1,15 @@
-import type { Transaction } from '../../answers.ts'
+import type { Transaction, Transactions } from '../../answers.ts'
 import { topicLink } from '../address.ts'
 import { call, useLoad } from '../api.ts'
 import { counted, duration } from '../format.ts'
 import { Action } from '../parts/action.tsx'
-import { Heading, Show } from '../parts/layout.tsx'
+import { Heading, Notice, Show } from '../parts/layout.tsx'
+import { useEmptyText } from '../parts/state-line.tsx'
 import { named } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 
 const COLUMNS: readonly Column<Transaction>[] = [
-  { name: 'Transactional id', style: 'name', cell: ({ id }) => named(id), sortBy: ({ id }) => id },
+  { name: 'Transactional id', style: 'name narrow', cell: ({ id }) => named(id), sortBy: ({ id }) => id },
   { name: 'Producer', style: 'minor', cell: ({ producerId }) => producerId },
   { name: 'State', style: 'minor', cell: ({ state }) => state },
   { name: 'Age', style: 'number', cell: ({ ageMs }) => duration(ageMs), sortBy: ({ ageMs }) => ageMs },
@@ -17,23 +18,29 @@ const COLUMNS: readonly Column<Transaction>[] = [
   { name: 'Action', style: 'unnamed', cell: (transaction) => <Abort {...transaction} /> },
 ]
 
-export const TransactionsPage = () => (
-  <>
-    <Heading title="Transactions" />
-    <p class="lead">Consumers with read_committed read a partition only up to its oldest open transaction.</p>
-    <Show loaded={useLoad<Transaction[]>('transactions')}>
-      {(open) => (
-        <Table
-          label="Open transactions"
-          columns={COLUMNS}
-          rows={open}
-          keyOf={({ id }) => id}
-          empty="No transaction is open."
-        />
-      )}
-    </Show>
-  </>
-)
+export function TransactionsPage() {
+  const none = useEmptyText('open transactions', 'No transaction is open.')
+  return (
+    <>
+      <Heading title="Transactions" />
+      <p class="lead">Consumers with read_committed read a partition only up to its oldest open transaction.</p>
+      <Show loaded={useLoad<Transactions>('transactions/open')}>
+        {({ transactions, unchecked }) => (
+          <>
+            {unchecked.length > 0 && <Notice>{unchecked.join(' ')}</Notice>}
+            <Table
+              label="Open transactions"
+              columns={COLUMNS}
+              rows={transactions}
+              keyOf={({ id }) => id}
+              empty={unchecked.length === 0 && none}
+            />
+          </>
+        )}
+      </Show>
+    </>
+  )
+}
 
 const HeldUp = ({ partitions }: Transaction) => (
   <ul>

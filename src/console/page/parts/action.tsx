@@ -12,10 +12,12 @@ interface ActionProps {
   readonly title: string
   /** Text of the dialog's button that runs the action. Default: the label. */
   readonly confirm?: string
-  /** Class of the button that opens the dialog: `primary` or `quiet`. */
+  /** Class of the button that opens the dialog: `primary`, `quiet` or `danger`. */
   readonly style?: string
   readonly isDestructive?: boolean
   readonly isWide?: boolean
+  /** Disables the dialog's button that runs the action. The dialog's content must say why. */
+  readonly isBlocked?: boolean
   readonly children: ComponentChildren
   /**
    * Runs the action, and returns a sentence that says what was done. If it throws, the dialog stays open and shows the
@@ -41,7 +43,8 @@ export function Action(props: ActionProps) {
   )
 }
 
-function ActionDialog(props: ActionProps & { onClose(): void }) {
+/** The dialog of an action, for a page that opens the dialog without a button. */
+export function ActionDialog(props: ActionProps & { onClose(): void }) {
   const { label, title, confirm = label, isDestructive, isWide, children, run, onClose } = props
   const [isBusy, setBusy] = useState(false)
   const [problem, setProblem] = useState('')
@@ -68,7 +71,12 @@ function ActionDialog(props: ActionProps & { onClose(): void }) {
           <button type="button" onClick={onClose}>
             Cancel
           </button>
-          <button type="submit" class={isDestructive ? 'destructive' : 'primary'} aria-disabled={isBusy}>
+          <button
+            type="submit"
+            class={isDestructive ? 'destructive' : 'primary'}
+            aria-disabled={isBusy}
+            disabled={props.isBlocked}
+          >
             {confirm}
           </button>
         </div>

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
+import { sentence } from '../../sentence.ts'
 import { change, changedLink, type Query, useAddress } from '../address.ts'
 import type { Loaded } from '../api.ts'
 import { clockTime, count } from '../format.ts'
@@ -61,11 +62,11 @@ export const More = ({ shown, total, onMore }: { shown: number; total: number; o
 
 /** Shows messages about the data that is missing because the cluster did not answer or refused a request. */
 export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
-  unchecked.length > 0 ? <p class="muted">{unchecked.join(' ')}</p> : null
+  unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
 /** Shows loaded data once it has arrived, and the error if the data is missing or outdated. */
 export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data: T): ComponentChildren }) {
-  const { data, error, atMs } = loaded
+  const { data, error, atMs, isLate } = loaded
   return (
     <>
       {error?.isOutage && (
@@ -74,6 +75,10 @@ export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data
           {atMs !== undefined && `This is the state of ${clockTime(atMs)}. `}The page keeps trying.
         </Notice>
       )}
+      {isLate && !error && atMs !== undefined && (
+        <Notice>The cluster is slow to answer. This is the state of {clockTime(atMs)}.</Notice>
+      )}
+      {(isLate || error?.isOutage) && <span class="in-doubt" hidden />}
       {error && !error.isOutage && <Empty>{error.message}</Empty>}
       {data !== undefined ? children(data) : !error && <p class="loading">Loading…</p>}
     </>

@@ -1,32 +1,38 @@
-import { count, duration } from '../format.ts'
+import { useState } from 'preact/hooks'
+import type { Past } from '../../answers.ts'
+import { type Query, withQuery } from '../address.ts'
+import { useLoad } from '../api.ts'
+import { clockTime, count, duration, rate } from '../format.ts'
+import { axisTop, knownRuns, perSecond, type Sample } from './samples.ts'
 
-const SPAN_MS = 5 * 60_000
+const MINUTE_MS = 60_000
+const SPAN_MS = 5 * MINUTE_MS
 const MAX_SERIES = 100
-const [WIDTH, HEIGHT] = [300, 60]
+/** A plot has a gap where no page has loaded its value for this long, unless the brokers know that time. */
+const GAP_MS = 45_000
+const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 
-interface Sample {
-  readonly atMs: number
-  readonly value: number
-}
-
-/** The values that the pages have loaded in the last minutes, by plot. The server keeps no history. */
+/** The values that the pages have loaded in the last minutes, by plot. */
 const series = new Map<string, Sample[]>()
 
-function sampled(id: string, atMs: number | undefined, value: number | null | undefined): readonly Sample[] {
+function sampled(id: string, atMs: number | undefined, value: number | null): readonly Sample[] {
   const samples = (series.get(id) ?? []).filter((sample) => sample.atMs > Date.now() - SPAN_MS)
-  if (atMs !== undefined && value != null && atMs > (samples.at(-1)?.atMs ?? 0)) samples.push({ atMs, value })
+  const last = samples.at(-1)
+  if (atMs !== undefined && atMs > (last?.atMs ?? 0)) {
+    if (last && atMs - last.atMs > GAP_MS) samples.push({ atMs: atMs - 1, value: null })
+    samples.push({ atMs, value })
+  }
   series.delete(id)
   series.set(id, samples)
   if (series.size > MAX_SERIES) series.delete(series.keys().next().value!)
   return samples
 }
 
-/** Turns totals into rates per second. A total that shrinks, as when a topic is deleted, gives the rate 0. */
-const perSecond = (totals: readonly Sample[]): Sample[] =>
-  totals.slice(1).map(({ atMs, value }, index) => {
-    const before = totals[index]!
-    return { atMs, value: (Math.max(0, value - before.value) * 1000) / (atMs - before.atMs) }
-  })
+/** Loads the last minutes from the brokers, and returns a function that picks the samples of one plot. */
+export function usePast(scope: Query = {}): (field: 'written' | 'committed' | 'lag') => Sample[] {
+  const { data = [], atMs = 0 } = useLoad<Past>(withQuery('past', scope), { once: true })
+  return (field) => data.map((point) => ({ atMs: atMs - point.agoMs, value: point[field] }))
+}
 
 interface PlotProps {
   /** The key under which the plot's samples are kept, so that the plot continues when the page is opened again. */
@@ -34,33 +40,69 @@ interface PlotProps {
   readonly label: string
   readonly atMs: number | undefined
   readonly value: number | null | undefined
+  /** The values from before the page was opened. */
+  readonly past: readonly Sample[]
+  /** The text to show while the value is null, which says what is missing. */
+  readonly missing: string
   /** If true, the value is a running total, and the plot shows its growth per second. */
   readonly isRate?: boolean
 }
 
-export function Plot({ id, label, atMs, value, isRate }: PlotProps) {
-  const all = sampled(id, atMs, value)
-  const samples = isRate ? perSecond(all) : all
-  const last = samples.at(-1)
-  const peak = Math.max(0, ...samples.map((sample) => sample.value))
-  const spanMs = last ? last.atMs - samples[0]!.atMs : 0
-  const points = samples.map((sample) => {
-    const x = WIDTH * (1 - (last!.atMs - sample.atMs) / (spanMs || 1))
-    return `${x},${HEIGHT - 1 - (sample.value / (peak || 1)) * (HEIGHT - 8)}`
-  })
-  const summary =
-    spanMs === 0 ? 'measuring…' : `peak ${count(peak)} · last ${duration(Math.round(spanMs / 1000) * 1000)}`
+export function Plot({ id, label, atMs, value, past, missing, isRate }: PlotProps) {
+  const [pointer, setPointer] = useState<number | undefined>(undefined)
+  const own = sampled(id, value === undefined ? undefined : atMs, value ?? null)
+  const [pastStartMs = 0, pastEndMs = 0] = [past[0]?.atMs, past.at(-1)?.atMs]
+  const all = [...own.filter((one) => one.atMs < pastStartMs), ...past, ...own.filter((one) => one.atMs > pastEndMs)]
+  const endMs = all.at(-1)?.atMs ?? 0
+  const samples = (isRate ? perSecond(all) : all).filter((sample) => sample.atMs >= endMs - SPAN_MS)
+  const spanMs = Math.max(1, Math.ceil((endMs - (samples[0]?.atMs ?? endMs)) / MINUTE_MS)) * MINUTE_MS
+  const peak = Math.max(0, ...samples.map((sample) => sample.value ?? 0))
+  const top = axisTop(peak)
+  const xOf = (sample: Sample) => 100 * (1 - (endMs - sample.atMs) / spanMs)
+  const pointOf = (sample: Sample) => `${xOf(sample)},${100 * (1 - sample.value! / top)}`
+  const distance = (sample: Sample) => Math.abs(xOf(sample) - pointer!)
+  const pointed =
+    pointer === undefined ? undefined : samples.toSorted((one, other) => distance(one) - distance(other))[0]
+  const shown = pointed ?? (value == null ? undefined : samples.at(-1))
+  const format = isRate ? rate : count
+  const point = ({ currentTarget, clientX }: PointerEvent) => {
+    const { left, width } = (currentTarget as Element).getBoundingClientRect()
+    setPointer((100 * (clientX - left)) / width)
+  }
   return (
     <figure class="plot">
       <figcaption>
         <span>{label}</span>
-        <strong>{count(value == null ? null : (last?.value ?? null))}</strong>
-        <small>{summary}</small>
+        <strong>{format(shown?.value ?? null)}</strong>
+        <small>
+          {pointed ? `at ${clockTime(pointed.atMs)}` : value === null ? missing : shown && `peak ${format(peak)}`}
+        </small>
       </figcaption>
-      <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
-        {spanMs > 0 && <polygon points={`0,${HEIGHT} ${points.join(' ')} ${WIDTH},${HEIGHT}`} />}
-        {spanMs > 0 && <polyline points={points.join(' ')} />}
-      </svg>
+      <div class="axes" aria-hidden="true">
+        <div class="y">
+          <small>{SHORT.format(top)}</small>
+          <small>0</small>
+        </div>
+        <svg
+          viewBox="0 0 100 100"
+          preserveAspectRatio="none"
+          aria-hidden="true"
+          onPointerMove={point}
+          onPointerLeave={() => setPointer(undefined)}
+        >
+          {[0, 50, 100].map((y) => (
+            <line key={y} x1={0} x2={100} y1={y} y2={y} />
+          ))}
+          {knownRuns(samples).map((run) => (
+            <polyline key={run[0]!.atMs} points={[run[0]!, ...run].map(pointOf).join(' ')} />
+          ))}
+          {pointed && <line class="pointer" x1={xOf(pointed)} x2={xOf(pointed)} y1={0} y2={100} />}
+        </svg>
+        <div class="x">
+          <small>{duration(spanMs)} ago</small>
+          <small>now</small>
+        </div>
+      </div>
     </figure>
   )
 }

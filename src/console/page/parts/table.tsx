@@ -11,8 +11,8 @@ export interface Column<Row> {
   /** Shown in the table's header instead of the column's name. */
   readonly head?: ComponentChildren
   /**
-   * CSS classes: `number` aligns right, `fill` takes the free width and cuts its text, `name` cuts a long text, `wrap`
-   * breaks lines, `mono` uses a monospaced font, `minor` hides the column on a phone, and `unnamed` shows its name only
+   * CSS classes: `number` aligns right, `fill` takes the free width and cuts its text, `name` shows a long name on several
+   * lines, `wrap` breaks lines, `mono` uses a monospaced font, `minor` hides the column on a phone, and `unnamed` shows its name only
    * to a screen reader.
    */
   readonly style?: string
@@ -73,7 +73,7 @@ export function Table<Row>({ label, columns, rows, empty, first = FIRST_ROWS, ke
               <tr key={keyOf(row)} onClick={onRowClick && click(row)}>
                 {columns.map(({ name, style, cell }) => (
                   <td key={name} class={style}>
-                    {cell(row)}
+                    {style?.split(' ').includes('name') ? <div>{cell(row)}</div> : cell(row)}
                   </td>
                 ))}
               </tr>

@@ -1,0 +1,83 @@
+// The scenario in which a cluster of three nodes loses a node, then its quorum, and recovers.
+import assert from 'node:assert/strict'
+import { eventually, scenario } from '../lib/runner.js'
+import { PAGES } from './pages.js'
+
+/** The time within which a page must show what has happened to the cluster. */
+const SHOWN_WITHIN_MS = 10_000
+
+/** Declares the scenario, given a browser tab and the URL of the cluster's console. */
+export function outage({ tab, url }) {
+  const { page, button, rows, sees } = tab
+  const stateLine = page.locator('.state-line')
+  const shows = (text, within = stateLine) => within.getByText(text).first().waitFor({ timeout: SHOWN_WITHIN_MS })
+  const fact = (name) => page.locator('.facts div', { hasText: name }).locator('dd')
+  const control = async (path) => assert((await fetch(`${url}/api/controls/${path}`, { method: 'POST' })).ok)
+  /** Returns the texts of the marks that the browser draws in the theme's green. */
+  const greenMarks = () =>
+    page.evaluate(() => {
+      const probe = document.body.appendChild(document.createElement('i'))
+      probe.style.color = 'var(--good)'
+      const green = getComputedStyle(probe).color
+      probe.remove()
+      const isGreen = (mark) => getComputedStyle(mark, '::before').backgroundColor === green
+      return [...document.querySelectorAll('.status')].filter(isGreen).map((mark) => mark.textContent)
+    })
+  const everyPageShows = async (...texts) => {
+    for (const [name, path, query] of PAGES) {
+      await tab.open(url, path, query)
+      for (const text of texts) await shows(text)
+      assert.deepEqual(await greenMarks(), [], `green marks on the page ${name}`)
+    }
+  }
+
+  scenario(
+    'outage: a node is killed, then a second; every page says so, nothing is green, and all recovers',
+    async ({ note }) => {
+      await tab.open(url, '')
+      await sees('All 3 brokers are up.', stateLine)
+      await eventually('the lag is known', async () =>
+        /\d/.test(await page.locator('.plot strong').last().textContent()),
+      )
+      assert((await greenMarks()).includes('3 of 3'))
+      const killed = async (id, text) => {
+        const startMs = Date.now()
+        await control(`nodes/${id}/kill`)
+        await shows(text)
+        note(`"${text}" after ${Date.now() - startMs} ms`)
+      }
+
+      await killed(1, 'Node 1 is down.')
+      await shows('Broker 1 is down.', page.getByRole('article'))
+      await sees(/Node 1 is down, which affects \d+ partitions/)
+      await everyPageShows('Node 1 is down.')
+
+      await tab.open(url, '')
+      await killed(2, 'There is no active controller.')
+      await shows(/no quorum/, page.getByRole('article'))
+      await shows('–', fact('Groups'))
+      await shows('Some groups are missing.', page.locator('.plot'))
+      assert.deepEqual(await page.locator('.plot strong').allTextContents(), ['–', '–'])
+      assert.deepEqual(await tab.violations(), [])
+      await tab.open(url, 'cluster')
+      await shows('None', fact('Controller'))
+      await shows(/^[1-9]/, fact('Offline partitions'))
+      assert.deepEqual(await rows('Metadata quorum').allTextContents(), ['1Down', '2Down', '3Up'])
+      assert.deepEqual(await tab.violations(), [])
+      await tab.open(url, 'transactions')
+      await sees('The transactions of broker 2 are missing')
+      assert.equal(await page.getByText('No transaction is open.').count(), 0)
+      await everyPageShows('Nodes 1 and 2 are down.', 'There is no active controller.')
+
+      await tab.open(url, 'cluster')
+      for (const id of [1, 2]) await button(`Start node ${id}`).click()
+      await sees('All 3 brokers are up.', stateLine)
+      await sees(/^0$/, fact('Under-replicated'))
+      await tab.open(url, '')
+      await sees(/^\d+$/, fact('Groups'))
+      await eventually('the brokers are green again', async () => (await greenMarks()).includes('3 of 3'))
+      tab.assertNoFaults()
+    },
+    { deadlineMs: 150_000 },
+  )
+}

@@ -1,0 +1,84 @@
+import { type OffsetTrend, TREND_STEP_MS, TREND_STEPS, type Trends } from '../../../protocol/observations.ts'
+import type { Clock, Timer, Timers } from '../../base/time.ts'
+
+/** A broker with more partitions and committed offsets than this keeps no samples, since sampling would delay clients. */
+const MAX_OFFSETS = 2000
+
+type Owner = Omit<OffsetTrend, 'changes'>
+export type CurrentOffset = Owner & { readonly offset: number }
+
+export interface TrendOptions {
+  /** The real clock and timers. The plots of the console do not jump when a test sets the broker's clock forward. */
+  readonly time: { readonly clock: Clock; readonly timers: Timers }
+  /** Returns the high watermarks of the broker's replicas, and the committed offsets of the groups that it coordinates. */
+  offsets(): Iterable<CurrentOffset>
+  /** Returns false while the broker starts or is fenced, when its offsets are incomplete or outdated. */
+  isServing(): boolean
+}
+
+/** Samples the offsets of a broker every few seconds, so that the console can plot the minutes before it was opened. */
+export class OffsetTrends {
+  readonly #options: TrendOptions
+  readonly #trends = new Map<string, Owner & { readonly changes: [number, number | null][] }>()
+  #samples: Trends['samples'] = null
+  #timer: Timer
+
+  constructor(options: TrendOptions) {
+    this.#options = options
+    this.#timer = this.#schedule()
+  }
+
+  answer(isWanted: (owner: Owner) => boolean): Trends {
+    return { samples: this.#samples, offsets: [...this.#trends.values()].filter(isWanted) }
+  }
+
+  clear(): void {
+    this.#trends.clear()
+    this.#samples = null
+  }
+
+  close(): void {
+    this.#timer.cancel()
+  }
+
+  #schedule(): Timer {
+    const { clock, timers } = this.#options.time
+    const sample = Math.floor(clock.wallMs() / TREND_STEP_MS + 0.1) + 1
+    return timers.after(sample * TREND_STEP_MS - clock.wallMs(), () => {
+      if (this.#options.isServing()) this.#take(sample)
+      else this.clear()
+      this.#timer = this.#schedule()
+    })
+  }
+
+  #take(sample: number): void {
+    // The samples have a gap if the process was suspended or the system clock was set.
+    if (this.#samples?.last !== sample - 1) this.clear()
+    const current: CurrentOffset[] = []
+    for (const offset of this.#options.offsets()) {
+      if (current.push(offset) <= MAX_OFFSETS) continue
+      this.clear()
+      return
+    }
+    const first = Math.max(this.#samples?.first ?? sample, sample - TREND_STEPS + 1)
+    this.#samples = { first, last: sample }
+    const offsets = new Map<string, number>()
+    for (const { groupId, topic, partition, offset } of current) {
+      const key = groupId === undefined ? `${topic} ${partition}` : `${topic} ${partition} ${groupId}`
+      offsets.set(key, offset)
+      if (!this.#trends.has(key)) this.#trends.set(key, { groupId, topic, partition, changes: [] })
+    }
+    this.#note(offsets, this.#samples)
+  }
+
+  /** Notes the offsets that have changed, and drops the changes that are older than the first sample. */
+  #note(offsets: ReadonlyMap<string, number>, { first, last }: { first: number; last: number }): void {
+    for (const [key, { changes }] of this.#trends) {
+      const offset = offsets.get(key) ?? null
+      if (changes.at(-1)?.[1] !== offset) changes.push([last, offset])
+      while (changes.length > 1 && changes[1]![0] <= first) changes.shift()
+      if (changes.length === 1 && offset === null) this.#trends.delete(key)
+    }
+    if (this.#trends.size > 2 * MAX_OFFSETS) this.clear()
+  }
+}

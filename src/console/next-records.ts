@@ -1,0 +1,58 @@
+// Finds the records that a group reads next. Their age is the group's lag in time.
+import { ExpectedError } from '../../protocol/expected-error.ts'
+import { lazyRecords } from '../../protocol/records/lazy-record.ts'
+import type { Client } from '../client/client.ts'
+import type { CommittedOffset } from '../client/group-offsets.ts'
+import { readBatches } from '../client/read-batches.ts'
+import { type LedPartition, partitionKey } from '../client/topic-partitions.ts'
+import type { NextRecord, NextRecords } from './answers.ts'
+import type { Call } from './endpoint.ts'
+import { BatchReader } from './records/batch-reader.ts'
+import { paceOf, RECORDS_PER_STEP } from './records/pace.ts'
+import { sentence } from './sentence.ts'
+
+/** Each partition costs a fetch, so only this many partitions are read for one request. */
+const MAX_PARTITIONS = 24
+/** The most batches in a row without a record, such as transaction markers, that are passed over in one partition. */
+const MAX_BATCHES = 8
+
+/** Returns the first record at or after each offset. `led` has the leaders of the partitions. */
+export async function nextRecords(
+  { client, clock }: Call,
+  offsets: readonly CommittedOffset[],
+  led: readonly LedPartition[],
+): Promise<NextRecords> {
+  const leaders = new Map(led.map((partition) => [partitionKey(partition), partition]))
+  const records: NextRecord[] = []
+  const unchecked: string[] = []
+  if (offsets.length > MAX_PARTITIONS)
+    unchecked.push(`Only the ${MAX_PARTITIONS} partitions with the most lag were read.`)
+  for (const { topic, partition, offset } of offsets.slice(0, MAX_PARTITIONS)) {
+    const from = leaders.get(partitionKey({ topic, partition }))
+    try {
+      const found = from && (await firstRecord(client, from, offset))
+      if (found)
+        records.push({ topic, partition, ...found, ageMs: Math.max(0, Math.round(clock.wallMs() - found.timestamp)) })
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error
+      unchecked.push(sentence(error.message))
+    }
+  }
+  return { records, unchecked }
+}
+
+function firstRecord(client: Client, from: LedPartition, offset: number) {
+  return BatchReader.use(paceOf(client.system, client.isBesideBroker), async (reader) => {
+    for (let [next, batches] = [offset, 0]; batches < MAX_BATCHES; batches++) {
+      const batch = (await readBatches(client, from, next, 1))[0]?.batch
+      if (batch === undefined) break
+      let passed = 0
+      for (const record of batch.isControl ? [] : lazyRecords(batch, await reader.recordBytes(batch))) {
+        if (record.offset >= offset) return { offset: record.offset, timestamp: Number(record.timestamp) }
+        if (++passed % RECORDS_PER_STEP === 0) await reader.pace.rest()
+      }
+      next = batch.nextOffset
+    }
+    return undefined
+  })
+}

@@ -1,0 +1,62 @@
+import type { Group, NextRecords } from '../../answers.ts'
+import { change, topicLink, withQuery } from '../address.ts'
+import { call, useAbout, useLoad } from '../api.ts'
+import { count, time } from '../format.ts'
+import { ActionDialog } from '../parts/action.tsx'
+import { Notice, Show, Unchecked } from '../parts/layout.tsx'
+
+/**
+ * A dialog that moves a group past its next record in one partition.
+ *
+ * @param place the partition, such as `orders:0`
+ */
+export function SkipRecord({ group, place }: { group: Group; place: string }) {
+  const { id, members } = group
+  const [topic = '', partition] = place.split(':')
+  const { committed } = group.partitions.find((one) => one.topic === topic && String(one.partition) === partition) ?? {}
+  const loaded = useLoad<NextRecords>(withQuery('group/next-records', { id, topic, partition }))
+  // A record that was found before the group's last commit is outdated, and skipping it would move the group back.
+  const record = loaded.data?.records.find(({ offset }) => offset >= (committed ?? 0))
+  const run = async () => {
+    const { partition, offset } = record!
+    await call('POST', 'group/offsets', { id, offsets: [{ topic, partition, offset: offset + 1 }] })
+    return `Group ${id} skips offset ${offset} of ${topic}-${partition}.`
+  }
+  if (useAbout().isReadOnly) return null
+  return (
+    <ActionDialog
+      label="Skip this record"
+      title={`Skip a record of ${topic}-${partition}`}
+      isBlocked={members.length > 0 || record === undefined}
+      run={run}
+      onClose={() => change({ skip: undefined })}
+    >
+      {members.length > 0 && <Notice>The group has members. Stop its consumers before you skip the record.</Notice>}
+      <Show loaded={loaded}>
+        {({ unchecked }) =>
+          record ? (
+            <p class="sentence">
+              The group reads{' '}
+              <a
+                href={topicLink(topic, {
+                  partition,
+                  from: 'offset',
+                  at: record.offset,
+                  record: `${partition}:${record.offset}`,
+                })}
+              >
+                the record at offset {count(record.offset)}
+              </a>{' '}
+              next, whose time is {time(record.timestamp)}. After the skip, the group continues at offset{' '}
+              {count(record.offset + 1)}. The record stays in the topic, and the other partitions do not change.
+            </p>
+          ) : unchecked.length > 0 ? (
+            <Unchecked unchecked={unchecked} />
+          ) : (
+            <p>{group.isLagMissing ? 'The partition does not answer.' : 'No record waits in this partition.'}</p>
+          )
+        }
+      </Show>
+    </ActionDialog>
+  )
+}

@@ -1,0 +1,130 @@
+// The state of the cluster, which every page shows in one line above its content.
+import { createContext } from 'preact'
+import { useContext, useEffect, useRef } from 'preact/hooks'
+import type { About, Findings, State } from '../../answers.ts'
+import { link } from '../address.ts'
+import { fresh, type Loaded, reloadAll, useAbout, useLoad } from '../api.ts'
+import { counted, duration, nodesText } from '../format.ts'
+import { Status } from './status.tsx'
+
+/** The state is loaded at least this often, also from a cluster that is slow to answer. */
+export const MOST_STATE_MS = 2500
+/** The findings cost the brokers more than the state does, so they are loaded at most this often. */
+const LEAST_FINDINGS_MS = 5000
+/** The smallest difference between the broker's clock and the real time that the line reports. */
+export const NOTICEABLE_MS = 5000
+/** The number of findings about the cluster that the line has room for, besides dead nodes and a lost quorum. */
+const SHOWN_TROUBLES = 1
+
+interface Watched {
+  readonly state: Loaded<State>
+  readonly findings: Loaded<Findings>
+}
+
+export const WatchContext = createContext<Watched>({ state: {}, findings: {} })
+export const useWatched = (): Watched => useContext(WatchContext)
+
+/** Loads the cluster's state and the findings. When the state changes, all data on the page is reloaded at once. */
+export function useWatch(): Watched {
+  const state = useLoad<State>('state', { mostMs: MOST_STATE_MS })
+  const findings = useLoad<Findings>('findings', { leastMs: LEAST_FINDINGS_MS })
+  const { data, error } = state
+  const signature = error ? 'error' : data && JSON.stringify([data.down, data.troubles.map(({ kind }) => kind)])
+  const last = useRef(signature)
+  useEffect(() => {
+    if (last.current !== undefined && last.current !== signature) reloadAll()
+    last.current = signature
+  }, [signature])
+  return { state, findings }
+}
+
+/** Returns whether all of the cluster's state was seen just now, and nothing is wrong with it. */
+export function isWell(loaded: Loaded<State>): boolean {
+  const state = fresh(loaded)
+  return state !== undefined && state.troubles.length + state.unchecked.length === 0
+}
+
+export const lacksController = (state: State | undefined): boolean =>
+  state?.troubles.some(({ kind }) => kind === 'no-quorum') ?? false
+
+/** Returns the text for an empty list. If ACLs may hide items from the user, the text says so instead of `otherwise`. */
+export function useEmptyText(nouns: string, otherwise: string): string {
+  const { user } = useAbout()
+  const isRestricted = useWatched().state.data?.unchecked.some((text) => text.includes('AUTHORIZATION_FAILED'))
+  return isRestricted ? `There are no ${nouns} that the ACLs allow ${user ?? 'this console'} to see.` : otherwise
+}
+
+interface Remark {
+  readonly tone: 'warn' | 'bad' | 'idle'
+  readonly text: string
+  readonly page: string
+}
+
+function remarksOfState(loaded: Loaded<State>): Remark[] {
+  const state = fresh(loaded)
+  if (state === undefined) {
+    if (!loaded.error && !loaded.isLate) return [{ tone: 'idle', text: 'Checking the cluster…', page: 'cluster' }]
+    return [{ tone: 'bad', text: 'The cluster does not answer, so its state is unknown.', page: 'cluster' }]
+  }
+  const { down, troubles, unchecked } = state
+  const remarks: Remark[] = []
+  if (down.length > 0) {
+    const text = `${nodesText(down).replace('n', 'N')} ${down.length === 1 ? 'is' : 'are'} down.`
+    remarks.push({ tone: 'warn', text, page: 'cluster' })
+  }
+  if (lacksController(state)) remarks.push({ tone: 'bad', text: 'There is no active controller.', page: 'cluster' })
+  const others = troubles.filter(({ kind }) => !['broker-down', 'controller-down', 'no-quorum'].includes(kind))
+  const toneOf = (some: typeof others) => (some.some(({ severity }) => severity === 'error') ? 'bad' : 'warn')
+  if (others.length > SHOWN_TROUBLES || (others.length > 0 && remarks.length > 1))
+    remarks.push({
+      tone: toneOf(others),
+      text: `${counted(others.length, 'problem')} with partitions or disks.`,
+      page: '',
+    })
+  else remarks.push(...others.map(({ summary }): Remark => ({ tone: toneOf(others), text: summary, page: '' })))
+  if (remarks.length === 0 && unchecked.length > 0)
+    remarks.push({ tone: 'idle', text: 'Not all of the cluster could be checked.', page: 'cluster' })
+  return remarks
+}
+
+function remarksOfControls({ faults, clockAheadMs, hasControls }: About): Remark[] {
+  const isNamed = faults.length === 1 && hasControls
+  const texts = [
+    faults.length > 0 && (isNamed ? `A fault is on: ${faults[0]}.` : `${counted(faults.length, 'fault')} switched on.`),
+    clockAheadMs > NOTICEABLE_MS && `The clock is ${duration(clockAheadMs)} ahead.`,
+  ]
+  return texts.flatMap((text) => (text ? { tone: 'warn', text, page: 'controls' } : []))
+}
+
+export function StateLine() {
+  const { state } = useWatched()
+  const remarks = [...remarksOfState(state), ...remarksOfControls(useAbout())]
+  const tone = ['bad', 'warn'].find((each) => remarks.some((remark) => remark.tone === each)) ?? 'idle'
+  const brokers = state.data?.brokers.length
+  return (
+    <div class={`state-line ${tone} ${isWell(state) ? '' : 'in-doubt'}`} aria-live="polite">
+      {remarks.length === 0 && (
+        <a href={link('cluster')}>
+          <Status tone="good">{brokers === 1 ? 'The broker is up.' : `All ${brokers} brokers are up.`}</Status>
+        </a>
+      )}
+      {remarks.map(({ tone, text, page }) => (
+        <a key={text} href={link(page)}>
+          <Status tone={tone}>{text}</Status>
+        </a>
+      ))}
+    </div>
+  )
+}
+
+/** Shows the number of findings beside the link to the overview. */
+export function FindingCount() {
+  const findings = fresh(useWatched().findings)?.findings ?? []
+  if (findings.length === 0) return null
+  const text = counted(findings.length, 'finding')
+  return (
+    <span class={`tag ${findings[0]!.severity === 'error' ? 'bad' : 'warn'}`} role="img" title={text} aria-label={text}>
+      {findings.length}
+    </span>
+  )
+}

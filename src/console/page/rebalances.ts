@@ -1,0 +1,28 @@
+import type { Group, GroupEvents } from '../answers.ts'
+
+type Events = GroupEvents['events']
+
+/** A coordinator makes the id of a classic member from its client id and a UUID. */
+const CLASSIC_MEMBER = /\bmember (.+?)-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g
+
+/**
+ * Rewords the events of a group for a reader. A join that has caused a rebalance is listed once, and members are named
+ * by their client ids where those are known.
+ */
+export function rebalanceLines(events: Events, members: Group['members']): Events {
+  const clients = new Map(members.map(({ id, clientId }) => [id, clientId]))
+  const reworded = (reason: string) =>
+    reason
+      .replace(/^left: (member [^\s,]+)$/, '$1 left')
+      .replace(/^left: (member \S+)([:;]? \(?[^,]*)$/, '$1 left$2')
+      .replace(/^left: /, 'these members left: ')
+      .replace(CLASSIC_MEMBER, 'client $1')
+      .replace(/\bmember ([^\s,]+)/g, (whole, id) => (clients.get(id) ? `client ${clients.get(id)}` : whole))
+      .replace(/^./, (first) => first.toUpperCase())
+  return events
+    .filter(
+      ({ event, reason }, at) =>
+        event !== 'join' || !(events[at + 1]?.event === 'rebalance' && events[at + 1]!.reason.startsWith(reason)),
+    )
+    .map((each) => ({ ...each, reason: reworded(each.reason) }))
+}

@@ -1,0 +1,46 @@
+import { type OffsetTrend, TREND_STEP_MS, type Trends } from '../../protocol/observations.ts'
+import type { CommittedOffset } from '../client/group-offsets.ts'
+import { partitionKey } from '../client/topic-partitions.ts'
+import type { Past } from './answers.ts'
+
+export interface PastScope {
+  /** The topics whose high watermarks are summed up. */
+  readonly topics: ReadonlySet<string>
+  /** The group whose offsets and lag are summed up, or undefined for all groups. */
+  readonly groupId: string | undefined
+}
+
+/** Joins the offset samples of all brokers. The result covers only the time for which every broker has samples. */
+export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScope, nowMs: number): Past {
+  if (brokers.length === 0 || brokers.some(({ samples }) => samples === null)) return []
+  const first = Math.max(...brokers.map(({ samples }) => samples!.first))
+  const last = Math.min(...brokers.map(({ samples }) => samples!.last))
+  const trends = brokers.flatMap(({ offsets }) => offsets)
+  const ofPartitions = trends.filter((trend) => trend.groupId === undefined)
+  const ofGroups = trends.filter((trend) => trend.groupId !== undefined && trend.groupId === (groupId ?? trend.groupId))
+  return Array.from({ length: last - first + 1 }, (_, at) => {
+    const sample = first + at
+    const ends = offsetsAt(ofPartitions, sample)
+    let [written, committed, lag] = [0, 0, 0]
+    for (const { topic, offset } of ends.values()) if (topics.has(topic)) written += offset
+    for (const commit of offsetsAt(ofGroups, sample).values()) {
+      committed += commit.offset
+      lag += Math.max(0, (ends.get(partitionKey(commit))?.offset ?? 0) - commit.offset)
+    }
+    return { agoMs: Math.round(nowMs - sample * TREND_STEP_MS), written, committed, lag }
+  })
+}
+
+/**
+ * Returns the offsets in one sample, by partition and group. If several brokers have an offset, as all replicas have a
+ * high watermark, the highest offset counts.
+ */
+function offsetsAt(trends: readonly OffsetTrend[], sample: number): Map<string, CommittedOffset> {
+  const offsets = new Map<string, CommittedOffset>()
+  for (const { groupId, topic, partition, changes } of trends) {
+    const offset = changes.findLast(([changed]) => changed <= sample)?.[1] ?? -1
+    const key = partitionKey({ topic, partition }) + (groupId === undefined ? '' : ` ${groupId}`)
+    if (offset > (offsets.get(key)?.offset ?? -1)) offsets.set(key, { topic, partition, offset })
+  }
+  return offsets
+}
