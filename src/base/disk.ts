@@ -51,6 +51,8 @@ export interface DiskFile {
   /** Reads up to `into.length` bytes. Returns the number of bytes read, which is lower only at the end of the file. */
   read(position: number, into: Uint8Array): number
   readAsync(position: number, into: Uint8Array): Promise<number>
+  /** Returns whether these bytes are known to be in the page cache, so that `read` does not wait for the disk. */
+  isCached?(position: number, length: number): boolean
   /** Truncates the file, or extends it with zeros (sparse if the file system can). */
   truncate(size: number): void
   /** Syncs content and size (fdatasync). */

@@ -65,6 +65,22 @@ export async function runLending<T>(
   return step.value
 }
 
+/** The most reads of a search that are done without the thread pool. A search that trusts the index needs two. */
+const MAX_CACHED_READS = 4
+
+/**
+ * Like runLending, for a search of batch headers. Cached headers are read at once, which costs much less than passing
+ * the read to a thread.
+ */
+export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
+  let reads = 0
+  return runLending(file, reading, slabs, ({ position, length }) => {
+    if (++reads > MAX_CACHED_READS || !file.underlying.isCached?.(position, length)) return undefined
+    const into = slabs.take(length)
+    return Promise.resolve(into.subarray(0, file.read(position, into)))
+  })
+}
+
 /** Like Reading, for reads from several files: each request names the file. */
 export type FilesReading<T> = Generator<ReadStep & { readonly path: string }, T, Buffer>
 

@@ -89,7 +89,7 @@ export class LogReader {
     const { slabs } = this.#log.environment
     const { truncations } = segment
     return this.#unlessRemoved(segment, async () => {
-      const extent = await segment.readLending(findExtent(segment, options), slabs)
+      const extent = await segment.readHeaders(findExtent(segment, options), slabs)
       if (extent === undefined || segment.isRemoved || segment.truncations !== truncations) return undefined
       const { position, bytes } = extent
       const isAllowed = !this.#log.isClosed && isCommitted(this.#log, segment, position + bytes, options.upTo)

@@ -9,6 +9,7 @@ import {
   type ReadStep,
   runAsync,
   runLending,
+  runPreferringCache,
   runSync,
 } from './disk-reader.ts'
 import {
@@ -302,6 +303,11 @@ export class Segment {
   readLending<T>(reading: Reading<T>, slabs: SlabPool, readAhead?: ReadAhead): Promise<T> {
     const take = (step: ReadStep) => readAhead?.take(this, step)
     return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs, take))
+  }
+
+  /** Runs a search of batch headers, without the thread pool if they are cached (see `runPreferringCache`). */
+  readHeaders<T>(reading: Reading<T>, slabs: SlabPool): Promise<T> {
+    return this.#files.useAsync(this.path, (file) => runPreferringCache(file, reading, slabs))
   }
 
   /** Returns written bytes as a range of the file, or undefined if too many files are held open by ranges. */

@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from '../disk.ts'
 import { keepDirectory } from './abandoned-directories.ts'
+import { CachedPages } from './cached-pages.ts'
 import { hasFreedDescriptor, keepSpareDescriptors, maxSegmentFiles } from './descriptors.ts'
 import { takeLock } from './lock.ts'
 import { removeDirectory, removeFile } from './removal.ts'
@@ -160,6 +161,7 @@ export class SystemFile implements DiskFile {
   #closed = false
   /** The number of operations on the thread pool that use the descriptor. `close` takes effect after the last. */
   #running = 0
+  #cachedPages: CachedPages | undefined
 
   constructor(file: string, fd: number) {
     this.path = file
@@ -207,6 +209,11 @@ export class SystemFile implements DiskFile {
       }
       return done
     })
+  }
+
+  isCached(position: number, length: number): boolean {
+    this.#cachedPages ??= new CachedPages(this.#fd)
+    return !this.#closed && this.#cachedPages.has(position, length)
   }
 
   /** Runs an operation on the thread pool. The descriptor stays open until it ends, even if the file is closed. */

@@ -1,5 +1,76 @@
+// Calls functions of Linux's C library that Node does not offer, through the prebuilt binary of ffi-rs (ADR 21).
 import fs from 'node:fs'
+import { createRequire } from 'node:module'
+import { isMainThread } from 'node:worker_threads'
+
+interface Binding {
+  open(library: { library: string; path: string }): void
+  /** Calls a C function. */
+  load(call: object): unknown
+}
+
+/** The types of arguments and results, with the numbers by which ffi-rs knows them. A `long` also holds an address. */
+const TYPES = { int: 1, long: 8, buffer: 10 }
+const ARRAY_TAG = 997
+const LIBRARY = 'odradek-libc'
+
+/** The name of a C function, the type of its result, and the types of its arguments. */
+export type Signature = readonly [name: string, result: 'int' | 'long', ...args: (keyof typeof TYPES)[]]
+type Argument = number | Buffer
+
+/** The binary of ffi-rs. It is undefined before the first use, and null if it is not available. */
+let binding: Binding | undefined | null
+
+/** Returns whether this process can call the C library. The first call loads the binary. */
+export function hasLibc(): boolean {
+  if (binding === undefined) binding = loadBinding()
+  return binding !== null
+}
+
+/** Calls a C function on this thread. `hasLibc` must have returned true. */
+export const callLibc = (signature: Signature, ...args: Argument[]): number =>
+  binding!.load(describe(signature, args, false)) as number
+
+/** Calls a C function on Node's thread pool. The caller must refer to buffers until the promise has resolved. */
+export const callLibcOnThread = (signature: Signature, ...args: Argument[]) =>
+  binding!.load(describe(signature, args, true)) as Promise<{ value: number; errnoCode: number }>
+
+function describe([funcName, result, ...types]: Signature, args: Argument[], isOnThread: boolean): object {
+  const paramsType = args.map((arg, place) => {
+    const type = TYPES[types[place]!]
+    return typeof arg === 'number' ? type : { ffiTypeTag: ARRAY_TAG, type, length: arg.length }
+  })
+  return {
+    library: LIBRARY,
+    funcName,
+    retType: TYPES[result],
+    paramsType,
+    paramsValue: args,
+    errno: isOnThread,
+    runInNewThread: isOnThread,
+    freeResultMemory: false,
+  }
+}
 
 /** Returns whether this process runs with musl, as on Alpine Linux. Throws on Linux if /proc is not mounted. */
 export const usesMusl = (): boolean =>
   process.platform === 'linux' && fs.readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')
+
+/**
+ * Loads the binary for this platform directly, because the loader of ffi-rs calls `process.report`, which blocks while
+ * it looks up the host name of each socket's peer. That relies on internals, so package.json pins exact versions.
+ */
+function loadBinding(): Binding | null {
+  // The binary has one unlocked table of libraries for all threads of the process.
+  if (process.platform !== 'linux' || !isMainThread) return null
+  if ('deno' in process.versions || 'bun' in process.versions) return null
+  try {
+    const name = `@yuuang/ffi-rs-linux-${process.arch}-${usesMusl() ? 'musl' : 'gnu'}`
+    const loaded = createRequire(import.meta.url)(name) as Binding
+    // The empty path stands for the libraries that the process has already loaded.
+    loaded.open({ library: LIBRARY, path: '' })
+    return loaded.load(describe(['getpid', 'int'], [], false)) === process.pid ? loaded : null
+  } catch {
+    return null
+  }
+}

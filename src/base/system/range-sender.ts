@@ -2,11 +2,13 @@ import type net from 'node:net'
 import type { FileRange } from '../chunks.ts'
 import { DiskError } from '../disk.ts'
 import { SystemFile } from './disk.ts'
-import { sendfile } from './sendfile.ts'
-import { afterRead } from './steps.ts'
+import { hasSendfile, sendfile, sendfileSync } from './sendfile.ts'
+import { afterRead, isShared } from './steps.ts'
 
 /** The number of bytes that are read into memory and written through Node's stream when sendfile has stopped early. */
 const COPIED_BYTES = 16 * 1024
+/** The most bytes that one call of sendfile gets. It is the default of max.partition.fetch.bytes. */
+const SENT_BYTES = 1024 * 1024
 const NOTHING = Buffer.alloc(0)
 
 /**
@@ -33,8 +35,10 @@ export async function sendRange(
   if (socket.writableLength > 0) await write(socket, NOTHING)
   try {
     while (hasMore()) {
-      advance(await sendDirectly(fd, range, position, end - position))
-      if (!hasMore()) break
+      const length = Math.min(end - position, SENT_BYTES)
+      const sent = await sendDirectly(fd, range, position, length)
+      advance(sent)
+      if (sent === length || !hasMore()) continue
       // The socket is full, or something has failed. A read reports the error of a file, and a write through the stream
       // reports the error of a socket or waits until the socket has room.
       const piece = await read(range, position, Math.min(COPIED_BYTES, end - position))
@@ -48,11 +52,20 @@ export async function sendRange(
   }
 }
 
+/**
+ * Sends bytes without a copy, and returns their number. Passing a call to a thread costs a third more CPU time, so
+ * cached bytes are sent on the event loop unless that could delay other clients.
+ */
 async function sendDirectly(fd: number | undefined, { file }: FileRange, position: number, length: number) {
   const { underlying } = file
-  if (fd === undefined || !(underlying instanceof SystemFile)) return 0
-  const sent = await underlying.whileOpen((fileFd) => sendfile(fd, fileFd, position, length))
-  await new Promise<void>((resolve) => afterRead(sent, resolve))
+  if (fd === undefined || !(underlying instanceof SystemFile) || !hasSendfile()) return 0
+  const isQuick = !isShared() && underlying.isCached(position, length)
+  const sent = await underlying.whileOpen(async (fileFd) => {
+    const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
+    // A call that has failed is repeated on a thread, which learns the reason.
+    return quickly < 0 ? sendfile(fd, fileFd, position, length) : quickly
+  })
+  await new Promise<void>((resolve) => (isQuick ? setImmediate(resolve) : afterRead(sent, resolve)))
   return sent
 }
 

@@ -10,8 +10,8 @@ import { MIN_STEP_BYTES } from './steps.ts'
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 
-/** A file range below this size costs more than its copy, because each call of sendfile is passed to a thread. */
-export const MIN_RANGE_BYTES = 128 * 1024
+/** A file range below this size costs more than its copy, because it takes more system calls. */
+const MIN_RANGE_BYTES = 128 * 1024
 
 /** A part of the backlog: bytes to send, or the callback of the write whose bytes precede it. */
 type Part = Chunk | (() => void)

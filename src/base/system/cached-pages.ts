@@ -1,0 +1,60 @@
+import { callLibc, hasLibc, type Signature } from './libc.ts'
+
+const GETPAGESIZE: Signature = ['getpagesize', 'int']
+const MMAP: Signature = ['mmap', 'long', 'long', 'long', 'int', 'int', 'int', 'long']
+const MINCORE: Signature = ['mincore', 'int', 'long', 'long', 'buffer']
+const MUNMAP: Signature = ['munmap', 'int', 'long', 'long']
+const [PROT_READ, MAP_SHARED] = [1, 1]
+
+/** The number of bytes that one check covers. It is enough for a batch header and the 1 MiB of records after it. */
+const CHECKED_BYTES = 1280 * 1024
+/** The result of a check is used for this long. Later the kernel may have evicted the pages. */
+const VALID_MS = 10
+/**
+ * After a check has found a page missing, the whole file counts as not cached for this long. Reading the pages that the
+ * kernel has just read ahead would start its next read-ahead, and that can block too.
+ */
+const COLD_MS = 1000
+
+/** The result of mincore, with a byte for each page that is checked. */
+let pageStates: Buffer | undefined
+
+/** Finds out with mincore(2) which bytes of an open file can be read without waiting for the disk. */
+export class CachedPages {
+  readonly #fd: number
+  #from = 0
+  #to = 0
+  #checkedMs = Number.NEGATIVE_INFINITY
+  #missedMs = Number.NEGATIVE_INFINITY
+
+  /** `fd` must be open for writing, because Linux reports all pages of other users' read-only files as cached. */
+  constructor(fd: number) {
+    this.#fd = fd
+  }
+
+  /** Returns whether these bytes are known to be in the page cache. It is false without access to the C library. */
+  has(position: number, length: number): boolean {
+    const nowMs = performance.now()
+    if (nowMs - this.#missedMs < COLD_MS || !hasLibc()) return false
+    const end = position + length
+    if (nowMs - this.#checkedMs < VALID_MS && position >= this.#from && end <= this.#to) return true
+    this.#check(position)
+    this.#checkedMs = nowMs
+    if (this.#to < Math.min(end, this.#from + CHECKED_BYTES)) this.#missedMs = nowMs
+    return end <= this.#to
+  }
+
+  /** Finds the cached pages that follow each other from `position` on. The mapping is never read. */
+  #check(position: number): void {
+    pageStates ??= Buffer.alloc(CHECKED_BYTES / callLibc(GETPAGESIZE))
+    const pageBytes = CHECKED_BYTES / pageStates.length
+    this.#from = position - (position % pageBytes)
+    this.#to = this.#from
+    const address = callLibc(MMAP, 0, CHECKED_BYTES, PROT_READ, MAP_SHARED, this.#fd, this.#from)
+    if (address === -1) return
+    const isKnown = callLibc(MINCORE, address, CHECKED_BYTES, pageStates) === 0
+    callLibc(MUNMAP, address, CHECKED_BYTES)
+    const missing = isKnown ? pageStates.indexOf(0) : 0
+    this.#to += missing < 0 ? CHECKED_BYTES : missing * pageBytes
+  }
+}
