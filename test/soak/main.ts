@@ -1,6 +1,6 @@
 // Long tests of the real program under load and failures. The printed seed repeats a run.
 //   npm run soak -- kill --count 200 [--seed 7] [--keep]
-//   npm run soak -- cluster|rolling|fourth --minutes 10 [--seed 7] [--keep]
+//   npm run soak -- cluster|rolling|fourth|fetches --minutes 10 [--seed 7] [--keep]
 //   npm run soak -- controller|failover --count 10 [--layout combined|separate]
 //   npm run soak -- minority|unclean|isolated
 //   npm run soak -- registry [--count 20]
@@ -12,6 +12,7 @@ import { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { clusterSoak } from './cluster.ts'
 import { controllerSoak } from './controller.ts'
 import { failoverSoak } from './failover.ts'
+import { fetchesSoak } from './fetches.ts'
 import { fourthSoak } from './fourth.ts'
 import { isolatedSoak } from './isolated.ts'
 import { killSoak } from './kill.ts'
@@ -50,6 +51,7 @@ const soaks: Readonly<Record<string, () => Promise<Outcome>>> = {
   rolling: () => rollingSoak(run(2)),
   controller: () => controllerSoak(run(1), Number(values.count ?? 10)),
   failover: () => failoverSoak(run(1), count),
+  fetches: () => fetchesSoak(run(5)),
   fourth: () => fourthSoak(run(1)),
   isolated: () => isolatedSoak(run(1)),
   minority: () => minoritySoak(run(1)),

@@ -1,0 +1,84 @@
+import { randomBytes } from 'node:crypto'
+import { API_KEY } from '../../protocol/api/index.ts'
+import { errorName } from '../../protocol/errors.ts'
+import { batches } from '../../protocol/records/batch.ts'
+import { buildBatch } from '../../protocol/records/build.ts'
+import type { Wire } from '../api/harness.ts'
+import { expect, mix } from './content.ts'
+
+/** The size is no multiple of a page's, so that a truncation cuts a page in two. */
+const VALUE_BYTES = 50_000
+const NOISE = randomBytes(2 * VALUE_BYTES)
+/** Offsets that are this far apart have the same key, so that compaction has records to remove. */
+export const KEYS = 400
+/** The bytes before this position of a batch are its offset, its size and the leader epoch, which the broker sets. */
+const MAGIC_POSITION = 16
+
+let topicsCreated = 0
+
+/** A topic with one partition, in which each batch is a function of its offset, so that readers can check each byte. */
+export class CheckedTopic {
+  readonly name: string
+  /** The offset that the next batch gets. */
+  endOffset = 0
+  /** The seed of the batches' content. It is changed when offsets are going to be written a second time. */
+  salt = ++topicsCreated
+  readonly #createdMs = Date.now()
+
+  constructor(kind: string) {
+    this.name = `${kind}-${this.salt}`
+  }
+
+  /** Appends `count` batches through a connection to the leader. */
+  async append(wire: Wire, count: number, acks = 1): Promise<void> {
+    for (const end = this.endOffset + count; this.endOffset < end; this.endOffset++) {
+      const records = this.#batchAt(this.endOffset, this.salt)
+      const topicData = [{ name: this.name, partitionData: [{ index: 0, records }] }]
+      const { responses } = await wire.send(API_KEY.PRODUCE, 11, { acks, timeoutMs: 60_000, topicData })
+      const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
+      expect(baseOffset === this.endOffset, () => `${this.name}: append at ${baseOffset}: ${errorName(errorCode)}`)
+    }
+  }
+
+  /**
+   * Fetches up to `count` whole batches, and compares them with what was written when the Fetch was sent.
+   *
+   * @param saltAt returns the seed of the batch at an offset, if that is not the current seed
+   */
+  async check(wire: Wire, fetchOffset: number, count: number, saltAt?: (offset: number) => number) {
+    const { salt } = this
+    const maxBytes = count * this.#batchAt(0, salt).length
+    const topics = [{ topic: this.name, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]
+    const body = { maxWaitMs: 0, minBytes: 1, maxBytes, topics, forgottenTopicsData: [] }
+    const { records } = (await wire.send(API_KEY.FETCH, 12, body)).responses[0]!.partitions[0]!
+    let nextOffset = fetchOffset
+    let checkedBytes = 0
+    for (const { baseOffset, bytes } of batches(records!)) {
+      const expected = this.#batchAt(baseOffset, saltAt?.(baseOffset) ?? salt)
+      const isRight =
+        baseOffset >= nextOffset && bytes.subarray(MAGIC_POSITION).equals(expected.subarray(MAGIC_POSITION))
+      expect(isRight, () => `${this.name}: the batch at offset ${baseOffset} has wrong bytes`)
+      nextOffset = baseOffset + 1
+      checkedBytes += bytes.length
+    }
+    // The broker's limit for the memory of responses can cut the last batch off.
+    const rest = records!.subarray(checkedBytes)
+    if (rest.length > MAGIC_POSITION) {
+      const offset = Number(rest.readBigInt64BE(0))
+      const expected = this.#batchAt(offset, saltAt?.(offset) ?? salt).subarray(MAGIC_POSITION, rest.length)
+      expect(
+        rest.subarray(MAGIC_POSITION).equals(expected),
+        () => `${this.name}: wrong bytes after offset ${nextOffset}`,
+      )
+    }
+    return { nextOffset, bytes: records!.length }
+  }
+
+  #batchAt(offset: number, salt: number): Buffer {
+    const start = mix(salt, offset) % VALUE_BYTES
+    const key = Buffer.from(String(offset % KEYS).padStart(3, '0'))
+    return buildBatch({
+      records: [{ timestamp: this.#createdMs, key, value: NOISE.subarray(start, start + VALUE_BYTES) }],
+    })
+  }
+}
