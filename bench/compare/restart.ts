@@ -1,11 +1,10 @@
 import type { Nodes } from '../../test/soak/nodes.ts'
-import { until } from '../../test/soak/waiting.ts'
-import { createTopic, endOffsets } from '../workload.ts'
+import { createTopic } from '../workload.ts'
 import { type Figures, inTurns, memoryOf, settle } from './contender.ts'
 import type { Row } from './testbed.ts'
+import { untilServed } from './workload.ts'
 
 const TOPIC_PARTITIONS = 1000
-const SERVED_WITHIN_MS = 300_000
 
 /** The number of topics that earlier rows have created on each node. */
 const created = new WeakMap<Nodes, number>()
@@ -31,7 +30,7 @@ async function createPartitions(nodes: Nodes, partitions: number): Promise<void>
   const topics = topicsOf(partitions)
   for (const topic of topics.slice(created.get(nodes))) await createTopic(nodes.bootstrap[0]!, topic, TOPIC_PARTITIONS)
   created.set(nodes, topics.length)
-  await untilServed(nodes, partitions)
+  await untilAllServed(nodes, partitions)
   await settle(nodes)
 }
 
@@ -40,15 +39,12 @@ async function restart(nodes: Nodes, partitions: number): Promise<Figures> {
   await nodes.node(1).stop()
   const startedMs = performance.now()
   await nodes.node(1).start()
-  await untilServed(nodes, partitions)
+  await untilAllServed(nodes, partitions)
   const s = (performance.now() - startedMs) / 1000
   await settle(nodes)
   return { s, ...memoryOf(nodes) }
 }
 
-async function untilServed({ bootstrap }: Nodes, partitions: number): Promise<void> {
-  for (const topic of topicsOf(partitions)) {
-    const ask = () => endOffsets(bootstrap[0]!, topic, TOPIC_PARTITIONS)
-    await until(SERVED_WITHIN_MS, `${topic} was not served`, ask, (ends) => ends.every((end) => end >= 0))
-  }
+async function untilAllServed(nodes: Nodes, partitions: number): Promise<void> {
+  for (const topic of topicsOf(partitions)) await untilServed(nodes, topic, TOPIC_PARTITIONS)
 }

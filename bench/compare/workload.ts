@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '../../test/soak/waiting.ts'
 import { runLoad } from '../child.ts'
 import type { LoadOptions } from '../load.ts'
 import type { Settings } from '../main.ts'
 import { touchPageCache } from '../throughput.ts'
-import { batchOf, createTopic, deleteTopic, PRODUCE_VERSION, produceRequest } from '../workload.ts'
+import { batchOf, createTopic, deleteTopic, endOffsets, PRODUCE_VERSION, produceRequest } from '../workload.ts'
 import { type Contender, type Figures, inTurns, settle } from './contender.ts'
 import type { JavaLoad } from './java-load.ts'
 import { RECORD_BYTES, type ValueFiles } from './values.ts'
@@ -18,6 +19,7 @@ const JAVA_BATCH_BYTES = 16 * 1024
 const FOLLOWER_START_MS = 1500
 /** The time after which both brokers begin to remove the files of a deleted topic. */
 const DELETION_MS = 150
+const SERVED_WITHIN_MS = 300_000
 
 export interface Clients {
   readonly java: JavaLoad
@@ -53,6 +55,16 @@ export interface Workload {
 
 let names = 0
 
+/**
+ * Waits until each partition's leader answers ListOffsets. Apache Kafka names a leader before that broker has created
+ * the log. If a producer's first batch fails for that reason and its second succeeds, the first is refused forever.
+ */
+export async function untilServed({ bootstrap }: Contender, topic: string, partitions: number): Promise<void> {
+  const ask = () => Promise.all(bootstrap.map((address) => endOffsets(address, topic, partitions)))
+  const isServed = (ends: number[][]) => ends.flat().filter((end) => end >= 0).length >= partitions
+  await until(SERVED_WITHIN_MS, `${topic} was not served`, ask, isServed)
+}
+
 /** Runs the rounds of a workload on one broker. */
 class Rounds {
   readonly #workload: Workload
@@ -78,6 +90,7 @@ class Rounds {
     const topic = `load-${names++}`
     await createTopic(contender.bootstrap[0]!, topic, partitions, replicas ?? contender.all.length)
     this.#topic = topic
+    await untilServed(contender, topic, partitions)
     if (contender.all.length > 1) await sleep(FOLLOWER_START_MS)
     if (prepare !== undefined) {
       await prepare({ ...this.#run, topic, group: topic })
