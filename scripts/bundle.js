@@ -9,6 +9,7 @@ import { isFresh } from './freshness.js'
 import { lazyBuiltins } from './lazy-builtins.js'
 import { LAZY_PACKAGES, lazyPackages, loadersOf } from './lazy-packages.js'
 import { licensesOf } from './licenses.js'
+import { FEATURES_FILE, splitProgram } from './split-program.js'
 
 const shared = {
   bundle: true,
@@ -35,7 +36,7 @@ export async function bundle() {
   if (isFresh('dist/index.mjs')) return
   rmSync('dist/program', { recursive: true, force: true })
   const results = await Promise.all([
-    bundleProgram(),
+    ...bundleProgram(await splitProgram()),
     bundleLibrary(),
     bundlePage(),
     bundleThread('schema', 'dist/src/node/registry/schema-thread-main.js'),
@@ -54,18 +55,30 @@ function ensureAscii(bundle) {
     throw new Error(`${bundle} is read as ASCII: escape the other characters in regular expressions`)
 }
 
-function bundleProgram() {
-  // The bundle is the text of one function, which bin/load-program.js compiles and calls.
-  return build({
-    ...shared,
-    banner: { js: `(function (require, __filename) { 'use strict'; ${bundleUrl}` },
-    footer: { js: '})' },
-    // The library cannot use lazyBuiltins: Jest refuses a `require` after a test file, when a broker may still be stopping.
-    plugins: [lazyBuiltins, lazyPackages('./packages')],
-    supported: { 'dynamic-import': false },
-    entryPoints: ['dist/src/cli/main.js'],
-    outfile: 'dist/program/main.js',
-  })
+/** Starts the builds of the program's two bundles: the code of a plain start, and the rest. */
+function bundleProgram({ core, features }) {
+  const bundlePart = (part, options) =>
+    build({
+      ...shared,
+      ...part,
+      // The library cannot use lazyBuiltins: Jest refuses a `require` after a test file, when a broker may still be stopping.
+      plugins: [lazyBuiltins, lazyPackages('./packages'), ...part.plugins],
+      supported: { 'dynamic-import': false },
+      ...options,
+    })
+  return [
+    // This bundle is the text of one function, which bin/load-program.js compiles and calls.
+    bundlePart(core, {
+      banner: { js: `(function (require, __filename) { 'use strict'; ${bundleUrl}` },
+      footer: { js: '})' },
+      outfile: 'dist/program/main.js',
+    }),
+    bundlePart(features, {
+      banner: { js: `module.exports = (sharedModules) => { 'use strict'; const module = {}; ${bundleUrl}` },
+      footer: { js: 'return module.exports }' },
+      outfile: `dist/program/${FEATURES_FILE}`,
+    }),
+  ]
 }
 
 function storeCompileCache() {

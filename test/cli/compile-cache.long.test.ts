@@ -98,5 +98,13 @@ t.test('a broker starts without the modules of Node that only some features need
   const { code, stderr } = await run(['-e', show, 'odradek', '--port', '0'], { command: [process.execPath] })
   t.equal(code, 0)
   t.match(stderr, /^NativeModule os$/m)
-  t.notMatch(stderr, /^NativeModule (crypto|http|tls)$/m)
+  t.notMatch(stderr, /^NativeModule (crypto|http|tls|worker_threads)$/m)
+})
+
+t.test('a plain start does not read the bundle with the other commands and the optional features', async (t) => {
+  const { cwd, folder } = copyOfProgram(t)
+  rmSync(join(folder, 'features.cjs'))
+  const show = `process.stdout.write = (text) => process.exit(console.error(text)); require('./bin/odradek.js')`
+  const args = ['-e', show, 'odradek', 'start', '--port', '0', '--topic', 'orders:1']
+  t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stderr: /ready in/ })
 })
