@@ -16,7 +16,11 @@ export interface ObservedClient {
   readonly firstMs: number
   readonly lastMs: number
   readonly requests: number
+  /** The number of failed requests and logins. Normal steps of the protocol, such as MEMBER_ID_REQUIRED, do not count. */
   readonly errors: number
+  /** The topics that the client has written, and the topics that it has fetched, each sorted by name. */
+  readonly writes: readonly string[]
+  readonly reads: readonly string[]
 }
 
 export interface ObservedRequests {
@@ -37,7 +41,38 @@ export interface ObservedRequests {
     readonly api: string
     readonly version: number
     readonly error: string
+    readonly topic: string | null
+    readonly message: string | null
   }[]
+}
+
+/** The name that stands in place of an API for a connection that was closed before the client had logged in. */
+export const LOGIN = 'Login'
+/** The errors of a failed login. Only the first is an error code of the protocol. */
+export const LOGIN_ERROR = {
+  SASL: 'SASL_AUTHENTICATION_FAILED',
+  TLS: 'TLS_HANDSHAKE_FAILED',
+  OTHER: 'CONNECTION_CLOSED',
+} as const
+
+/** A series of requests of one client that failed in the same way, without a successful request of that kind since. */
+export interface Refusal {
+  readonly api: string
+  readonly error: string
+  readonly topic?: string | undefined
+  readonly groupId?: string | undefined
+  readonly transactionalId?: string | undefined
+  readonly message?: string | undefined
+  readonly count: number
+  readonly sinceMs: number
+  readonly lastMs: number
+}
+
+interface TopicUse {
+  readonly topic: string
+  readonly lastMs: number
+  /** A record timestamp of a recent write that looks like seconds since 1970. */
+  readonly inSeconds?: number | undefined
 }
 
 export interface ObservedGroupEvent {
@@ -54,6 +89,15 @@ export const RECENT_MS = 30 * 60_000
 export interface ClientEvidence {
   readonly clientId: string
   readonly host: string
+  readonly listener: string
+  readonly user: string
+  readonly writes: readonly TopicUse[]
+  readonly reads: readonly TopicUse[]
+  readonly refusals: readonly Refusal[]
+  /** The time of the client's last Metadata request, which shows that the client had logged in. */
+  readonly metadataMs?: number | undefined
+  /** Describes a recent series of Produce requests of which each was the first on its connection. */
+  readonly singleUse?: { readonly connections: number; readonly withinMs: number; readonly atMs: number } | undefined
   /** Whether the client has sent any request besides the requests that clients use to discover brokers. */
   readonly hasArrived: boolean
   /**
@@ -71,6 +115,8 @@ export interface GroupEvidence {
    * The start of the current period in which the group has had members. A short time without members does not end it.
    */
   readonly activeSinceMs: number
+  /** Time of the last heartbeat, join or leave. */
+  readonly activeMs: number
   /** Time of the last join or rebalance. */
   readonly changedMs: number
   /** The rebalances caused by a member that missed a timeout, or that left and rejoined on the same connection. */
@@ -95,6 +141,8 @@ export interface PartitionEvidence {
    * no consumer has read the records before `offset`.
    */
   readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
+  /** Recent fetches at an offset `from` that was deleted already, when the log began at the offset `to`. */
+  readonly gaps?: readonly { readonly clientId: string; readonly from: number; readonly to: number }[] | undefined
   /** A client that has recently fetched with read_committed. */
   readonly committedReader?: string | undefined
   /** Describes an overdue compaction. It is set if compaction of the partition has been due for at least STALL_MS. */
@@ -110,6 +158,8 @@ export interface Evidence {
   readonly clients: readonly ClientEvidence[]
   readonly groups: readonly GroupEvidence[]
   readonly partitions: readonly PartitionEvidence[]
+  /** The topics that this broker has created because a client asked for their metadata. */
+  readonly autoCreated: readonly { readonly topic: string; readonly clientId: string; readonly atMs: number }[]
 }
 
 /** What a broker knows about the metadata quorum, and about the followers of the partitions that it leads. */

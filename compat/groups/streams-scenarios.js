@@ -181,6 +181,8 @@ streamsScenario(
     const { cluster, nodes } = application
     const [first, second] = [application.startInstance(), application.startInstance()]
     await application.settle(first, second)
+    const { stdout } = await run(['doctor', '-b', nodes.bootstrap.join()])
+    assert.equal(stdout, 'No findings.\n')
     const coordinator = nodes.node((await cluster.partition(OFFSETS)).leader)
     await coordinator.kill()
     await application.settle(first, second)

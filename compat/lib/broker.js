@@ -52,11 +52,18 @@ function format(dataDir, scramUsers) {
   rmSync(file)
 }
 
+/** Scenarios send oversized records and old timestamps, fence producers and delete records on purpose. */
+const IGNORED = ['client-refused', 'records-deleted', 'timestamps-in-seconds', 'producer-per-record'].flatMap(
+  (kind) => ['--ignore', kind],
+)
+
 /** Returns what `odradek doctor` has printed, if it has findings or has failed. */
 const diagnose = (bootstrap) =>
   new Promise((resolve) => {
-    execFile(process.execPath, [BINARY, 'doctor', '--bootstrap-server', bootstrap], (error, stdout, stderr) =>
-      resolve(error ? stdout + stderr : ''),
+    execFile(
+      process.execPath,
+      [BINARY, 'doctor', '--bootstrap-server', bootstrap, ...IGNORED],
+      (error, stdout, stderr) => resolve(error ? stdout + stderr : ''),
     )
   })
 

@@ -1,6 +1,6 @@
 import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { type Right, topicAccess } from './authorize.ts'
-import type { RequestContext } from './handler.ts'
+import { IN_PROCESS, type RequestContext } from './handler.ts'
 import { internalTopic } from './internal-topics.ts'
 import type { Services } from './services.ts'
 import { isLegalTopicName } from './topics.ts'
@@ -22,11 +22,14 @@ export async function createMissingTopics(
   maySee: Right,
   context: RequestContext,
 ): Promise<ReadonlyMap<string, ErrorCode>> {
-  const outcomeOf = (name: string) => {
+  const outcomeOf = async (name: string) => {
     if (!topicAccess(services, context).mayCreate(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
     if (!isLegalTopicName(name)) return errorOfMissing(name)
     if (context.usage?.admitMutation(services.config['num.partitions'], true) === false) return errorOfMissing(name)
-    return createMissingTopic(services, name)
+    const outcome = await createMissingTopic(services, name)
+    if (outcome === ErrorCode.NONE && context.connection !== IN_PROCESS)
+      services.observer?.autoCreated(name, context.clientId)
+    return outcome
   }
   const missing = names.filter((name) => !services.image().topics.byName.has(name) && maySee(name))
   // The topics are created in parallel, so that without a controller the request times out once, not once per topic.

@@ -12,6 +12,8 @@ import { withClient } from './with-client.ts'
 const CLIENT_ID = 'odradek-doctor'
 /** The exit code if there are findings. It differs from 1, which means that the command itself failed. */
 const EXIT_WITH_FINDINGS = 2
+/** The exit code if there are no findings, but a part of the cluster could not be checked. */
+const EXIT_NOT_CHECKED = 3
 /**
  * The limits for the time to watch the cluster. The upper limit stays below the ten minutes after which brokers close
  * an idle connection.
@@ -27,7 +29,8 @@ interface DoctorArguments extends BootstrapArguments {
 /** `odradek doctor`: prints findings, which are the problems detected in a cluster and its clients. */
 export const doctorCommand: CommandModule = {
   command: 'doctor',
-  describe: 'say what goes wrong in a cluster and its clients; exits with 2 if anything does',
+  describe:
+    'say what goes wrong in a cluster and its clients; exits with 2 if anything does, and 3 if a check could not run',
   builder: (yargs) =>
     yargs
       .options(bootstrapServer)
@@ -57,11 +60,14 @@ export const doctorCommand: CommandModule = {
     )
     process.stdout.write(json ? `${JSON.stringify(report)}\n` : reportText(report))
     if (report.findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
+    else if (report.unchecked.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
   },
 }
 
 function reportText({ findings, unchecked }: Report): string {
   const errors = findings.filter(({ severity }) => severity === 'error').length
+  const nothingFound =
+    unchecked.length === 0 ? 'No findings.' : 'The check is incomplete, and found nothing in the rest.'
   const lines = [
     ...findings.flatMap(({ severity, kind, summary, evidence, advice }) => [
       `${severity} [${kind}] ${summary}`,
@@ -70,7 +76,7 @@ function reportText({ findings, unchecked }: Report): string {
       '',
     ]),
     ...(unchecked.length > 0 ? ['Not checked:', ...unchecked.map((line) => `  - ${line}`), ''] : []),
-    findings.length === 0 ? 'No findings.' : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
+    findings.length === 0 ? nothingFound : `Errors: ${errors}, warnings: ${findings.length - errors}.`,
   ]
   return lines.map((line) => `${printable(line)}\n`).join('')
 }

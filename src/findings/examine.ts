@@ -1,13 +1,17 @@
 import type { Client } from '../client/client.ts'
 import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
 import { compactionBehind } from './checks/compaction.ts'
+import { deletedRecords } from './checks/deleted-records.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
-import { idleMembers, rebalancingGroups } from './checks/members.ts'
+import { idleMembers, rebalancingGroups, unreadPartitions } from './checks/members.ts'
 import { missedRecords } from './checks/missed-records.ts'
+import { singleUseProducers, timestampsInSeconds } from './checks/producers.ts'
+import { refusedClients } from './checks/refusals.ts'
 import { minInSyncReplicas } from './checks/replicas.ts'
 import { stuckGroups } from './checks/stuck-groups.ts'
-import { missingTopics, twinTopics } from './checks/subscriptions.ts'
+import { missingTopics } from './checks/subscriptions.ts'
 import { openTransactionsOf } from './checks/transactions.ts'
+import { twinTopics } from './checks/twin-topics.ts'
 import type { StateOptions } from './cluster-state.ts'
 import type { Finding, FindingKind } from './finding.ts'
 import { type Report, reportOf } from './report.ts'
@@ -42,6 +46,10 @@ export async function examine(
       ...(isLikeApplications ? unreachableBrokers(survey) : []),
       ...strandedClients(survey),
     ],
+    'Refused clients': refusedClients,
+    Producers: () => [...singleUseProducers(survey), ...timestampsInSeconds(survey)],
+    'Deleted records': deletedRecords,
+    Assignments: unreadPartitions,
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,
     'Missed records': missedRecords,

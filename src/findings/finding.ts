@@ -11,16 +11,22 @@ export const FINDING_KINDS = [
   'partition-offline',
   'too-few-in-sync',
   'replica-out-of-sync',
+  'client-refused',
   'missing-topic',
   'twin-topic',
   'missed-records',
+  'records-deleted',
+  'unread-partitions',
   'group-rebalancing',
   'group-stuck',
   'idle-members',
   'open-transaction',
   'hot-partition',
+  'timestamps-in-seconds',
+  'producer-per-record',
   'compaction-behind',
   'min-insync-replicas',
+  'not-checked',
 ] as const
 
 export type FindingKind = (typeof FINDING_KINDS)[number]

@@ -12,7 +12,7 @@ export interface Group {
    * tasks, or for share groups.
    */
   readonly isPlain: boolean
-  /** The group's members. The list is filled only for consumer groups and share groups. */
+  /** The group's members. The list is filled only for consumer, share and streams groups. */
   readonly members: readonly GroupMember[]
 }
 
@@ -22,13 +22,17 @@ export const topicsOf = ({ members }: Group): Set<string> => new Set(members.fla
 export async function groupsOf(client: Client, coordinator: Connection): Promise<Group[]> {
   const listed = await listGroupsAt(coordinator)
   const active = listed.filter(
-    ({ protocolType, state }) => ['consumer', 'share'].includes(protocolType) && state !== 'Empty',
+    ({ protocolType, state }) => ['consumer', 'share', 'streams'].includes(protocolType) && state !== 'Empty',
   )
   const described = await describeGroups(client, coordinator, active)
   return listed.map(({ groupId }) => {
     const { type, state, assignor, members = [] } = described.get(groupId) ?? {}
     const isPlain = type === 'consumer' || (type === 'classic' && assignor !== 'stream')
-    return { groupId, isStable: state === 'Stable', isPlain, members }
+    if (state !== 'NotReady') return { groupId, isStable: state === 'Stable', isPlain, members }
+    // A streams group stays NotReady while a source topic is missing. It creates its repartition topics only after that.
+    const isSource = (topic: string) => !(topic.startsWith(`${groupId}-`) && topic.endsWith('-repartition'))
+    const waiting = members.map((member) => ({ ...member, topics: member.topics.filter(isSource) }))
+    return { groupId, isStable: true, isPlain, members: waiting }
   })
 }
 

@@ -114,6 +114,8 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
   const runningElsewhere = new Set<number>()
   if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
+  // The leader gets a moment to read the last fetch of a broker that has just died.
+  if (unreachable.length > 0) await client.pause(ASK_AGAIN_MS)
   let first: QuorumInfo | undefined
   let last: QuorumInfo | Error | undefined
   do {
@@ -132,8 +134,9 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   return { quorum: last, runningElsewhere }
 }
 
+/** Returns whether a node has fetched so long after the first description that it cannot be a last fetch in flight. */
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
-  lastFetchOf(last, id) > Math.max(0, lastFetchOf(first, id))
+  lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
 /** Returns whether two descriptions of the quorum tell, for each doubtful node, if the node still fetches. */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {

@@ -11,6 +11,7 @@ import { TopicReader } from '../client/topic-reader.ts'
 import { type ClusterState, clusterState, type StateOptions } from './cluster-state.ts'
 import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './groups.ts'
 import { Unchecked } from './report.ts'
+import { count } from './words.ts'
 
 /** The search for a record that is neither a transaction marker nor aborted gives up after this many fetches. */
 const MAX_FETCHES = 3
@@ -45,6 +46,8 @@ export class Survey {
   /** What the leaders have observed of their partitions, by partitionKey. */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly groupHistory = new Map<string, GroupEvidence>()
+  /** The topics that a broker has created because a client asked for them, by name. */
+  readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
   /** The time on the clock of each broker that has sent its history, by broker id. */
   readonly #clocks = new Map<number, number>()
   readonly #coordinators = new Map<number, { readonly connection: Connection; readonly groupIds: string[] }>()
@@ -140,6 +143,12 @@ export class Survey {
     }
   }
 
+  /** Returns the first items of a list that a check can afford to look at, and notes that the others are left out. */
+  firstOf<Item>(items: readonly Item[], limit: number, noun: string): readonly Item[] {
+    if (items.length > limit) this.unchecked.add(count(items.length - limit, noun), `The limit is ${limit} at a time.`)
+    return items.slice(0, limit)
+  }
+
   async #ask(nodeId: number, partitions: readonly LedPartition[]): Promise<void> {
     const connection = await this.attempt(`Broker ${nodeId}`, () => this.client.broker(nodeId))
     if (connection === undefined) return
@@ -176,7 +185,11 @@ export class Survey {
     if (failures.length > 0) throw new ClientError(failures[0]!)
   }
 
-  #addHistory(nodeId: number, { nowMs, clients, groups, partitions }: Evidence, coordinated: Set<string>): void {
+  #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
+    const { nowMs, clients, groups, partitions, autoCreated } = evidence
+    // An older release of Odradek has less history, and is treated like another Kafka.
+    if (autoCreated === undefined) throw new ClientError(`Broker ${nodeId} runs an older release of Odradek.`)
+    for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)
     for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), partition)

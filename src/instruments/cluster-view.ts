@@ -1,4 +1,5 @@
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
+import { LOGIN } from '../../protocol/observations.ts'
 import { isInternalTopic } from '../api/internal-topics.ts'
 import { nearestName } from '../base/nearest-name.ts'
 import type { TransactionDescription } from '../coordinator/transaction/ports.ts'
@@ -64,6 +65,20 @@ export class ClusterView {
     return `there is no topic ${name}${names.length === 0 ? '' : `; ${hint}`}`
   }
 
+  /** Describes the latest login that the brokers have refused, or request that the ACLs have denied, if there is one. */
+  describeRefusal(): string | undefined {
+    const last = this.nodes()
+      .flatMap(({ broker }) => broker?.observer.refusals() ?? [])
+      .filter(({ api, error }) => api === LOGIN || error.endsWith('_AUTHORIZATION_FAILED'))
+      .sort((one, other) => one.lastMs - other.lastMs)
+      .at(-1)
+    if (last === undefined) return undefined
+    const { clientId, host, api, error, topic, message } = last
+    const who = clientId === '' ? `a client on ${host}` : `client ${clientId}`
+    if (api === LOGIN) return `the login of ${who} was refused (${message})`
+    return `the ${api} request of ${who}${topic === undefined ? '' : ` for topic ${topic}`} failed with ${error}`
+  }
+
   get #topicNames(): string[] {
     return this.topics.map(({ name }) => name)
   }
@@ -121,6 +136,12 @@ export class ClusterView {
       () => 'a transaction has not ended',
     )
   }
+}
+
+/** Adds the latest refused login or denied request to the cause of a failed wait, unless the cause names that error. */
+export function withRefusal(view: ClusterView, cause: string | undefined): string | undefined {
+  const refusal = cause?.includes('_AUTHORIZATION_FAILED') ? undefined : view.describeRefusal()
+  return cause && refusal ? `${cause}; ${refusal}` : (cause ?? refusal)
 }
 
 /** Returns the transactions that a broker coordinates. @param states none for all */

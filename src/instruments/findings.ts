@@ -1,10 +1,12 @@
 import { DescribeQuorumRequest } from '../../protocol/api/55-describe-quorum.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { System } from '../base/ports.ts'
+import { pause } from '../base/time.ts'
 import { Client, type Transport } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
 import { examine } from '../findings/examine.ts'
-import { FINDING_KINDS, type Finding } from '../findings/finding.ts'
+import { FINDING_KINDS, type Finding, type FindingKind } from '../findings/finding.ts'
+import type { BrokerPart } from '../node/broker/broker-part.ts'
 import { VERSION } from '../node/version.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { FindingsOptions } from './controls.ts'
@@ -13,6 +15,7 @@ import { checkOptionNames } from './waits.ts'
 
 /** How long to wait for a coordinator that is being elected or is loading its state. */
 const TIMEOUT_MS = 2000
+const RETRY_MS = 100
 
 /**
  * Examines the brokers of this process. `isWholeCluster` says that a broker which does not run here runs nowhere.
@@ -25,8 +28,6 @@ export async function findingsOf(
   options: FindingsOptions = {},
 ): Promise<Finding[]> {
   const ignore = kindsToIgnore(options)
-  const { brokers, image } = view
-  const newest = view.nodes().find(({ broker, loader }) => broker && loader.image === image)?.broker ?? brokers[0]!
   const find = (nodeId: number) => view.brokers.find((one) => one.nodeId === nodeId)
   const open = async (nodeId: number) => {
     const broker = find(nodeId)
@@ -35,8 +36,31 @@ export async function findingsOf(
   }
   const settings = { software: { name: 'odradek', version: VERSION }, timeoutMs: TIMEOUT_MS }
   const canAsk = (nodeId: number) => isWholeCluster || find(nodeId) !== undefined
-  const { findings } = await examine(Client.over(system, transportTo(newest), open, settings), { ignore, canAsk })
-  return [...findings]
+  const look = () => examine(Client.over(system, transportTo(newestBroker(view)), open, settings), { ignore, canAsk })
+  const deadline = system.clock.monotonicMs() + TIMEOUT_MS
+  let report = await look()
+  // A new leader or coordinator needs a moment before it answers, which must not fail a test that has just begun.
+  while (
+    report.unchecked.length > 0 &&
+    [...view.image.cluster.brokers.keys()].every(find) &&
+    system.clock.monotonicMs() < deadline
+  ) {
+    await pause(system.timers, RETRY_MS)
+    report = await look()
+  }
+  const { findings, unchecked } = report
+  return unchecked.length === 0 || ignore.includes('not-checked') ? [...findings] : [...findings, notChecked(unchecked)]
+}
+
+function newestBroker(view: ClusterView): BrokerPart {
+  const { brokers, image } = view
+  return view.nodes().find(({ broker, loader }) => broker && loader.image === image)?.broker ?? brokers[0]!
+}
+
+/** Returns the finding that keeps a list of findings from being empty while a part of the cluster was not seen. */
+function notChecked(evidence: readonly string[]): Finding {
+  const advice = 'Start the nodes that are down. For brokers in other processes, use "odradek doctor".'
+  return { kind: 'not-checked', severity: 'warning', summary: 'Not everything could be checked.', evidence, advice }
 }
 
 /** A broker does not forward the requests of its own process, so this passes DescribeQuorum to the active controller. */
@@ -52,7 +76,7 @@ function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boo
   return { ...transport, send }
 }
 
-function kindsToIgnore(options: FindingsOptions): FindingsOptions['ignore'] {
+function kindsToIgnore(options: FindingsOptions): readonly FindingKind[] {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw new TypeError("the options of findings are an object such as { ignore: ['idle-members'] }")
   checkOptionNames(options, ['ignore'])

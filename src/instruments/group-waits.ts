@@ -1,5 +1,5 @@
 import type { Partition } from '../replica/partition.ts'
-import type { ClusterView } from './cluster-view.ts'
+import { type ClusterView, withRefusal } from './cluster-view.ts'
 import type { CommittedOffset, GroupState, GroupWaitOptions, LagWaitOptions } from './controls.ts'
 import { type DescribedGroup, findGroup, findOffsets, groupIdsOf } from './groups.ts'
 import { committedBatches } from './messages.ts'
@@ -24,7 +24,7 @@ export async function waitForGroup(view: ClusterView, groupId: string, options: 
     return state === 'Stable' && joined.length >= members && cause === undefined ? last : undefined
   }
   const state = () => `group ${groupId} is ${last.state} with ${last.members.length} of ${members} members`
-  return view.waits.until(look, () => [state(), cause], options)
+  return view.waits.until(look, () => [state(), withRefusal(view, cause)], options)
 }
 
 async function describeMissing(view: ClusterView, groupId: string): Promise<string> {
@@ -51,7 +51,7 @@ export async function waitForNoLag(view: ClusterView, groupId: string, options: 
     cause = found
     return undefined
   }
-  return view.waits.until(look, () => [`group ${groupId} has not caught up`, cause], options)
+  return view.waits.until(look, () => [`group ${groupId} has not caught up`, withRefusal(view, cause)], options)
 }
 
 /**
@@ -93,7 +93,11 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     const partition = view.findLeader(topic, index)?.partition
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
-    if (!(await hasRecordsFrom(partition, offset))) continue
+    if (!(await hasRecordsFrom(partition, offset))) {
+      // After a restart of all replicas, the high watermark is an old checkpoint, and committed records lie above it.
+      if (partition.knowsLatest) continue
+      return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
+    }
     const done = offset < 0 ? 'no offset' : `offset ${offset}`
     return `it has committed ${done} in ${topic}-${index}, which ends at ${partition.lastStableOffset}`
   }

@@ -1,10 +1,13 @@
 import type { RequestLog } from '../api/activity/request-log.ts'
 import type { Partition } from '../replica/partition.ts'
-import type { ClusterView } from './cluster-view.ts'
+import { type ClusterView, withRefusal } from './cluster-view.ts'
 import type { DecodeOptions, MessageTest, MessageWaitOptions, StoredMessage } from './controls.ts'
 import { decodedMessages } from './framed-records.ts'
 import { committedMessages } from './messages.ts'
 import { checkOptionNames } from './waits.ts'
+
+/** The longest wait for a new leader to learn its high watermark, which it cannot while too few replicas run. */
+const HIGH_WATERMARK_MS = 2000
 
 /** Returns all committed records of a topic. */
 export async function messagesOf(
@@ -17,6 +20,8 @@ export async function messagesOf(
   const known = view.topic(topic)
   await view.transactionsEnded()
   const leaders = await view.leadersOf(known)
+  // After a restart of all replicas, a leader has an old high watermark until enough followers are in sync again.
+  await view.waits.atMost(HIGH_WATERMARK_MS, () => leaders.every(({ partition }) => partition.knowsLatest))
   return read(
     view,
     leaders.map(({ partition }) => partition),
@@ -61,7 +66,10 @@ export async function waitForMessages(
   const state = () =>
     `topic ${topic} has ${found.length} of ${count} records${isTest ? ` that pass the test (${all.length} in all)` : ''}`
   const cause = () =>
-    reader.obstacle ?? refusedProduce(requests) ?? (all.length === 0 ? noProduce(requests) : undefined)
+    withRefusal(
+      view,
+      reader.obstacle ?? refusedProduce(requests) ?? (all.length === 0 ? noProduce(requests) : undefined),
+    )
   return view.waits.until(look, () => [state(), cause()], options)
 }
 

@@ -116,6 +116,7 @@ export class Connection implements ClientConnection {
   #turnScheduled = false
   #advancing = false
   #paused = false
+  #hasRequest = false
   #endTimer: Timer | undefined
   /** The timer that ends the throttling of this client. It is undefined while the client is not throttled. */
   #muteTimer: Timer | undefined
@@ -156,6 +157,11 @@ export class Connection implements ClientConnection {
 
   acceptsRange(bytes: number): boolean {
     return this.#options.sendsFiles === true && (this.#socket.acceptsRange?.(bytes) ?? false)
+  }
+
+  /** Whether the client has yet to complete its login, or to send its first valid request. */
+  get isUnproven(): boolean {
+    return !this.#hasRequest || this.#options.authenticator?.maxFrameBytes !== undefined
   }
 
   get isMuted(): boolean {
@@ -294,6 +300,7 @@ export class Connection implements ClientConnection {
     const reusable = this.#options.reusesRequestBuffer(apiKey) ? request.body.buffer : undefined
     const { authenticator, dispatch } = this.#options
     this.clientId = request.header.clientId
+    this.#hasRequest = true
     this.#options.onRequest?.(request.header)
     this.#run({ frameBytes: request.frame.length, pipelined, reusable, reply: undefined }, () =>
       authenticator === undefined ? dispatch(request) : authenticator.request(request, dispatch),

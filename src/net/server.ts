@@ -53,6 +53,8 @@ export interface NetServerOptions {
   principal: Readonly<DefaultPrincipalData>
   dispatch: Dispatch
   onRequest?: ConnectionOptions['onRequest']
+  /** Called when a connection is closed for a failed TLS handshake or login, or for an invalid first request. */
+  onRefused?(connection: Connection, reason: string): void
   /** Creates the authenticator of a connection; undefined for listeners without SASL. */
   authenticator?(listener: string): Authenticator | undefined
   /** Returns the TLS settings of a listener; undefined for a listener without TLS. */
@@ -362,6 +364,7 @@ export class NetServer {
 
   #problem(connection: Connection, reason: string, error: unknown): void {
     const { clientId, remote, listener } = connection
+    if (connection.isUnproven) this.#options.onRefused?.(connection, reason)
     const client = clientId === null ? undefined : cut(clientId)
     const fields = { client, remote: formatHostPort(remote), listener }
     if (error !== undefined) this.#options.logger.error(`connection closed: ${reason}`, { ...fields, error })

@@ -1,6 +1,3 @@
-import { once } from 'node:events'
-import { type AddressInfo, createServer } from 'node:net'
-import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { STANDARD_AUTHORIZER } from '../api/authorization.ts'
 import { consume, doctor, kindsOf, onlyFinding } from '../findings/setup.ts'
@@ -23,38 +20,6 @@ t.test('doctor exits with 0 without findings, with 2 for findings, and with 1 if
   t.match(await doctor(at, '--watch', '1h'), { code: 1, stderr: /--watch 1h: must be/ })
 })
 
-t.test(
-  'doctor reports an advertised port that is closed, and names the client that was told to connect to it',
-  async (t) => {
-    const servers = [createServer().listen(0, '127.0.0.1'), createServer().listen(0, '127.0.0.1')]
-    await Promise.all(servers.map((server) => once(server, 'listening')))
-    const [port, closed] = servers.map((server) => (server.address() as AddressInfo).port)
-    await Promise.all(servers.map((server) => once(server.close(), 'close')))
-    const config = {
-      listeners: `PLAINTEXT://127.0.0.1:${port}`,
-      'advertised.listeners': `PLAINTEXT://127.0.0.1:${closed}`,
-    }
-    const { broker } = await start(t, { orders: {} }, { config })
-    const at = `127.0.0.1:${port}`
-    const kafka = new Kafka({
-      clientId: 'shop',
-      brokers: [at],
-      logLevel: logLevel.NOTHING,
-      retry: { initialRetryTime: 2 },
-    })
-    const producer = kafka.producer()
-    t.teardown(() => producer.disconnect())
-    await producer.connect()
-    await t.rejects(producer.send({ topic: 'orders', messages: [{ value: 'a' }] }))
-    await broker.clock.advance('10s')
-    t.match(await onlyFinding(t, broker), { kind: 'advertised-address', clientId: 'shop', summary: `:${closed}.` })
-    t.match(await doctor(at), {
-      code: 2,
-      stdout: `Broker 1 cannot be reached from here at its advertised 127.0.0.1:${closed}`,
-    })
-  },
-)
-
 t.test('doctor shows a user only what the ACLs allow, and says what it could not check', async (t) => {
   const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': true }
   const { broker, kafka } = await start(t, { orders: {}, secret: {} }, { config })
@@ -75,7 +40,14 @@ t.test('doctor shows a user only what the ACLs allow, and says what it could not
   await broker.clock.advance('15s', { keepSessions: true })
   t.match(await doctor(at), { code: 0, stdout: /^No findings/ }, 'a hidden topic is neither named nor missing')
   t.match(await hide('--cluster'), { code: 0 })
-  t.match(await doctor(at), { code: 0, stdout: /^Not checked:\n.*CLUSTER_AUTHORIZATION_FAILED/ })
+  const incomplete = await doctor(at)
+  t.match(incomplete, { code: 3, stdout: /^Not checked:\n.*CLUSTER_AUTHORIZATION_FAILED/ })
+  t.notMatch(incomplete.stdout, 'No findings')
+  t.match(
+    incomplete.stdout,
+    '- The history of clients and groups could not be checked. The ACLs do not allow this user',
+  )
+  t.equal((await doctor(at, '--ignore', 'not-checked')).code, 0)
   const watched = await doctor(at, '--watch', '10ms')
   t.match(watched, { code: 2, stdout: /billing is stuck at offset 1/ }, '--watch needs no history')
 })

@@ -1,7 +1,11 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { Kafka, logLevel } from 'kafkajs'
 import t from 'tap'
 import { clusterState } from '../../src/findings/cluster-state.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
-import { connect, doctor, findingOf } from './setup.ts'
+import { clientOf, start } from '../instruments/setup.ts'
+import { connect, doctor, findingOf, onlyFinding } from './setup.ts'
 
 t.test('a cluster that loses one node and then a second node is never reported as healthy', async (t) => {
   const cluster = await startCluster({
@@ -16,6 +20,15 @@ t.test('a cluster that loses one node and then a second node is never reported a
     down: { length: 0 },
     unchecked: { length: 0 },
     voters: [1, 2, 3],
+  })
+
+  await t.test('mistake: a topic whose min.insync.replicas needs all its replicas is reported', async (t) => {
+    const admin = clientOf(cluster).admin()
+    const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
+    await admin.createTopics({ topics: [{ topic: 'strict', replicationFactor: 3, configEntries }] })
+    await admin.disconnect()
+    const advice = 'Lower the limit: odradek topics alter strict --config min.insync.replicas=2'
+    t.match(await onlyFinding(t, cluster), { kind: 'min-insync-replicas', topic: 'strict', advice })
   })
 
   await t.test('mistake: a dead broker is reported as down, even before the controller has fenced it', async (t) => {
@@ -42,3 +55,35 @@ t.test('a cluster that loses one node and then a second node is never reported a
     t.notMatch(stdout, /advertised/)
   })
 })
+
+t.test(
+  'mistake: doctor reports an advertised port that is closed, and names the client that was told to connect to it',
+  async (t) => {
+    const servers = [createServer().listen(0, '127.0.0.1'), createServer().listen(0, '127.0.0.1')]
+    await Promise.all(servers.map((server) => once(server, 'listening')))
+    const [port, closed] = servers.map((server) => (server.address() as AddressInfo).port)
+    await Promise.all(servers.map((server) => once(server.close(), 'close')))
+    const config = {
+      listeners: `PLAINTEXT://127.0.0.1:${port}`,
+      'advertised.listeners': `PLAINTEXT://127.0.0.1:${closed}`,
+    }
+    const { broker } = await start(t, { orders: {} }, { config })
+    const at = `127.0.0.1:${port}`
+    const kafka = new Kafka({
+      clientId: 'shop',
+      brokers: [at],
+      logLevel: logLevel.NOTHING,
+      retry: { initialRetryTime: 2 },
+    })
+    const producer = kafka.producer()
+    t.teardown(() => producer.disconnect())
+    await producer.connect()
+    await t.rejects(producer.send({ topic: 'orders', messages: [{ value: 'a' }] }))
+    await broker.clock.advance('10s')
+    t.match(await onlyFinding(t, broker), { kind: 'advertised-address', clientId: 'shop', summary: `:${closed}.` })
+    t.match(await doctor(at), {
+      code: 2,
+      stdout: `Broker 1 cannot be reached from here at its advertised 127.0.0.1:${closed}`,
+    })
+  },
+)

@@ -1,4 +1,13 @@
-import type { Consumer, ConsumerConfig, EachMessageHandler, Kafka } from 'kafkajs'
+import {
+  type Consumer,
+  type ConsumerConfig,
+  type EachMessageHandler,
+  Kafka,
+  type KafkaConfig,
+  logLevel,
+  type Message,
+  type Producer,
+} from 'kafkajs'
 import type { Test } from 'tap'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { Client } from '../../src/client/client.ts'
@@ -63,3 +72,25 @@ export async function consume(t: Test, kafka: Kafka, topic: string, options: Con
 
 /** Resolves when a consumer has fetched. */
 export const fetched = (broker: TestControls) => until(() => broker.activity.requests({ api: 'Fetch' }).length)
+
+/** Returns a connected producer, which is disconnected at the end of the test. */
+export async function producerOf(t: Test, kafka: Kafka, config: Parameters<Kafka['producer']>[0] = {}) {
+  const producer = kafka.producer(config)
+  t.teardown(() => producer.disconnect())
+  await producer.connect()
+  return producer
+}
+
+/** Sends one record. */
+export const send = (producer: Pick<Producer, 'send'>, topic: string, message: Partial<Message> = {}) =>
+  producer.send({ topic, messages: [{ value: 'x', ...message }] })
+
+/** Returns a kafkajs client with the id `shop`, which does not repeat a request that has failed. */
+export const impatient = ({ bootstrapServers }: { bootstrapServers: string }, config: Partial<KafkaConfig> = {}) =>
+  new Kafka({
+    clientId: 'shop',
+    brokers: [bootstrapServers],
+    logLevel: logLevel.NOTHING,
+    retry: { retries: 0 },
+    ...config,
+  })

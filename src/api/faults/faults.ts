@@ -41,12 +41,14 @@ interface Situation {
 
 /** The maximum number of faults that are remembered for look-up by id, including faults that have ended. */
 const MAX_KNOWN = 1000
+const FENCING: readonly number[] = [ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH]
 
 /** Holds the faults that a test has injected, and applies them to incoming requests. */
 export class InjectedFaults implements Faults {
   #active: readonly ActiveFault[] = []
   /** The newest faults by id, including faults that have ended. */
   readonly #known = new Map<number, ActiveFault>()
+  readonly #codes = new Set<number>()
   readonly #listeners: FaultListeners
   #lastId = 0
 
@@ -83,7 +85,14 @@ export class InjectedFaults implements Faults {
   clear(): void {
     const unused = this.#active.filter(({ hits }) => hits === 0)
     for (const fault of this.#active) fault.remove()
+    this.#codes.clear()
     for (const fault of unused) this.#listeners.onUnused(fault)
+  }
+
+  /** Returns whether a fault with this error code was added since the last `clear`. It may have ended meanwhile. */
+  hasInjected(code: number): boolean {
+    // An injected fencing error also fences the producer, whose later requests then get either code.
+    return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
   get isEmpty(): boolean {
@@ -93,6 +102,7 @@ export class InjectedFaults implements Faults {
   #add(api: string, effect: Effect, what: string, options: FaultOptions): Fault {
     const key = apiKeyOf(api)
     checkFaultOptions(api, effect, options)
+    if (effect.kind === 'error') this.#codes.add(effect.code)
     const id = ++this.#lastId
     const definition = { id, api, apiKey: key, effect, description: describe(api, what, options), options }
     const fault = new ActiveFault(definition, this.#listeners.wait, (ended) => {

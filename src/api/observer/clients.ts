@@ -1,15 +1,18 @@
 import { API_KEY, type ApiKey, apiByKey } from '../../../protocol/api/index.ts'
-import { errorName } from '../../../protocol/errors.ts'
 import {
   type ClientEvidence,
+  LOGIN,
   type ObservedClient,
   type ObservedRequests,
   RECENT_MS,
 } from '../../../protocol/observations.ts'
 import type { ClientConnection, IncomingRequest } from '../../base/request.ts'
 import { principalText } from '../../security/principal.ts'
-import type { Right } from '../authorize.ts'
 import { BoundedMap, pushBounded, shortened } from './bounded.ts'
+import { ClientTopics } from './client-topics.ts'
+import type { Failure } from './failure.ts'
+import type { Rights } from './observer.ts'
+import { Refusals } from './refusals.ts'
 
 const MAX_CLIENTS = 1000
 const MAX_FAILURES = 20
@@ -38,7 +41,7 @@ const BOOTSTRAP_APIS: ReadonlySet<number> = new Set([
  */
 const INSPECTORS = ['odradek-console', 'odradek-doctor']
 
-const apiName = (key: number): string => apiByKey(key as ApiKey)?.name ?? `API ${key}`
+export const apiName = (key: number): string => apiByKey(key as ApiKey)?.name ?? `API ${key}`
 
 /** Statistics about the requests that one client id has sent from one host to one listener. */
 export class ClientHistory {
@@ -46,12 +49,15 @@ export class ClientHistory {
   readonly host: string
   readonly listener: string
   readonly isInspector: boolean
+  readonly topics = new ClientTopics()
+  readonly refusals = new Refusals()
   readonly #firstMs: number
   #lastMs: number
   #principal: ClientConnection['principal']
   #software: string | null = null
   readonly #apis = new Map<number, { version: number; count: number; errors: number; bytes: number; lastMs: number }>()
-  readonly #failures: ObservedRequests['failures'][number][] = []
+  readonly #failures: { atMs: number; api: string; version: number; failure: Failure }[] = []
+  #failedLogins = 0
   #hasArrived = false
   readonly #searchTimes: number[] = []
   #search: ClientEvidence['search']
@@ -68,15 +74,12 @@ export class ClientHistory {
     this.#principal = principal
   }
 
-  /** Counts a request. `failure` is its error code, or the reason why its connection was closed. */
-  count({ header, frame, connection }: IncomingRequest, failure: number | string, nowMs: number): void {
+  /** Counts a request, which has succeeded if there is no `failure`. */
+  count({ header, frame, connection }: IncomingRequest, failure: Failure | undefined, nowMs: number): void {
     const { apiKey, apiVersion: version } = header
     this.#lastMs = nowMs
     this.#principal = connection.principal
-    if (failure !== 0) {
-      const error = typeof failure === 'string' ? failure : errorName(failure)
-      pushBounded(this.#failures, { atMs: nowMs, api: apiName(apiKey), version, error }, MAX_FAILURES)
-    }
+    if (failure !== undefined) this.#failed(apiName(apiKey), version, failure, nowMs)
     let api = this.#apis.get(apiKey)
     if (api === undefined) {
       // Unknown API keys are not counted, since a client can send any number as a key.
@@ -89,8 +92,20 @@ export class ClientHistory {
     api.count++
     api.bytes += frame.length
     api.lastMs = nowMs
-    if (failure !== 0) api.errors++
+    if (failure !== undefined) api.errors++
     if (apiKey === API_KEY.API_VERSIONS) this.noteSoftware(connection)
+  }
+
+  /** Counts a connection that the broker has closed before the client had logged in. */
+  loginFailed(failure: Failure, nowMs: number): void {
+    this.#lastMs = nowMs
+    this.#failedLogins++
+    this.#failed(LOGIN, 0, failure, nowMs)
+  }
+
+  #failed(api: string, version: number, failure: Failure, atMs: number): void {
+    pushBounded(this.#failures, { atMs, api, version, failure }, MAX_FAILURES)
+    this.refusals.add(api, failure, atMs)
   }
 
   noteSoftware({ softwareName, softwareVersion }: ClientConnection): void {
@@ -113,28 +128,49 @@ export class ClientHistory {
     this.#unknownTopics.set(topic, { sinceMs: this.#unknownTopics.get(topic)?.sinceMs ?? nowMs, lastMs: nowMs })
   }
 
-  summary(connections: number): ObservedClient {
+  summary(connections: number, may: Rights): ObservedClient {
     const { clientId, host, listener } = this
     const sum = (field: 'count' | 'errors') => [...this.#apis.values()].reduce((total, api) => total + api[field], 0)
     const who = { clientId, host, listener, user: shortened(principalText(this.#principal)), software: this.#software }
     const times = { firstMs: this.#firstMs, lastMs: this.#lastMs }
-    return { ...who, connections, ...times, requests: sum('count'), errors: sum('errors') }
+    const counts = { requests: sum('count'), errors: sum('errors') + this.#failedLogins }
+    return { ...who, connections, ...times, ...counts, ...this.topics.names(may.topic) }
   }
 
-  requests(): ObservedRequests {
+  requests(may: Rights): ObservedRequests {
     const apis = Array.from(this.#apis, ([key, counts]) => ({ api: apiName(key), ...counts }))
-    return { clientId: this.clientId, host: this.host, apis, failures: this.#failures }
+    const failures = this.#failures.map(({ failure, ...request }) => {
+      const { topic = null, message = null } = isVisible(failure, may) ? failure : {}
+      return { ...request, error: failure.error, topic, message }
+    })
+    return { clientId: this.clientId, host: this.host, apis, failures }
   }
 
-  evidence(mayDescribe: Right, nowMs: number): ClientEvidence {
-    const { clientId, host, hasArrived } = this
+  evidence(may: Rights, nowMs: number): ClientEvidence {
+    const { clientId, host, listener, hasArrived } = this
     const search = hasArrived || nowMs - this.#lastMs > RECENT_MS ? undefined : this.#search
     const unknownTopics = [...this.#unknownTopics]
-      .filter(([topic, { lastMs }]) => nowMs - lastMs <= RECENT_MS && mayDescribe(topic))
+      .filter(([topic, { lastMs }]) => nowMs - lastMs <= RECENT_MS && may.topic(topic))
       .map(([topic, { sinceMs }]) => ({ topic, sinceMs }))
-    return { clientId, host, hasArrived, ...(search && { search }), ...(unknownTopics.length > 0 && { unknownTopics }) }
+    return {
+      clientId,
+      host,
+      listener,
+      user: shortened(principalText(this.#principal)),
+      hasArrived,
+      metadataMs: this.#apis.get(API_KEY.METADATA)?.lastMs,
+      refusals: this.refusals.recent(nowMs).filter((refusal) => isVisible(refusal, may)),
+      ...this.topics.evidence(may.topic, nowMs),
+      ...(search && { search }),
+      ...(unknownTopics.length > 0 && { unknownTopics }),
+    }
   }
 }
+
+const isVisible = ({ topic, groupId, transactionalId }: Failure, may: Rights): boolean =>
+  (topic === undefined || may.topic(topic)) &&
+  (groupId === undefined || may.group(groupId)) &&
+  (transactionalId === undefined || may.transactionalId(transactionalId))
 
 /** The histories of a broker's connected clients, and of the clients that have disconnected most recently. */
 export class ClientHistories {
@@ -144,7 +180,7 @@ export class ClientHistories {
    */
   readonly #ofConnection = new WeakMap<ClientConnection, { clientId: string | null; history: ClientHistory }>()
 
-  of({ header: { clientId }, connection }: IncomingRequest, nowMs: number): ClientHistory {
+  of(clientId: string | null, connection: ClientConnection, nowMs: number): ClientHistory {
     const known = this.#ofConnection.get(connection)
     if (known !== undefined && known.clientId === clientId) return known.history
     const name = shortened(clientId ?? '')

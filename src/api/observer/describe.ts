@@ -19,6 +19,7 @@ export function describeObservations(
   const answer = services.observer.answer(asked.question, asked.about, {
     group: rightTo(services, context, 'DESCRIBE', 'GROUP'),
     topic: rightTo(services, context, 'DESCRIBE', 'TOPIC'),
+    transactionalId: rightTo(services, context, 'DESCRIBE', 'TRANSACTIONAL_ID'),
   })
   return observationValues(answer).map((value) => ({
     name: keys![0]!,

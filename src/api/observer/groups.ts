@@ -11,6 +11,8 @@ const MAX_NEW_READERS = 10
 /** The maximum number of committed offsets that are tracked for diagnostics, over all groups together. */
 const MAX_OFFSETS = 20_000
 const MINUTE_MS = 60_000
+/** A group whose consumer has left and soon joined again this often counts as being in a crash loop. */
+const CRASH_LOOP_RETURNS = 2
 /** Members that drop out of a group within this time, such as those of one crashed process, count as one incident. */
 const SAME_DROPOUT_MS = 5000
 /** Matches the messages with which the group coordinator removes a member that has missed a deadline. */
@@ -19,9 +21,13 @@ const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join agai
 interface GroupHistory {
   readonly groupId: string
   activeSinceMs: number
-  /** Time of the last heartbeat or join. */
+  /** Time of the last heartbeat, join or leave. */
   activeMs: number
   changedMs: number
+  /** The time at which a member left, until the next join. */
+  leftMs?: number | undefined
+  /** The number of joins that came soon after a member had left, since the group last had a long pause. */
+  returns: number
   readonly events: ObservedGroupEvent[]
   readonly dropouts: GroupEvidence['dropouts'][number][]
   /** The times of the group's most recent rebalances, each as whole minutes since 1970. */
@@ -47,17 +53,18 @@ export class GroupHistories {
     }
     if (groupId.length > MAX_TEXT) return undefined
     const times = { activeSinceMs: nowMs, activeMs: nowMs, changedMs: nowMs }
-    const group = { groupId, ...times, events: [], dropouts: [], minutes: [], newReaders: [] }
+    const group = { groupId, ...times, returns: 0, events: [], dropouts: [], minutes: [], newReaders: [] }
     this.#groups.set(groupId, group)
     return group
   }
 
   addEvent({ groupId, event, reason }: GroupEvent, nowMs: number): void {
-    const wasIdle = nowMs - (this.#groups.get(groupId)?.activeMs ?? nowMs) > MINUTE_MS
+    const pauseMs = nowMs - (this.#groups.get(groupId)?.activeMs ?? nowMs)
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    if (wasIdle) group.activeSinceMs = nowMs
+    // Only a join can end a time without members. Any other event shows that the group has had a member until now.
+    if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
     if (event !== 'rebalance') return
@@ -66,9 +73,11 @@ export class GroupHistories {
     if (LATE.test(reason)) addDropout(group, shortened(reason), nowMs)
   }
 
-  left(groupId: string, connection: ClientConnection): void {
+  left(groupId: string, connection: ClientConnection, nowMs: number): void {
     const group = this.#groups.get(groupId)
-    if (group !== undefined) this.#left.set(connection, group)
+    if (group === undefined) return
+    this.#left.set(connection, group)
+    group.activeMs = group.leftMs = nowMs
   }
 
   /**
@@ -116,6 +125,7 @@ export class GroupHistories {
     return recent.map((group) => ({
       groupId: group.groupId,
       activeSinceMs: group.activeSinceMs,
+      activeMs: group.activeMs,
       changedMs: group.changedMs,
       dropouts: group.dropouts.filter(({ atMs }) => nowMs - atMs <= RECENT_MS),
       rebalanceMinutes: group.minutes.filter((minute) => nowMs - minute * MINUTE_MS <= RECENT_MS).length,
@@ -124,6 +134,18 @@ export class GroupHistories {
       newReaders: group.newReaders.filter(({ topic }) => may.topic(topic)),
     }))
   }
+}
+
+/**
+ * Starts a new period with members if a join comes after a long pause. A consumer that keeps crashing and returning is
+ * allowed one long pause, such as a back-off of its supervisor or a jump of the test clock.
+ */
+function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
+  if (pauseMs > MINUTE_MS) {
+    if (group.returns < CRASH_LOOP_RETURNS) group.activeSinceMs = nowMs
+    group.returns = 0
+  } else if (nowMs - (group.leftMs ?? 0) <= MINUTE_MS) group.returns++
+  group.leftMs = undefined
 }
 
 function addDropout({ dropouts }: GroupHistory, reason: string, atMs: number): void {

@@ -1,5 +1,6 @@
-import { ErrorCode } from '../../../protocol/errors.ts'
-import type { Evidence, NodeEvidence, Observations } from '../../../protocol/observations.ts'
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode, errorName } from '../../../protocol/errors.ts'
+import type { Evidence, NodeEvidence, Observations, Refusal } from '../../../protocol/observations.ts'
 import { type ClientConnection, type IncomingRequest, isFromNode } from '../../base/request.ts'
 import { ageMs, type Clock, type Timer, type Timers } from '../../base/time.ts'
 import type { GroupEvent } from '../../coordinator/group/ports.ts'
@@ -7,7 +8,9 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { Partition } from '../../replica/partition.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Right } from '../authorize.ts'
-import { ClientHistories } from './clients.ts'
+import { BoundedMap, shortened } from './bounded.ts'
+import { apiName, ClientHistories, type ClientHistory } from './clients.ts'
+import { type Failure, hasTopic, isNormalStep, loginFailure, subjectOf } from './failure.ts'
 import { firstError } from './first-error.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
@@ -15,6 +18,7 @@ import { READERS } from './readers.ts'
 import { OffsetTrends, type TrendOptions } from './trends.ts'
 
 const SAMPLE_MS = 60_000
+const MAX_AUTO_CREATED = 1000
 
 export interface ObserverOptions {
   /** The broker's clock, which also supplies record timestamps. A test may set it forward. */
@@ -27,12 +31,15 @@ export interface ObserverOptions {
   isListeningOn(port: number): boolean
   isCleanerOn(): boolean
   readonly trends: TrendOptions
+  /** Returns whether a fault that a test has injected may be the cause of this error code. */
+  isInjected(code: number): boolean
 }
 
-/** Says which groups and topics the client that requests the observations may describe. */
+/** Says which groups, topics and transactional ids the client that requests the observations may describe. */
 export interface Rights {
   readonly group: Right
   readonly topic: Right
+  readonly transactionalId: Right
 }
 
 /**
@@ -45,6 +52,8 @@ export class Observer {
   #clients = new ClientHistories()
   #groups = new GroupHistories()
   #partitions = new PartitionHistories()
+  /** The topics that were created automatically, by topic id. */
+  readonly #autoCreated = new BoundedMap<string, Evidence['autoCreated'][number]>(MAX_AUTO_CREATED)
   /**
    * The timer that periodically samples the offsets of the partitions. It starts with the first request of a client.
    */
@@ -62,24 +71,61 @@ export class Observer {
    */
   answered(incoming: IncomingRequest, request: unknown, response: unknown): void {
     if (isFromNode(incoming.connection)) return
-    const { apiKey } = incoming.header
+    const { header, connection } = incoming
+    const { apiKey } = header
     const nowMs = this.#options.clock.wallMs()
     const error = response === null ? ErrorCode.NONE : firstError(apiKey, response)
-    const client = this.#clients.of(incoming, nowMs)
-    client.count(incoming, error, nowMs)
+    const client = this.#clients.of(header.clientId, connection, nowMs)
+    client.count(
+      incoming,
+      error === ErrorCode.NONE ? undefined : this.#failure(apiKey, request, response, error),
+      nowMs,
+    )
+    if (error === ErrorCode.NONE && !client.refusals.isEmpty) this.#succeeded(client, apiKey, request, response)
     if (this.#sampler === undefined) this.#scheduleSample()
     const read = READERS.get(apiKey)
-    if (read === undefined || response === null || client.isInspector) return
-    const { connection } = incoming
+    if (read === undefined || client.isInspector || (response === null && apiKey !== API_KEY.PRODUCE)) return
     const histories = { client, groups: this.#groups, partitions: this.#partitions }
     read(request as never, response as never, { histories, broker: this.#options, connection, error, nowMs })
   }
 
+  /** Describes the error of a response. Returns undefined if the error code is a normal step of the protocol. */
+  #failure(apiKey: number, request: unknown, response: unknown, code: number): Failure | undefined {
+    const isInjected = this.#options.isInjected(code)
+    if (!isInjected && isNormalStep(apiKey, code)) return undefined
+    return { error: errorName(code), ...subjectOf(request, response, code, this.#nameOf), isInjected }
+  }
+
+  #succeeded({ refusals }: ClientHistory, apiKey: number, request: unknown, response: unknown): void {
+    const isAbout = (topic: string) => hasTopic(response, topic, this.#nameOf)
+    refusals.succeeded(apiName(apiKey), isAbout, (request as { groupId?: unknown } | undefined)?.groupId)
+  }
+
+  readonly #nameOf = (topicId: string): string | undefined => this.#options.image().topics.byId.get(topicId)?.name
+
   /** Notes a request for which the broker closes the connection. */
   closed(incoming: IncomingRequest, reason: string): void {
-    if (isFromNode(incoming.connection)) return
+    const { header, connection } = incoming
+    if (isFromNode(connection)) return
     const nowMs = this.#options.clock.wallMs()
-    this.#clients.of(incoming, nowMs).count(incoming, `connection closed: ${reason}`, nowMs)
+    this.#clients
+      .of(header.clientId, connection, nowMs)
+      .count(incoming, { error: `connection closed: ${reason}` }, nowMs)
+  }
+
+  /** Notes a connection that the broker closes before the client has logged in, or has sent a valid request. */
+  refused(clientId: string | null, connection: ClientConnection, reason: string): void {
+    if (isFromNode(connection)) return
+    const nowMs = this.#options.clock.wallMs()
+    this.#clients.of(clientId, connection, nowMs).loginFailed(loginFailure(reason), nowMs)
+  }
+
+  /** Notes that a topic was created because this client asked for its metadata. */
+  autoCreated(topic: string, clientId: string): void {
+    const { image, clock } = this.#options
+    const topicId = image().topics.byName.get(topic)?.id
+    if (topicId !== undefined && !this.#autoCreated.has(topicId))
+      this.#autoCreated.set(topicId, { topic, clientId: shortened(clientId), atMs: clock.wallMs() })
   }
 
   groupEvent(event: GroupEvent): void {
@@ -96,12 +142,22 @@ export class Observer {
     if (question === 'evidence') return this.#evidence(may)
     if (question === 'node') return this.#node(may)
     const clients = [...this.#clients.all(this.#options.connections())]
-    if (question === 'clients') return clients.map(([client, connections]) => client.summary(connections))
-    return clients.filter(([{ clientId }]) => clientId === about).map(([client]) => client.requests())
+    if (question === 'clients') return clients.map(([client, connections]) => client.summary(connections, may))
+    return clients.filter(([{ clientId }]) => clientId === about).map(([client]) => client.requests(may))
+  }
+
+  /** Returns the recent series of refused logins and requests, each with the id and host of its client. */
+  refusals(): (Refusal & { readonly clientId: string; readonly host: string })[] {
+    const nowMs = this.#options.clock.wallMs()
+    const clients = [...this.#clients.all([]).keys()].filter(({ isInspector }) => !isInspector)
+    return clients.flatMap(({ clientId, host, refusals }) =>
+      refusals.recent(nowMs).map((one) => ({ ...one, clientId, host })),
+    )
   }
 
   clear(): void {
     this.#trends.clear()
+    this.#autoCreated.clear()
     this.#clients = new ClientHistories()
     this.#groups = new GroupHistories()
     this.#partitions = new PartitionHistories()
@@ -121,7 +177,8 @@ export class Observer {
     const clients = [...this.#clients.all(connections()).keys()].filter(({ isInspector }) => !isInspector)
     return {
       nowMs,
-      clients: clients.map((client) => client.evidence(may.topic, nowMs)),
+      clients: clients.map((client) => client.evidence(may, nowMs)),
+      autoCreated: [...this.#autoCreated].flatMap(([id, one]) => (this.#nameOf(id) && may.topic(one.topic) ? one : [])),
       groups: this.#groups.evidence(may, nowMs),
       partitions: this.#led()
         .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])

@@ -4,8 +4,8 @@ import { BoundedMap } from './bounded.ts'
 
 type Log = Partition['log']
 
-/** The maximum number of clients per partition whose end-offset queries are remembered before the first fetch. */
-const MAX_END_ASKERS = 8
+/** The maximum number of clients per partition whose end-offset queries, or fetches of deleted records, are kept. */
+const MAX_CLIENTS = 8
 
 class PartitionHistory {
   /**
@@ -15,6 +15,8 @@ class PartitionHistory {
   ends: Map<string, number> | undefined = undefined
   isFetched = false
   skip: PartitionEvidence['skip'] = undefined
+  /** The last fetch of each client id at an offset that was deleted already. */
+  gaps: Map<string, { readonly from: number; readonly to: number; readonly atMs: number }> | undefined = undefined
   committedReader: string | undefined = undefined
   committedReadMs = 0
   /** Samples of the partition's last stable offset, oldest first. At most the first sample is older than STALL_MS. */
@@ -46,7 +48,7 @@ export class PartitionHistories {
   toldEnd(partition: Partition, clientId: string, offset: number): void {
     const history = this.#of(partition)
     if (history.isFetched || offset <= partition.log.logStartOffset) return
-    history.ends ??= new BoundedMap(MAX_END_ASKERS)
+    history.ends ??= new BoundedMap(MAX_CLIENTS)
     history.ends.set(clientId, offset)
   }
 
@@ -61,6 +63,15 @@ export class PartitionHistories {
     history.isFetched = true
     if (history.ends?.get(clientId) === offset) history.skip = { clientId, offset, atMs: nowMs }
     history.ends = undefined
+  }
+
+  /** Notes a fetch below the start of the log. A fetch at offset 0 is left out: many clients simply begin there. */
+  fetchFailed(partition: Partition, clientId: string, from: number, atMs: number): void {
+    const to = partition.log.logStartOffset
+    if (from <= 0 || from >= to) return
+    const history = this.#of(partition)
+    history.gaps ??= new BoundedMap(MAX_CLIENTS)
+    history.gaps.set(clientId, { from, to, atMs })
   }
 
   /**
@@ -103,7 +114,9 @@ export class PartitionHistories {
     if (history === undefined) return undefined
     const { samples, skip, due } = history
     const isHeldUp = partition.lastStableOffset < partition.highWatermark
+    const gaps = [...(history.gaps ?? [])].filter(([, { atMs }]) => nowMs - atMs <= RECENT_MS)
     const facts = {
+      gaps: gaps.length > 0 ? gaps.map(([clientId, { from, to }]) => ({ clientId, from, to })) : undefined,
       earlierEnd: samples.findLast(({ atMs }) => nowMs - atMs >= STALL_MS)?.end,
       skip: skip && nowMs - skip.atMs <= RECENT_MS ? skip : undefined,
       committedReader: isHeldUp && nowMs - history.committedReadMs <= RECENT_MS ? history.committedReader : undefined,

@@ -74,6 +74,34 @@ function sawOffsets(groupId: string, topics: readonly TopicOffsets[], exchange: 
   }
 }
 
+const isAccepted = ({ responses }: ApiOf<typeof API_KEY.PRODUCE>['response']['Input'], topic: string): boolean =>
+  responses.some(
+    ({ name, partitionResponses }) => name === topic && partitionResponses.some(({ errorCode }) => errorCode === NONE),
+  )
+
+interface FetchedTopic {
+  readonly topic?: string | undefined
+  readonly topicId?: string | undefined
+  readonly partitions: readonly { readonly errorCode?: number | undefined }[]
+}
+
+function sawReads(responses: readonly FetchedTopic[], exchange: Exchange): void {
+  for (const { topic, topicId, partitions } of responses) {
+    const name = topic || nameOf(exchange, undefined, topicId)
+    if (name !== undefined && !partitions[0]?.errorCode) exchange.histories.client.topics.read(name, exchange.nowMs)
+  }
+}
+
+/** Notes the heartbeat of a consumer, share or streams group, with which a member also joins and leaves. */
+function sawHeartbeat(request: { groupId: string | null; memberEpoch: number }, _: unknown, exchange: Exchange): void {
+  const { groupId, memberEpoch } = request
+  const { histories, connection, error, nowMs } = exchange
+  if (error !== NONE || groupId === null) return
+  histories.groups.active(groupId, nowMs)
+  if (memberEpoch < 0) histories.groups.left(groupId, connection, nowMs)
+  else if (memberEpoch === 0) histories.groups.joined(groupId, connection, histories.client.clientId, nowMs)
+}
+
 /** Functions that note the details of a request in the histories, by API key. Other requests are only counted. */
 export const READERS = new Map<number, (request: never, response: never, exchange: Exchange) => void>([
   reader(API_KEY.METADATA, (request, { brokers, topics }, exchange) => {
@@ -107,19 +135,34 @@ export const READERS = new Map<number, (request: never, response: never, exchang
     }
   }),
 
-  reader(API_KEY.FETCH, ({ replicaId, replicaState, isolationLevel, topics }, _, exchange) => {
+  reader(API_KEY.PRODUCE, ({ topicData }, response, exchange) => {
+    const { histories, connection, error, nowMs } = exchange
+    const { topics } = histories.client
+    topics.produced(connection, nowMs)
+    for (const { name, topicId, partitionData } of topicData) {
+      const topic = name || nameOf(exchange, undefined, topicId)
+      if (topic !== undefined && (error === NONE || isAccepted(response, topic)))
+        topics.wrote(topic, partitionData[0]?.records, nowMs)
+    }
+  }),
+
+  reader(API_KEY.FETCH, ({ replicaId, replicaState, isolationLevel, topics }, { responses }, exchange) => {
     if (replicaId >= 0 || replicaState.replicaId >= 0) return
-    const { histories, nowMs } = exchange
+    const { histories, error, nowMs } = exchange
+    const { client } = histories
     const isCommitted = isolationLevel === READ_COMMITTED
     for (const { topic, topicId, partitions } of topics) {
       const name = topic || nameOf(exchange, undefined, topicId)
       for (const { partition: index, fetchOffset } of partitions) {
         const partition = led(exchange, name, index)
-        if (partition)
-          histories.partitions.fetched(partition, histories.client.clientId, fetchOffset, isCommitted, nowMs)
+        if (partition === undefined) continue
+        histories.partitions.fetched(partition, client.clientId, fetchOffset, isCommitted, nowMs)
+        if (error !== NONE) histories.partitions.fetchFailed(partition, client.clientId, fetchOffset, nowMs)
       }
     }
+    sawReads(responses, exchange)
   }),
+  reader(API_KEY.SHARE_FETCH, (_, { responses = [] }, exchange) => sawReads(responses, exchange)),
 
   reader(API_KEY.OFFSET_FETCH, ({ groupId }, { topics = [], groups = [] }, exchange) => {
     sawOffsets(groupId, topics, exchange)
@@ -131,16 +174,13 @@ export const READERS = new Map<number, (request: never, response: never, exchang
   reader(API_KEY.HEARTBEAT, ({ groupId }, _, { histories, error, nowMs }) => {
     if (error === NONE) histories.groups.active(groupId, nowMs)
   }),
-  reader(API_KEY.LEAVE_GROUP, ({ groupId }, _, { histories, connection, error }) => {
-    if (error === NONE) histories.groups.left(groupId, connection)
+  reader(API_KEY.LEAVE_GROUP, ({ groupId }, _, { histories, connection, error, nowMs }) => {
+    if (error === NONE) histories.groups.left(groupId, connection, nowMs)
   }),
   reader(API_KEY.JOIN_GROUP, ({ groupId }, _, { histories, connection, error, nowMs }) => {
     if (error === NONE) histories.groups.joined(groupId, connection, histories.client.clientId, nowMs)
   }),
-  reader(API_KEY.CONSUMER_GROUP_HEARTBEAT, ({ groupId, memberEpoch }, _, { histories, connection, error, nowMs }) => {
-    if (error !== NONE) return
-    histories.groups.active(groupId, nowMs)
-    if (memberEpoch < 0) histories.groups.left(groupId, connection)
-    else if (memberEpoch === 0) histories.groups.joined(groupId, connection, histories.client.clientId, nowMs)
-  }),
+  reader(API_KEY.CONSUMER_GROUP_HEARTBEAT, sawHeartbeat),
+  reader(API_KEY.STREAMS_GROUP_HEARTBEAT, sawHeartbeat),
+  reader(API_KEY.SHARE_GROUP_HEARTBEAT, sawHeartbeat),
 ])

@@ -40,7 +40,8 @@ export async function hotPartitions(survey: Survey): Promise<Finding[]> {
   // Compacted topics are left out: the offsets of Kafka Connect or the state of Kafka Streams may well have one busy
   // key.
   const streams = uneven.filter(({ hot }) => !configs.get(hot.topic)?.[0]?.value?.includes('compact'))
-  for (const { hot, total, partitions } of streams.sort((one, other) => other.total - one.total).slice(0, MAX_READ)) {
+  streams.sort((one, other) => other.total - one.total)
+  for (const { hot, total, partitions } of survey.firstOf(streams, MAX_READ, 'uneven topic')) {
     const read = () => survey.firstRecords(hot, hot.stable - SAMPLE.most, hot.stable)
     const records = (await survey.attempt('Hot partitions', read)) ?? []
     const byKey = groupBy(

@@ -1,4 +1,6 @@
 import { RECENT_MS } from '../../../protocol/observations.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import type { Survey } from '../survey.ts'
@@ -15,6 +17,8 @@ const MIN_REBALANCE_MINUTES = 20
  * members.
  */
 const SURPLUS_MS = 60_000
+/** A partition without a reader is reported only after this time, in which a cooperative rebalance hands it over. */
+const ASSIGNMENT_MS = 10_000
 
 /** Finds groups that keep losing members, or never stop rebalancing. */
 export const rebalancingGroups = ({ groupHistory, nowMs }: Survey): Finding[] =>
@@ -61,6 +65,38 @@ export const idleMembers = (survey: Survey): Finding[] =>
         `The group subscribes to ${listed(topics)}.`,
       ],
       advice: `If each consumer is to get all records, give each its own group id. To share the work, add partitions: ${add}`,
+      groupId,
+    }
+  })
+
+/**
+ * Finds groups whose members subscribe to different topics, and in which a partition has no reader. Some assignors, such
+ * as the default of kafkajs, assign only the topics of the group's leader, and give them to any member.
+ */
+export const unreadPartitions = (survey: Survey): Finding[] =>
+  [...survey.groups.values()].flatMap((group) => {
+    const { groupId, members, isPlain } = group
+    const subscriptions = groupBy(members, ({ topics }) => topics.toSorted().join(', '))
+    if (!isPlain || subscriptions.size < 2 || !survey.isSettled(group, ASSIGNMENT_MS)) return []
+    const read = new Set(
+      members.flatMap(({ topics, partitions }) =>
+        partitions.filter(({ topic }) => topics.includes(topic)).map(partitionKey),
+      ),
+    )
+    const subscribed = ledPartitions([...topicsOf(group)].flatMap((topic) => survey.topics.get(topic) ?? []))
+    const unread = subscribed.map(partitionKey).filter((key) => !read.has(key))
+    if (unread.length === 0) return []
+    return {
+      kind: 'unread-partitions',
+      severity: 'error',
+      summary: `Group ${groupId} has members with different topics, and no member reads ${listed(unread.sort())}.`,
+      evidence: [...subscriptions]
+        .slice(0, 3)
+        .map(
+          ([, same]) =>
+            `Client ${listed(same.map(({ clientId }) => clientId))} subscribes to ${listed(same[0]!.topics)}.`,
+        ),
+      advice: 'Give each application its own group id, or subscribe all members of the group to the same topics.',
       groupId,
     }
   })

@@ -32,10 +32,8 @@ export async function missedRecords(survey: Survey): Promise<Finding[]> {
     (readers.get(partitionKey(span)) ?? []).every((one) => one.groupId === groupId),
   )
   const findings: Finding[] = []
-  for (const ofTopic of [...groupBy(unread, ({ span, groupId }) => `${span.topic} ${groupId}`).values()].slice(
-    0,
-    MAX_READ,
-  )) {
+  const byTopic = [...groupBy(unread, ({ span, groupId }) => `${span.topic} ${groupId}`).values()]
+  for (const ofTopic of survey.firstOf(byTopic, MAX_READ, 'late subscription')) {
     const { span, offset, atMs, groupId, clientId } = ofTopic[0]!
     const [first] = (await survey.attempt('Missed records', () => survey.firstRecords(span, span.start, offset))) ?? []
     if (first === undefined || atMs - first.timestamp > YOUNG_MS) continue

@@ -8,6 +8,8 @@ import { count, duration, shellWord } from '../words.ts'
 
 /** The maximum number of partitions from which this check reads the unconsumed records. */
 const MAX_READ = 200
+/** A consumer that has crashed is given this time to return, before its group counts as stopped rather than stuck. */
+const RESTART_MS = 60_000
 
 /** An earlier snapshot of the same cluster's state to compare with, and how long ago it was taken. */
 interface Watch {
@@ -29,7 +31,7 @@ const keyOf = (one: GroupOffset): string => `${partitionKey(one)} ${one.offset} 
 /** Finds groups that have members, but whose committed offset does not move although a record waits at that offset. */
 export async function stuckGroups(survey: Survey, watch: Watch | undefined): Promise<Finding[]> {
   const stalls = [...(watch ? await watchedStalls(watch) : []), ...recordedStalls(survey)].filter(
-    (stall) => stall.offset < stall.end && isReading(survey, stall),
+    (stall) => stall.offset < stall.end && (isReading(survey, stall) || isRestarting(survey, stall)),
   )
   if (stalls.length === 0) return []
   const current = new Set((await survey.offsets()).map(keyOf))
@@ -40,7 +42,7 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
     .map(([, stall]) => stall)
     .sort((one, other) => other.end - other.offset - (one.end - one.offset))
   const stuck: (Stall & { readonly lag: number })[] = []
-  for (const stall of longestFirst.slice(0, MAX_READ)) {
+  for (const stall of survey.firstOf(longestFirst, MAX_READ, 'unchanged offset')) {
     const span = survey.spans.get(partitionKey(stall))
     const waiting =
       span && (await survey.attempt('Stuck groups', () => survey.firstRecords(span, stall.offset, stall.end)))
@@ -56,6 +58,12 @@ export async function stuckGroups(survey: Survey, watch: Watch | undefined): Pro
 function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean {
   const { members = [], isStable } = groups.get(groupId) ?? {}
   return members.some(({ topics }) => topics.includes(topic) || (!isStable && topics.length === 0))
+}
+
+/** Returns whether a group has no member at this moment, but has just had a member while the stall was already long. */
+function isRestarting({ groups, groupHistory, nowMs }: Survey, { groupId, forMs }: Stall): boolean {
+  const awayMs = nowMs - (groupHistory.get(groupId)?.activeMs ?? 0)
+  return groups.get(groupId)?.members.length === 0 && awayMs <= RESTART_MS && forMs - awayMs >= STALL_MS
 }
 
 const recordedStalls = ({ groupHistory, partitionHistory, nowMs }: Survey): Stall[] =>

@@ -1,18 +1,18 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
-import { partitionKey } from '../../client/topic-partitions.ts'
 import { lookUpTopics } from '../../client/topics.ts'
 import type { Finding } from '../finding.ts'
 import { topicsOf } from '../groups.ts'
 import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
-import { count, duration, listed, shellWord } from '../words.ts'
+import { duration, listed, shellWord } from '../words.ts'
 
 /** A missing topic is reported only after this time, in which a producer or a script may still create it. */
-const CREATION_MS = 10_000
-/** The maximum number of missing topics for which this check searches an existing topic with a similar name. */
-const MAX_COMPARED = 200
+export const CREATION_MS = 10_000
+/** The maximum number of topics for which a check searches an existing topic with a similar name. */
+export const MAX_COMPARED = 200
 
-const subscriptions = (survey: Survey) =>
+/** Returns each topic to which a group has subscribed for some time, with that group. */
+export const subscriptions = (survey: Survey) =>
   [...survey.groups.values()]
     .filter((group) => survey.isSettled(group, CREATION_MS))
     .flatMap((group) => Array.from(topicsOf(group), (topic) => ({ group, topic })))
@@ -20,9 +20,8 @@ const subscriptions = (survey: Survey) =>
 /** Finds subscriptions to topics that do not exist, and requests for a misspelled topic. */
 export async function missingTopics(survey: Survey): Promise<Finding[]> {
   const { topics, nowMs } = survey
-  const subscribed = subscriptions(survey)
-    .filter(({ topic }) => !topics.has(topic))
-    .slice(0, MAX_COMPARED)
+  const unlisted = subscriptions(survey).filter(({ topic }) => !topics.has(topic))
+  const subscribed = survey.firstOf(unlisted, MAX_COMPARED, 'subscription')
   const asked = survey.clients
     .flatMap(({ clientId, unknownTopics = [] }) => unknownTopics.map((unknown) => ({ clientId, ...unknown })))
     .filter(({ topic, sinceMs }) => !topics.has(topic) && nowMs - sinceMs >= CREATION_MS)
@@ -53,8 +52,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
   // A request is reported only if a topic with a similar name exists. Otherwise the client may just have checked for
   // the topic.
   const byTopic = new Map(asked.filter(({ topic }) => !missing.has(topic)).map((one) => [one.topic, one]))
-  const ofClients = [...byTopic.values()]
-    .slice(0, MAX_COMPARED)
+  const ofClients = survey
+    .firstOf([...byTopic.values()], MAX_COMPARED, 'missing topic')
     .flatMap(({ clientId, topic, sinceMs }): Finding | [] => {
       const [twin] = similarNames.of(topic)
       if (twin === undefined) return []
@@ -79,35 +78,4 @@ async function unknownOf({ client }: Survey, names: readonly string[]): Promise<
   const topics = await lookUpTopics(client, names)
   const codes: number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.INVALID_TOPIC_EXCEPTION]
   return new Set(topics.filter(({ errorCode }) => codes.includes(errorCode)).map(({ name }) => name))
-}
-
-/** Finds subscriptions to a topic that has never had a record, while a topic with nearly the same name has records. */
-export function twinTopics(survey: Survey): Finding[] {
-  /** Returns the number of records ever written to a topic; NaN if the offsets of a partition are unknown. */
-  const written = (topic: string): number =>
-    survey.topics
-      .get(topic)
-      ?.partitions.reduce(
-        (sum, { partitionIndex: partition }) =>
-          sum + (survey.spans.get(partitionKey({ topic, partition }))?.end ?? NaN),
-        0,
-      ) ?? NaN
-  const waiting = subscriptions(survey).filter(({ topic }) => written(topic) === 0)
-  if (waiting.length === 0) return []
-  const similarNames = new SimilarNames([...survey.topics.keys()].filter((topic) => written(topic) > 0))
-  return waiting.slice(0, MAX_COMPARED).flatMap(({ group, topic }) => {
-    const twin = similarNames.of(topic).find((name) => !topicsOf(group).has(name))
-    if (twin === undefined) return []
-    return {
-      kind: 'twin-topic',
-      severity: 'warning',
-      summary: `Group ${group.groupId} waits at the empty topic ${topic}, while the records are in ${twin}.`,
-      evidence: [`Topic ${topic} has never had a record.`, `Topic ${twin} has had ${count(written(twin), 'record')}.`],
-      advice:
-        'Give producers and consumers the same name. With auto.create.topics.enable=false a misspelled name fails ' +
-        'instead of creating a topic.',
-      groupId: group.groupId,
-      topic,
-    }
-  })
 }

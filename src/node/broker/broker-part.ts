@@ -372,6 +372,7 @@ export class BrokerPart {
       replicas: () => this.replicas,
       connections: () => this.server.connections,
       isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
+      isInjected: (code) => this.#resources.setup.hooks?.faults.hasInjected(code) ?? false,
       isCleanerOn: () => live.values['log.cleaner.enable'],
       trends: {
         time: this.#resources.system,
@@ -456,6 +457,7 @@ export class BrokerPart {
       principal: ANONYMOUS,
       dispatch: isMeasured ? measurements.requests.measured(dispatch) : dispatch,
       onRequest: noteVersion,
+      onRefused: (connection, reason) => this.observer.refused(connection.clientId, connection, reason),
       authenticator: (listener) => saslServer?.authenticator(listener),
       tls: (listener) => this.#resources.tls?.listener(listener),
       pipelined: api.pipelined,

@@ -6,7 +6,7 @@ import { ClientHistories } from '../../../src/api/observer/clients.ts'
 import { GroupHistories } from '../../../src/api/observer/groups.ts'
 import type { IncomingRequest } from '../../../src/base/request.ts'
 
-const ALL = { group: () => true, topic: () => true }
+const ALL = { group: () => true, topic: () => true, transactionalId: () => true }
 
 const requestOf = (clientId: string) =>
   ({
@@ -20,14 +20,20 @@ t.test(
   async (t) => {
     const clients = new ClientHistories()
     const connected = requestOf('x'.repeat(30_000))
-    for (let i = 0; i < 50; i++) clients.of(connected, i).count(connected, 19, i)
-    for (let i = 0; i < 3000; i++) clients.of(requestOf(`client-${i}`), i)
+    for (let i = 0; i < 50; i++)
+      clients
+        .of(connected.header.clientId, connected.connection, i)
+        .count(connected, { error: 'NOT_ENOUGH_REPLICAS', topic: 'orders' }, i)
+    for (let i = 0; i < 3000; i++) clients.of(`client-${i}`, { ...IN_PROCESS }, i)
     const all = [...clients.all([connected.connection])]
     t.equal(all.length, 1001)
     const [history, connections] = all.at(-1)!
-    t.match(history.summary(connections), { clientId: /^x{297}\.\.\.$/, connections: 1, requests: 50, errors: 50 })
-    t.equal(history.requests().failures.length, 20)
-    t.same(history.requests().failures.at(-1), { atMs: 49, api: 'Produce', version: 9, error: 'NOT_ENOUGH_REPLICAS' })
+    t.match(history.summary(connections, ALL), { clientId: /^x{297}\.\.\.$/, connections: 1, requests: 50, errors: 50 })
+    t.equal(history.requests(ALL).failures.length, 20)
+    const last = { atMs: 49, api: 'Produce', version: 9, error: 'NOT_ENOUGH_REPLICAS', topic: 'orders', message: null }
+    t.same(history.requests(ALL).failures.at(-1), last)
+    const withoutTopics = history.requests({ ...ALL, topic: () => false })
+    t.same(withoutTopics.failures.at(-1), { ...last, topic: null }, 'a topic that the ACLs hide is not named')
   },
 )
 

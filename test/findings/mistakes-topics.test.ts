@@ -1,17 +1,9 @@
-import type { Kafka } from 'kafkajs'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { SimilarNames } from '../../src/findings/similar-names.ts'
 import { start } from '../instruments/setup.ts'
-import { consume, fetched, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
+import { consume, fetched, impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
-async function producerOf(t: Test, kafka: Kafka, config: Parameters<Kafka['producer']>[0] = {}) {
-  const producer = kafka.producer(config)
-  t.teardown(() => producer.disconnect())
-  await producer.connect()
-  return producer
-}
-
-t.test('a transaction that stays open is reported when it blocks a read_committed consumer', async (t) => {
+t.test('mistake: a transaction that stays open is reported when it blocks a read_committed consumer', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   const producer = await producerOf(t, kafka, { transactionalId: 'checkout', transactionTimeout: 900_000 })
   const transaction = await producer.transaction()
@@ -33,7 +25,7 @@ t.test('a transaction that stays open is reported when it blocks a read_committe
 })
 
 t.test(
-  'a partition dominated by one key is reported as hot, but compacted topics and bursts without keys are not',
+  'mistake: a partition dominated by one key is reported as hot, but compacted topics and bursts without keys are not',
   async (t) => {
     const table = { partitions: 4, config: { 'cleanup.policy': 'compact' } }
     const { broker, kafka } = await start(t, { clicks: { partitions: 4 }, burst: { partitions: 4 }, table })
@@ -99,3 +91,43 @@ t.test(
     t.same(others.filter(areTwins), [])
   },
 )
+
+t.test(
+  'mistake: a producer that writes to a missing topic is reported with the similar topic that exists',
+  async (t) => {
+    const { broker } = await start(t, { payments: {} }, { config: { 'auto.create.topics.enable': false } })
+    await t.rejects(send(await producerOf(t, impatient(broker)), 'paymnets'))
+    await broker.clock.advance('15s')
+    t.match(await onlyFinding(t, broker), { kind: 'missing-topic', clientId: 'shop', advice: /^Use payments/ })
+  },
+)
+
+t.test('mistake: a producer that creates a misspelled topic beside a used topic is reported', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  const producer = await producerOf(t, kafka)
+  await send(producer, 'orders')
+  await consume(t, kafka, 'orders')
+  await send(producer, 'oredrs')
+  await broker.clock.advance('15s', KEEP_SESSIONS)
+  const summary = 'Client kafkajs has created topic oredrs, which no consumer reads, beside topic orders.'
+  t.match(await onlyFinding(t, broker), { kind: 'twin-topic', topic: 'oredrs', summary })
+})
+
+t.test('mistake: an application that creates a new producer for each record is reported', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  for (let record = 0; record < 20; record++) {
+    const producer = await producerOf(t, kafka)
+    await send(producer, 'orders')
+    await producer.disconnect()
+  }
+  t.match(await onlyFinding(t, broker), { kind: 'producer-per-record', clientId: 'kafkajs' })
+})
+
+t.test('mistake: timestamps in seconds are reported, also after retention has deleted the records', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await send(await producerOf(t, kafka), 'orders', { timestamp: '1750000000' })
+  await broker.clock.advance('15m')
+  t.same(await broker.messages('orders'), [])
+  const evidence = [/1970-01-21 for Kafka.*In seconds it is 2025-06-15/]
+  t.match(await onlyFinding(t, broker), { kind: 'timestamps-in-seconds', topic: 'orders', evidence })
+})

@@ -1,11 +1,12 @@
+import { setImmediate } from 'node:timers/promises'
 import kafkajs, { type PartitionAssigner } from 'kafkajs'
 import t from 'tap'
 import { start } from '../instruments/setup.ts'
 import { until } from '../until.ts'
-import { consume, fetched, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
+import { consume, findingOf, KEEP_SESSIONS, kindsOf, onlyFinding } from './setup.ts'
 
 t.test(
-  'a group that starts at the end of a topic is reported to have missed records, until another consumer reads them',
+  'mistake: a group that starts at the end of a topic is reported to have missed records, until another consumer reads them',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a', 'b', 'c'])
@@ -19,16 +20,8 @@ t.test(
   },
 )
 
-t.test('a group that starts at the end of a topic with old records is not reported', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', [{ value: 'a', timestamp: Date.now() - 2 * 3_600_000 }, 'b'])
-  await consume(t, kafka, 'orders', { fromBeginning: false })
-  await fetched(broker)
-  t.same(await kindsOf(broker), [])
-})
-
 t.test(
-  'a misspelled subscription that has auto-created its topic is reported together with the similarly named topic',
+  'mistake: a misspelled subscription that has auto-created its topic is reported together with the similarly named topic',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await broker.produce('orders', ['a'])
@@ -82,7 +75,7 @@ t.test(
 )
 
 t.test(
-  'idle members of a group with more members than partitions are reported once the group has settled',
+  'mistake: idle members of a group with more members than partitions are reported once the group has settled',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'orders')])
@@ -146,19 +139,87 @@ t.test('a group that keeps failing at a record is reported as stuck, until it ge
   t.same(await kindsOf(broker), [])
 })
 
-t.test('a group is not reported as stuck at a transaction marker, nor at a record that has just arrived', async (t) => {
+t.test(
+  'mistake: a handler that is slower than the session timeout makes its group rebalance, which is reported',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['a'])
+    let calls = 0
+    const eachMessage = async () => {
+      if (++calls <= 3) await broker.clock.advance('31s')
+    }
+    await consume(t, kafka, 'orders', { eachMessage, heartbeatInterval: 1 })
+    t.match(await findingOf(broker, 'group-rebalancing'), { groupId: 'billing', advice: /kafkajs: sessionTimeout/ })
+  },
+)
+
+t.test('mistake: two applications with one group id and different topics are reported', async (t) => {
+  const { broker, kafka } = await start(t, { orders: 2, users: 2 })
+  await Promise.all([consume(t, kafka, 'orders'), consume(t, kafka, 'users')])
+  await broker.waitForGroup('billing', { members: 2 })
+  await broker.clock.advance('15s', KEEP_SESSIONS)
+  const summary = /^Group billing has members with different topics, and no member reads \w+-\d, \w+-\d, \w+-\d\.$/
+  t.match(await onlyFinding(t, broker), { kind: 'unread-partitions', severity: 'error', summary })
+})
+
+t.test(
+  'mistake: records that were deleted before a group read them are reported, also after it has moved on',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 3_600_000 } } })
+    await broker.produce('orders', ['a'])
+    const first = await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    await first.disconnect()
+    await broker.produce('orders', ['b', 'c', 'd'])
+    await broker.clock.advance('2h')
+    const expected = {
+      kind: 'records-deleted',
+      summary: 'Up to 3 records of topic orders were deleted before group billing read them.',
+    }
+    t.match(await onlyFinding(t, broker), expected)
+    await broker.produce('orders', ['e'])
+    await consume(t, kafka, 'orders')
+    await broker.waitForNoLag('billing')
+    t.match(await onlyFinding(t, broker), expected)
+  },
+)
+
+t.test('mistake: a consumer that crashes at one record is reported as stuck through all its restarts', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
-  const producer = kafka.producer({ transactionalId: 'checkout' })
-  t.teardown(() => producer.disconnect())
-  await producer.connect()
-  const transaction = await producer.transaction()
-  await transaction.send({ topic: 'orders', messages: [{ value: 'a' }] })
-  await transaction.commit()
-  const consumer = await consume(t, kafka, 'orders')
+  await broker.produce('orders', ['ok', 'bad', 'ok'])
+  const eachMessage = async ({ message }: { message: { value: Buffer | null } }) => {
+    if (String(message.value) === 'bad') throw new Error('cannot parse')
+  }
+  let [crashes, mayRestart] = [0, true]
+  const restartOnFailure = async () => {
+    crashes++
+    return mayRestart
+  }
+  const retry = { retries: 1, initialRetryTime: 30, maxRetryTime: 30, restartOnFailure }
+  await consume(t, kafka, 'orders', { eachMessage, retry })
+  await until(() => crashes >= 3)
+  await broker.clock.advance('15m', KEEP_SESSIONS)
+  await findingOf(broker, 'group-stuck')
+  const seen = new Set<string>()
+  for (const last = crashes + 3; crashes < last; await setImmediate()) seen.add((await kindsOf(broker)).join())
+  t.same([...seen], ['group-stuck'])
+  mayRestart = false
+  const before = crashes
+  await until(() => crashes > before)
+  t.same(await kindsOf(broker), ['group-stuck'], 'the finding stays while the group has no member')
+  await broker.clock.advance('2m')
+  t.same(await kindsOf(broker), [], 'the finding ends when the consumer stays away')
+})
+
+t.test('a consumer whose first crash comes after the clock was set forward stays reported as stuck', async (t) => {
+  const { broker, kafka } = await start(t, { orders: {} })
+  await broker.produce('orders', ['a', 'b'])
+  const first = await consume(t, kafka, 'orders', { heartbeatInterval: 20_000 })
   await broker.waitForNoLag('billing')
-  consumer.pause([{ topic: 'orders' }])
-  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
-  await broker.clock.advance('1h', KEEP_SESSIONS)
-  await broker.produce('orders', [{ value: 'b', timestamp: 1 }])
-  t.same(await kindsOf(broker), [])
+  first.pause([{ topic: 'orders' }])
+  await first.commitOffsets([{ topic: 'orders', partition: 0, offset: '1' }])
+  await broker.clock.advance('15m', KEEP_SESSIONS)
+  await first.disconnect()
+  await consume(t, kafka, 'orders', { eachMessage: () => Promise.reject(new Error('bad')), retry: { retries: 1000 } })
+  t.same(await kindsOf(broker), ['group-stuck'])
 })

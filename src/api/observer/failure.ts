@@ -1,0 +1,80 @@
+import { API_KEY } from '../../../protocol/api/index.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import { LOGIN_ERROR } from '../../../protocol/observations.ts'
+import { shortened } from './bounded.ts'
+
+/** Describes a failed request, or a connection that was closed before the client had logged in. */
+export interface Failure {
+  /** The name of the error code, or the reason why the connection was closed. */
+  readonly error: string
+  readonly topic?: string | undefined
+  readonly groupId?: string | undefined
+  readonly transactionalId?: string | undefined
+  readonly message?: string | undefined
+  /** Whether a fault that a test has injected may be the cause. */
+  readonly isInjected?: boolean
+}
+
+/** The error codes with which the protocol tells a healthy client to take its next step, or to wait a moment. */
+const NORMAL_STEPS: ReadonlySet<number> = new Set([
+  ErrorCode.MEMBER_ID_REQUIRED,
+  ErrorCode.REBALANCE_IN_PROGRESS,
+  ErrorCode.CONCURRENT_TRANSACTIONS,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  ErrorCode.UNSTABLE_OFFSET_COMMIT,
+  ErrorCode.ELECTION_NOT_NEEDED,
+])
+
+/** Returns whether an error code is a normal step of the protocol, such as MEMBER_ID_REQUIRED of a join (KIP-394). */
+export const isNormalStep = (apiKey: number, code: number): boolean =>
+  NORMAL_STEPS.has(code) ||
+  // The first FindCoordinator of a new cluster gets this code while the coordinator's topic is created.
+  (apiKey === API_KEY.FIND_COORDINATOR && code === ErrorCode.COORDINATOR_NOT_AVAILABLE)
+
+type Fields = { readonly [name: string]: unknown }
+
+type NameOf = (topicId: string) => string | undefined
+
+const topicOf = ({ name, topic, topicId }: Fields, nameOf: NameOf): unknown =>
+  name || topic || (topicId && nameOf(String(topicId)))
+
+const textOf = (value: unknown): string | undefined =>
+  typeof value === 'string' && value ? shortened(value) : undefined
+
+/** Returns what the first error with this code in a response is about, and its message. */
+export function subjectOf(request: unknown, response: unknown, code: number, nameOf: NameOf) {
+  const path = pathTo(response, code) ?? []
+  const around = [...path, (request ?? {}) as Fields]
+  const first = (read: (fields: Fields) => unknown, among = around) => among.map(read).map(textOf).find(Boolean)
+  const [record] = (path[0]?.recordErrors ?? []) as Fields[]
+  return {
+    topic: first((fields) => topicOf(fields, nameOf), path),
+    groupId: first(({ groupId }) => groupId),
+    transactionalId: first(({ transactionalId }) => transactionalId),
+    message: textOf(record?.batchIndexErrorMessage) ?? textOf(path[0]?.errorMessage),
+  }
+}
+
+/** Returns whether a response lists a topic. The response to a Produce request with acks=0 is null. */
+export function hasTopic(response: unknown, wanted: string, nameOf: NameOf): boolean {
+  const { topics, responses } = (response ?? {}) as { topics?: Fields[]; responses?: Fields[] }
+  return (topics ?? responses ?? []).some((fields) => topicOf(fields, nameOf) === wanted)
+}
+
+/** Returns the first object in a response that has this error code, followed by the objects that contain it. */
+function pathTo(value: unknown, code: number): Fields[] | undefined {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return undefined
+  if ((value as Fields).errorCode === code) return [value as Fields]
+  for (const inner of Array.isArray(value) ? value : Object.values(value)) {
+    const path = pathTo(inner, code)
+    if (path !== undefined) return Array.isArray(value) ? path : [...path, value as Fields]
+  }
+  return undefined
+}
+
+/** Describes a connection that the broker has closed, for this reason, before the client could send requests. */
+export function loginFailure(reason: string): Failure {
+  const message = shortened(reason)
+  if (reason.startsWith('TLS handshake failed')) return { error: LOGIN_ERROR.TLS, message }
+  return { error: /authenticat|SASL/i.test(reason) ? LOGIN_ERROR.SASL : LOGIN_ERROR.OTHER, message }
+}

@@ -1,0 +1,39 @@
+import { LOGIN, RECENT_MS, type Refusal } from '../../../protocol/observations.ts'
+import { BoundedMap } from './bounded.ts'
+import type { Failure } from './failure.ts'
+
+const MAX_REFUSALS = 20
+/** Two producers with one transactional id often have one client id too, so the success of either says nothing. */
+const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
+
+/** Counts how often in a row the requests of one client have failed in the same way. */
+export class Refusals {
+  readonly #series = new BoundedMap<string, Refusal>(MAX_REFUSALS)
+
+  get isEmpty(): boolean {
+    return this.#series.size === 0
+  }
+
+  add(api: string, { isInjected, ...failure }: Failure, nowMs: number): void {
+    if (isInjected) return
+    const key = `${api} ${failure.error} ${failure.topic} ${failure.groupId} ${failure.transactionalId}`
+    const known = this.#series.get(key)
+    const { count = 0, sinceMs = nowMs } = known && nowMs - known.lastMs <= RECENT_MS ? known : {}
+    this.#series.set(key, { ...failure, api, count: count + 1, sinceMs, lastMs: nowMs })
+  }
+
+  /** Ends the series of an API after a successful request. `isAbout` says whether the request named a topic. */
+  succeeded(api: string, isAbout: (topic: string) => boolean, groupId: unknown): void {
+    for (const [key, one] of this.#series) {
+      // A client that may ask for metadata has logged in.
+      if (one.api === LOGIN && api === 'Metadata') this.#series.delete(key)
+      if (one.api !== api || FENCING.test(one.error)) continue
+      const isSame = (one.topic === undefined || isAbout(one.topic)) && (one.groupId ?? groupId) === groupId
+      if (isSame) this.#series.delete(key)
+    }
+  }
+
+  recent(nowMs: number): Refusal[] {
+    return [...this.#series.values()].filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS)
+  }
+}

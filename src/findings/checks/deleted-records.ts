@@ -1,0 +1,56 @@
+import { groupBy } from '../../base/group-by.ts'
+import { partitionKey, type TopicPartition } from '../../client/topic-partitions.ts'
+import type { Finding } from '../finding.ts'
+import type { Survey } from '../survey.ts'
+import { count } from '../words.ts'
+
+/** A single offset is not reported, since some clients never commit past the marker that ends a transaction. */
+const MIN_OFFSETS = 2
+
+/** The offsets from `from` up to `to` that were deleted before a group had read them. */
+interface Gap extends TopicPartition {
+  readonly groupId: string
+  readonly from: number
+  readonly to: number
+}
+
+/** Finds groups whose next records were deleted, by retention or by DeleteRecords, before the group had read them. */
+export async function deletedRecords(survey: Survey): Promise<Finding[]> {
+  const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
+    // A group with members may have read further than it has committed. Its fetches show whether it has a gap.
+    const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
+    const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
+    return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }
+  })
+  const gaps = [...ahead, ...passedGaps(survey)].filter(({ from, to }) => to - from >= MIN_OFFSETS)
+  const distinct = new Map(gaps.map((gap) => [`${partitionKey(gap)} ${gap.groupId}`, gap]))
+  return [...groupBy([...distinct.values()], ({ topic, groupId }) => `${topic} ${groupId}`).values()].map((ofTopic) => {
+    const { groupId, topic } = ofTopic[0]!
+    const lost = ofTopic.reduce((sum, { from, to }) => sum + to - from, 0)
+    return {
+      kind: 'records-deleted',
+      severity: 'warning',
+      summary: `Up to ${count(lost, 'record')} of topic ${topic} were deleted before group ${groupId} read them.`,
+      evidence: ofTopic
+        .slice(0, 3)
+        .map((gap) => `${partitionKey(gap)}: the group was at offset ${gap.from}, but the log began at ${gap.to}.`),
+      advice:
+        'Raise retention.ms or retention.bytes of the topic, or keep the consumers running and fast enough. If the ' +
+        'group is not used any more, delete it.',
+      groupId,
+      topic,
+    }
+  })
+}
+
+/** Returns the gaps at which a member of a group has fetched. The member has usually reset its offset since. */
+const passedGaps = (survey: Survey): Gap[] =>
+  [...survey.partitionHistory.values()].flatMap(({ topic, partition, gaps = [] }) =>
+    gaps.flatMap(({ clientId, from, to }) => {
+      const [groupId, other] = survey
+        .groupsOf(topic)
+        .filter((id) => survey.groups.get(id)!.members.some((member) => member.clientId === clientId))
+      // If several groups have this client id, it is unknown which group has fetched.
+      return groupId === undefined || other !== undefined ? [] : { groupId, topic, partition, from, to }
+    }),
+  )
