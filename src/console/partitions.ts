@@ -3,7 +3,8 @@ import type { Client, TopicMetadata } from '../client/client.ts'
 import { reassignmentKey } from '../client/cluster-info.ts'
 import { topicConfigs } from '../client/configs.ts'
 import { tryOffsetsAt } from '../client/offsets.ts'
-import { type LedPartition, NO_LEADER } from '../client/topic-partitions.ts'
+import { type LedPartition, NO_LEADER, partitionKey } from '../client/topic-partitions.ts'
+import { listed, sentence } from '../findings/words.ts'
 import type { Health } from './answers.ts'
 import type { Call } from './endpoint.ts'
 
@@ -17,7 +18,9 @@ export async function knownOffsets(client: Client, partitions: readonly LedParti
     for (const problem of failed) problems.push(problem)
   }
   const byLeader = [...groupBy(partitions, ({ leaderId }) => leaderId).values()]
-  await Promise.all(byLeader.map((led) => ask(led).catch((error: Error) => problems.push(error.message))))
+  const leaveOut = (led: readonly LedPartition[], { message }: Error) =>
+    problems.push(`${listed(led.map(partitionKey))} on broker ${led[0]!.leaderId}. ${sentence(message)}`)
+  await Promise.all(byLeader.map((led) => ask(led).catch((error: Error) => leaveOut(led, error))))
   return { offsets, problems }
 }
 
