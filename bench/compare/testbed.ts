@@ -32,6 +32,8 @@ type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Nam
 
 /** The pairs in which a JVM must be warm before the first row. */
 const WARMED_UP: readonly PairName[] = ['one node', 'three nodes']
+/** A start can take minutes to fail, so the remaining rows of a pair are given up after this many failures. */
+const MAX_FAILED_STARTS = 2
 
 /** A row of the comparison table. */
 export interface Row {
@@ -47,6 +49,7 @@ export class Testbed {
   readonly settings: Settings
   readonly #files = new ValueFiles()
   readonly #pairs = new Map<PairName, Started<Contender>>()
+  readonly #failedStarts: PairName[] = []
   #java: JavaLoad | undefined
 
   constructor(settings: Settings) {
@@ -60,11 +63,22 @@ export class Testbed {
 
   async contenders<Name extends PairName>(name: Name): Promise<ContendersOf<Name>> {
     if (!this.#pairs.has(name)) {
-      const pair = await PAIRS[name]()
+      const pair = await this.#start(name)
       this.#pairs.set(name, pair)
       if (WARMED_UP.includes(name)) await warmUpWith(manySmallRequests, pair.contenders, this.clients)
     }
     return this.#pairs.get(name)!.contenders as ContendersOf<Name>
+  }
+
+  async #start(name: PairName): Promise<Started<Contender>> {
+    if (this.#failedStarts.filter((each) => each === name).length === MAX_FAILED_STARTS)
+      throw new Error(`the brokers for "${name}" have failed to start ${MAX_FAILED_STARTS} times`)
+    try {
+      return await PAIRS[name]()
+    } catch (error) {
+      this.#failedStarts.push(name)
+      throw error
+    }
   }
 
   /** Stops the pairs that are not among `needed`. */
