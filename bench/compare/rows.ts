@@ -1,7 +1,9 @@
 // The rows of the comparison table.
+
 import { Connection } from '../connection.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row as Rates, runFetch, runProduce } from '../throughput.ts'
 import { batchOf, produceRequest } from '../workload.ts'
+import { catchUp } from './catch-up.ts'
 import { FIRST_REQUESTS_ROW, SMALL_TEST_ROW } from './cold-starts.ts'
 import { type Contender, type Figures, memoryOf } from './contender.ts'
 import { inNewJvm, javaConsume, javaLatency, javaProduce, javaShare } from './java-workloads.ts'
@@ -89,6 +91,7 @@ const READING_OLD_RECORDS: Workloads = {
 const REPLICATION: Workloads = {
   '3 nodes, Java producer, defaults': javaProduce({ share: 0.1 }),
   '3 nodes, kafka-producer-perf-test, acks=all': producerPerfTest('all', 0.25),
+  '3 nodes, a new replica catches up': catchUp,
 }
 
 const LATENCY: Workloads = {
