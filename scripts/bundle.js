@@ -9,6 +9,7 @@ import { isFresh } from './freshness.js'
 import { lazyBuiltins } from './lazy-builtins.js'
 import { LAZY_PACKAGES, lazyPackages, loadersOf } from './lazy-packages.js'
 import { licensesOf } from './licenses.js'
+import { copyLockBinaries } from './lock-binaries.js'
 import { FEATURES_FILE, splitProgram } from './split-program.js'
 
 const shared = {
@@ -43,6 +44,7 @@ export async function bundle() {
     bundleThread('console', 'dist/src/console/thread/main.js'),
     ...Object.entries(LAZY_PACKAGES).map(([file, names]) => bundlePackages(file, names)),
   ])
+  copyLockBinaries('dist/program/packages')
   writeFileSync('dist/program/THIRD-PARTY-LICENSES.txt', licensesOf(results.map(({ metafile }) => metafile)))
   ensureAscii('dist/program/main.js')
   ensureAscii('dist/library.cjs')
@@ -106,6 +108,8 @@ function bundleThread(name, entryPoint) {
 function bundlePackages(file, names) {
   return build({
     ...shared,
+    // Short names make the installation smaller. The stack traces that matter are those of Odradek's own code.
+    minifyIdentifiers: true,
     stdin: { contents: `module.exports = ${loadersOf(names)}`, resolveDir: '.' },
     outfile: `dist/program/packages/${file}.cjs`,
   })

@@ -1,5 +1,6 @@
 // Packages in pure JavaScript that only some features need. They are bundled into files of their own, so that a start
 // does not read them and an installation does not contain their sources, types and other builds.
+import { LOCK_PACKAGE } from './lock-binaries.js'
 
 /** The files of dist/program/packages, each with the names by which the source loads what the file contains. */
 export const LAZY_PACKAGES = {
@@ -16,7 +17,8 @@ export const LAZY_PACKAGES = {
 export const loadersOf = (names) => `{ ${names.map((name) => `'${name}': () => require('${name}')`).join(', ')} }`
 
 /**
- * Returns an esbuild plugin that redirects `import(name)` and `createRequire(...)(name)` to these files.
+ * Returns an esbuild plugin that redirects `import(name)` and `createRequire(...)(name)` to these files. It also
+ * redirects the search for fs-native-extensions to the copy of its binaries.
  * @param folder the path from the bundle to the files
  * @param inlined names that stay in the bundle itself
  */
@@ -28,7 +30,9 @@ export function lazyPackages(folder, inlined = []) {
     const loaders = ${loadersOf([...files.keys()])}
     export function createRequire(url) {
       const load = Module.createRequire(url)
-      return Object.assign((name) => (Object.hasOwn(loaders, name) ? loaders[name]() : load(name)), load)
+      const resolve = (name, options) =>
+        load.resolve(name === '${LOCK_PACKAGE.name}' ? '${folder}/${LOCK_PACKAGE.file}' : name, options)
+      return Object.assign((name) => (Object.hasOwn(loaders, name) ? loaders[name]() : load(name)), load, { resolve })
     }`
   const namespace = 'lazy-package'
   return {

@@ -149,9 +149,10 @@ def test_errors_have_the_message_of_the_broker(odradek_broker):
 
 def test_the_wheel_has_the_packages_that_load_at_first_use(odradek_broker):
     assert "# TYPE" in fetch(f"{odradek_broker.controls_url}/metrics")
-    names = ["../dist/program/packages/re2js.cjs", "zstddec", "fs-native-extensions/package"]
+    names = ["../dist/program/packages/re2js.cjs", "zstddec"]
     node, program = odradek._program.program()
     subprocess.run([node, "-e", f"{json.dumps(names)}.forEach(require)"], cwd=Path(program).parent, check=True)
+    assert list(Path(program).parent.parent.glob("dist/program/packages/fs-native-extensions/prebuilds/*/*.node"))
 
 
 def test_a_cluster_keeps_records_through_failures(odradek_cluster):
