@@ -5,8 +5,9 @@ import { type BrokerOptions, startBroker } from '../../src/library/start-broker.
 /** Consumer settings with short intervals, so that the consumer notices changes at once. */
 export const QUICK = { heartbeatInterval: 100, maxWaitTimeInMs: 100 }
 
-export const clientOf = ({ bootstrapServers }: { readonly bootstrapServers: string }): Kafka =>
+export const clientOf = ({ bootstrapServers }: { readonly bootstrapServers: string }, clientId = 'kafkajs'): Kafka =>
   new Kafka({
+    clientId,
     brokers: bootstrapServers.split(','),
     logLevel: logLevel.NOTHING,
     retry: { initialRetryTime: 10, retries: 10 },

@@ -1,0 +1,187 @@
+import t from 'tap'
+import { Codec } from '../../protocol/compression/codec.ts'
+import { until } from '../until.ts'
+import { Scene } from './recorded-cluster.ts'
+
+const SAME_TIME = { timestamp: Date.now() }
+
+t.test('a retry without idempotence after a lost answer is doubled, with its cause and remedy', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.send(['16'])
+  scene.fail('an answer was lost')
+  await scene.sendUnanswered(['17'], { ...SAME_TIME, codec: Codec.GZIP })
+  await scene.send(['17'], SAME_TIME)
+  const judgement = await scene.recorder.judge()
+  t.match(judgement, { provedNothing: false, counts: { sent: 3, acknowledged: 2, stored: 3 }, verdicts: { length: 1 } })
+  t.match(judgement.verdicts[0], {
+    kind: 'doubled',
+    text: `1 record that client shop sent again without idempotence: ${scene.topic}-0, offset 2, with key 17`,
+    remedy: 'Set enable.idempotence=true.',
+    clientId: 'shop',
+    library: 'Java',
+    cause: { text: 'an answer was lost' },
+    records: [{ topic: scene.topic, partition: 0, offset: 2, key: '17' }],
+  })
+  t.same(JSON.parse(JSON.stringify(judgement)), judgement, 'the judgement is plain data')
+})
+
+t.test('kafkajs is recognized under any client id, and its idempotent producer is not accused', async (t) => {
+  for (const idempotent of [false, true]) {
+    const scene = await Scene.open(t)
+    const producer = scene.kafkajs('web').producer({ idempotent })
+    await producer.connect()
+    scene.controls.faults.disconnect('Produce', { times: 1, handled: true })
+    await producer.send({ topic: scene.topic, messages: [{ key: 'a', value: '1' }] })
+    await producer.disconnect()
+    const { verdicts } = await scene.recorder.judge()
+    if (idempotent) t.same(verdicts, [])
+    else t.match(verdicts, [{ kind: 'doubled', library: 'kafkajs', remedy: /idempotent: true/, count: 1 }])
+  }
+})
+
+t.test('an idempotent retry is no double, even among equal records, but a new sequence number is', async (t) => {
+  const scene = await Scene.open(t)
+  const producer = { ...(await scene.initProducer()), ...SAME_TIME }
+  await scene.sendUnanswered(['a', 'a'], producer)
+  await scene.send(['a'], { ...producer, baseSequence: 2 })
+  await scene.send(['a', 'a'], producer)
+  t.same(await scene.summary(), [])
+  await scene.sendUnanswered(['b'], { ...producer, baseSequence: 3 })
+  await scene.send(['b'], { ...producer, baseSequence: 4 })
+  t.match((await scene.recorder.judge()).verdicts, [
+    { text: /new sequence number.*offset 4/, remedy: /delivery.timeout.ms/ },
+  ])
+})
+
+t.test('records are lost if the client has reused the sequence number of other records for them', async (t) => {
+  const scene = await Scene.open(t)
+  const producer = await scene.initProducer()
+  await scene.sendUnanswered(['a'], producer)
+  await scene.send(['b'], producer)
+  t.match((await scene.recorder.judge()).verdicts, [
+    { kind: 'lost', records: [{ key: 'b' }], remedy: /library is at fault/ },
+  ])
+})
+
+t.test('equal records that are sent on purpose are no doubles, even after a lost answer', async (t) => {
+  const scene = await Scene.open(t)
+  scene.fail()
+  await scene.send(['tick', 'tick'], SAME_TIME)
+  await scene.send(['tick'], SAME_TIME)
+  t.same([await scene.summary(), await scene.notes()], [[], ''])
+  await scene.sendUnanswered(['tick'], SAME_TIME)
+  await scene.send(['tick'], SAME_TIME)
+  await scene.sendUnanswered(['tick'])
+  await scene.send(['tick'])
+  t.same(await scene.summary(), [])
+  t.match(await scene.notes(), /cannot tell whether client shop sent 2 records as a retry or on purpose/)
+})
+
+t.test('a unique timestamp proves a retry among records that are equal on purpose', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.send(['tick'])
+  await scene.sendUnanswered(['tick'], SAME_TIME)
+  await scene.send(['tick'])
+  await scene.send(['tick'], SAME_TIME)
+  t.same(await scene.summary(), ['doubled tick@3'])
+})
+
+t.test('an equal record from another client, or from a restarted application, is no double', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.sendUnanswered(['a'], SAME_TIME)
+  await scene.send(['a'], SAME_TIME, 'other')
+  await scene.sendUnanswered(['b'], SAME_TIME)
+  scene.recorder.applicationKilled()
+  await scene.send(['b'], SAME_TIME)
+  t.same(await scene.summary(), [])
+})
+
+t.test('a transaction that is aborted and repeated is neither lost nor doubled', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.transact(['a', 'b'], false)
+  await scene.transact(['a', 'b'], true)
+  t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { acknowledged: 4, stored: 2 } })
+})
+
+t.test('a retry is reordered only if a later record of the same producer has overtaken it', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.sendRefused(['a'], SAME_TIME)
+  await scene.sendRefused(['b'], SAME_TIME)
+  await scene.send(['x'], {}, 'other')
+  await scene.send(['a'], SAME_TIME)
+  await scene.send(['b'], SAME_TIME)
+  t.same(await scene.summary(), [])
+  await scene.sendRefused(['c'], SAME_TIME)
+  await scene.send(['d'])
+  await scene.send(['c'], SAME_TIME)
+  t.same(await scene.summary(), ['reordered c@4'])
+})
+
+t.test('a producer has given up a refused record once it has gone on without that record', async (t) => {
+  const scene = await Scene.open(t, { stallMs: 20 })
+  scene.fail()
+  await scene.sendRefused(['a'], {}, 'rdkafka')
+  t.same(await scene.summary(), [])
+  t.match(
+    await scene.notes(),
+    /did not store 1 record for which client rdkafka got NOT_ENOUGH_REPLICAS. The run ended too early/,
+  )
+  t.same(scene.recorder.pending(), ['The producers have not sent 1 failed record again.'])
+  await scene.send(['b'], {}, 'rdkafka')
+  scene.recorder.healed()
+  await until(() => scene.recorder.pending().length === 0)
+  t.match((await scene.recorder.judge()).verdicts, [
+    { kind: 'gave up', library: 'librdkafka', remedy: /delivery report/, records: [{ key: 'a', offset: null }] },
+  ])
+})
+
+t.test(
+  'an application that ends with code 0 has given up only the failed records that are not in the log',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendUnanswered(['stored'])
+    await scene.sendRefused(['rebuilt'], { value: 'first' })
+    await scene.send(['rebuilt'], { value: 'second' })
+    scene.controls.faults.error('Produce', 'MESSAGE_TOO_LARGE', { times: 1 })
+    await scene.send(['large'])
+    await scene.sendRefused(['dropped'])
+    scene.recorder.exited({ code: 0, signal: null })
+    t.same(await scene.summary(), ['gave up dropped@null'])
+  },
+)
+
+t.test('an exit with an error is a verdict that names the failure before it', async (t) => {
+  const scene = await Scene.open(t)
+  scene.fail('broker 1 was killed')
+  scene.recorder.exited({ code: 3, signal: null, command: 'node app.js', output: 'starting\nError: no leader\n' })
+  t.match((await scene.recorder.judge()).verdicts, [
+    {
+      kind: 'exited',
+      text: 'node app.js ended with exit code 3: Error: no leader',
+      cause: { text: 'broker 1 was killed' },
+    },
+  ])
+})
+
+t.test('a run proves nothing unless a failure meets traffic on its partition', async (t) => {
+  const scene = await Scene.open(t)
+  scene.recorder.failure({ kind: 'test', text: 'a failure', partitions: [{ topic: scene.output, partition: 0 }] })
+  await scene.send(['a'])
+  t.match(await scene.recorder.judge(), { provedNothing: true, notes: [/proved nothing/] })
+  await scene.send(['a'], { topic: scene.output })
+  t.match(await scene.recorder.judge(), { provedNothing: false, failures: [{ metTraffic: true }] })
+})
+
+t.test(
+  'a full history keeps its earlier verdicts, accuses nothing later, and says what it did not check',
+  async (t) => {
+    const scene = await Scene.open(t, { maxRecords: 4, expect: true })
+    await scene.sendUnanswered(['a'], SAME_TIME)
+    await scene.send(['a'], SAME_TIME)
+    await scene.sendRefused(['b'], SAME_TIME)
+    await scene.send(['b', 'c'], SAME_TIME)
+    scene.recorder.healed()
+    t.same(await scene.summary(), ['doubled a@1'])
+    t.match(await scene.notes(), /The history was full at .* it holds 4 records.* were not checked/)
+  },
+)
