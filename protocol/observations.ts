@@ -153,6 +153,24 @@ export interface PartitionEvidence {
 
 export type CompactionObstacle = 'disabled' | 'transaction'
 
+/** Records that a replica has removed from its log, because a new leader did not have them. */
+export interface TruncationEvidence {
+  readonly topic: string
+  readonly partition: number
+  readonly atMs: number
+  /**
+   * Why the records count as acknowledged: the broker has answered a producer with acks=1, or the high watermark had
+   * passed them. The reason is `unknown` for other records that were written before the broker started.
+   */
+  readonly reason: 'acks=1' | 'replicated' | 'unknown'
+  readonly leaderEpoch: number
+  /** The records were between the offset `from` and the offset before `to`. */
+  readonly from: number
+  readonly to: number
+  readonly records: number
+  readonly clientId?: string | undefined
+}
+
 export interface Evidence {
   readonly nowMs: number
   readonly clients: readonly ClientEvidence[]
@@ -160,6 +178,10 @@ export interface Evidence {
   readonly partitions: readonly PartitionEvidence[]
   /** The topics that this broker has created because a client asked for their metadata. */
   readonly autoCreated: readonly { readonly topic: string; readonly clientId: string; readonly atMs: number }[]
+  /** The truncations of the last RECENT_MS. */
+  readonly truncations: readonly TruncationEvidence[]
+  /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
+  readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
 }
 
 /** What a broker knows about the metadata quorum, and about the followers of the partitions that it leads. */

@@ -3,6 +3,7 @@ import { strandedClients, unreachableBrokers } from './checks/addresses.ts'
 import { compactionBehind } from './checks/compaction.ts'
 import { deletedRecords } from './checks/deleted-records.ts'
 import { hotPartitions } from './checks/hot-partitions.ts'
+import { lostRecords } from './checks/lost-records.ts'
 import { idleMembers, rebalancingGroups, unreadPartitions } from './checks/members.ts'
 import { missedRecords } from './checks/missed-records.ts'
 import { singleUseProducers, timestampsInSeconds } from './checks/producers.ts'
@@ -50,6 +51,7 @@ export async function examine(
     Producers: () => [...singleUseProducers(survey), ...timestampsInSeconds(survey)],
     'Deleted records': deletedRecords,
     Assignments: unreadPartitions,
+    'Lost records': lostRecords,
     'Missing topics': missingTopics,
     'Topics with similar names': twinTopics,
     'Missed records': missedRecords,

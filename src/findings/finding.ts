@@ -11,6 +11,7 @@ export const FINDING_KINDS = [
   'partition-offline',
   'too-few-in-sync',
   'replica-out-of-sync',
+  'records-lost',
   'client-refused',
   'missing-topic',
   'twin-topic',

@@ -1,5 +1,11 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
-import type { ClientEvidence, Evidence, GroupEvidence, PartitionEvidence } from '../../protocol/observations.ts'
+import type {
+  ClientEvidence,
+  Evidence,
+  GroupEvidence,
+  PartitionEvidence,
+  TruncationEvidence,
+} from '../../protocol/observations.ts'
 import type { DecodedRecord } from '../../protocol/records/record.ts'
 import { groupBy } from '../base/group-by.ts'
 import type { Client, Connection, TopicMetadata } from '../client/client.ts'
@@ -45,6 +51,9 @@ export class Survey {
   readonly clients: ClientEvidence[] = []
   /** What the leaders have observed of their partitions, by partitionKey. */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
+  readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
+  /** A client that writes to a partition with acks=1, by partitionKey. */
+  readonly acksOneClients = new Map<string, string>()
   readonly groupHistory = new Map<string, GroupEvidence>()
   /** The topics that a broker has created because a client asked for them, by name. */
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
@@ -186,10 +195,12 @@ export class Survey {
   }
 
   #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
-    const { nowMs, clients, groups, partitions, autoCreated } = evidence
+    const { nowMs, clients, groups, partitions, autoCreated, truncations, acksOne } = evidence
     // An older release of Odradek has less history, and is treated like another Kafka.
     if (autoCreated === undefined) throw new ClientError(`Broker ${nodeId} runs an older release of Odradek.`)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
+    for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
+    for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)
     this.#clocks.set(nodeId, nowMs)
     for (const client of clients) this.clients.push(client)
     for (const partition of partitions) this.partitionHistory.set(partitionKey(partition), partition)

@@ -1,4 +1,5 @@
 import { InjectedFaults } from '../api/faults/faults.ts'
+import { EarlyAcks } from '../api/observer/early-acks.ts'
 import { AdjustableTime, ClockShift, REAL_TIME } from '../base/adjustable-time.ts'
 import { type Logger, silentLogger } from '../base/logger.ts'
 import { OrderedTasks } from '../base/ordered-tasks.ts'
@@ -49,6 +50,7 @@ export class Instruments {
   readonly #view: ClusterView
   readonly #faults: InjectedFaults
   readonly #activity: ActivityLog
+  readonly #earlyAcks = new EarlyAcks()
   readonly #shift = new ClockShift()
   readonly #times = new Map<NodeTime, readonly AdjustableTime[]>()
   readonly #changes = new OrderedTasks<'all'>()
@@ -84,6 +86,7 @@ export class Instruments {
       time,
       groupTime,
       requests: this.#activity.requestLog,
+      earlyAcks: this.#earlyAcks,
       onAppend: (...append) => this.observed.recording?.onAppend(...append),
       onGroupEvent: this.#activity.addGroupEvent,
       loadControls: async (token) => (await import('./http-controls.ts')).controlsTable(context, token),

@@ -1,5 +1,6 @@
 import type { RequestLog } from '../api/activity/request-log.ts'
 import type { InjectedFaults } from '../api/faults/faults.ts'
+import type { EarlyAcks } from '../api/observer/early-acks.ts'
 import type { AdjustableTime } from '../base/adjustable-time.ts'
 import type { GroupEvent } from '../coordinator/group/ports.ts'
 import type { RouteTable } from '../http/routes.ts'
@@ -23,6 +24,8 @@ export interface NodeHooks {
   readonly groupTime: AdjustableTime
   /** Replaces `openAdmin` when the HTTP server must stay open while the node is down. */
   readonly openAdmin?: (options: AdminOptions) => Promise<OpenAdmin | undefined>
+  /** All nodes in a test share this object, so that it outlives the restart of a node. */
+  readonly earlyAcks: EarlyAcks
   readonly onAppend: AppendListener
   onGroupEvent(event: GroupEvent): void
   /** Loads the HTTP routes of the test controls. @param token each request must carry it, unless it is null */

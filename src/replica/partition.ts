@@ -65,6 +65,8 @@ export class Partition {
   config: TopicConfig
   /** The copy of the log in another log directory. It is set only while the replica is being moved there. */
   future: FutureCopy | undefined
+  /** The offset below which the records were in the log already when this broker started. */
+  loadedEnd: Offset
   #log: Log
   /** Id of the log directory in the metadata; undefined if this broker is not assigned. */
   #directory: string | undefined
@@ -94,6 +96,7 @@ export class Partition {
     this.#log = log
     this.config = config
     this.#writtenEnd = log.logEndOffset
+    this.loadedEnd = log.logEndOffset
     this.#context = context
     this.#guardPurges()
   }
@@ -292,6 +295,7 @@ export class Partition {
     this.#truncations += 1
     this.future?.truncated(offset)
     this.log.truncateTo(offset)
+    this.loadedEnd = Math.min(this.loadedEnd, offset)
     this.#writtenEnd = Math.min(this.#writtenEnd, this.log.logEndOffset)
   }
 

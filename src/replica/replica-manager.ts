@@ -40,6 +40,7 @@ import type {
   CurrentLeader,
   DeleteRecordsEntry,
   DeleteRecordsResult,
+  DivergenceListener,
   EpochEndEntry,
   EpochEndResult,
   FetchPartition,
@@ -83,6 +84,7 @@ export interface ReplicaManagerOptions {
   transactionCoordinators?: TransactionPartitions
   /** Lets the test controls see each append on a leader. */
   onAppend?: AppendListener | undefined
+  onDivergence?: DivergenceListener
 }
 
 /**
@@ -204,6 +206,7 @@ export class ReplicaManager {
       logger,
       metadataVersion: () => this.#image.features.metadataVersion,
       changed: (partition) => this.changed(partition),
+      onDivergence: options.onDivergence,
     })
   }
 

@@ -54,6 +54,9 @@ export interface ProduceEntry extends PartitionName {
   verification?: Verification | null | undefined
 }
 
+/** Is called before a follower removes its records from `offset` on, because the log of its leader does not have them. */
+export type DivergenceListener = (follower: Partition, offset: number) => void
+
 /** Is called when a leader has appended `records`, or has recognized them as a duplicate of an earlier batch. */
 export type AppendListener = (leader: Partition, records: Buffer, info: AppendInfo) => void
 

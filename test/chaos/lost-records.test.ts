@@ -43,4 +43,7 @@ t.test('records with acks=1 on a leader that is cut off and killed are lost, and
     remedy: 'Set acks=all.',
     cause: { text: 'broker 1 was cut off' },
   })
+  const truncation = async () => (await controls.findings()).filter(({ kind }) => kind === 'records-lost')
+  await until(async () => (await truncation()).length)
+  t.match(await truncation(), [{ summary: 'Partition orders-0 lost 2 acknowledged records.', clientId: 'shop' }])
 })

@@ -150,6 +150,16 @@ t.test(
   },
 )
 
+t.test('an application that is killed before it can retry has not given up', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.sendRefused(['a'])
+  scene.recorder.applicationKilled()
+  await scene.send(['b'])
+  scene.recorder.exited({ code: 0, signal: null })
+  t.same(await scene.summary(), [])
+  t.match(await scene.notes(), /The application was killed before it could try again/)
+})
+
 t.test('an exit with an error is a verdict that names the failure before it', async (t) => {
   const scene = await Scene.open(t)
   scene.fail('broker 1 was killed')
@@ -180,7 +190,7 @@ t.test(
     await scene.send(['a'], SAME_TIME)
     await scene.sendRefused(['b'], SAME_TIME)
     await scene.send(['b', 'c'], SAME_TIME)
-    scene.recorder.healed()
+    scene.recorder.exited({ code: 0, signal: null })
     t.same(await scene.summary(), ['doubled a@1'])
     t.match(await scene.notes(), /The history was full at .* it holds 4 records.* were not checked/)
   },

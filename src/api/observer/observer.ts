@@ -1,3 +1,4 @@
+import type { ProduceRequest } from '../../../protocol/api/00-produce.ts'
 import { API_KEY } from '../../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Evidence, NodeEvidence, Observations, Refusal } from '../../../protocol/observations.ts'
@@ -10,12 +11,14 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { Right } from '../authorize.ts'
 import { BoundedMap, shortened } from './bounded.ts'
 import { apiName, ClientHistories, type ClientHistory } from './clients.ts'
+import { EarlyAcks } from './early-acks.ts'
 import { type Failure, hasTopic, isNormalStep, loginFailure, subjectOf } from './failure.ts'
 import { firstError } from './first-error.ts'
 import { GroupHistories } from './groups.ts'
 import { PartitionHistories } from './partitions.ts'
 import { READERS } from './readers.ts'
 import { OffsetTrends, type TrendOptions } from './trends.ts'
+import { Truncations } from './truncations.ts'
 
 const SAMPLE_MS = 60_000
 const MAX_AUTO_CREATED = 1000
@@ -33,6 +36,8 @@ export interface ObserverOptions {
   readonly trends: TrendOptions
   /** Returns whether a fault that a test has injected may be the cause of this error code. */
   isInjected(code: number): boolean
+  /** The acknowledgements of all nodes in a test, which outlive a restart. By default the broker keeps its own. */
+  readonly earlyAcks?: EarlyAcks | undefined
 }
 
 /** Says which groups, topics and transactional ids the client that requests the observations may describe. */
@@ -54,6 +59,8 @@ export class Observer {
   #partitions = new PartitionHistories()
   /** The topics that were created automatically, by topic id. */
   readonly #autoCreated = new BoundedMap<string, Evidence['autoCreated'][number]>(MAX_AUTO_CREATED)
+  #truncations = new Truncations()
+  readonly #earlyAcks: EarlyAcks
   /**
    * The timer that periodically samples the offsets of the partitions. It starts with the first request of a client.
    */
@@ -63,6 +70,7 @@ export class Observer {
   constructor(options: ObserverOptions) {
     this.#options = options
     this.#trends = new OffsetTrends(options.trends)
+    this.#earlyAcks = options.earlyAcks ?? new EarlyAcks()
   }
 
   /**
@@ -83,6 +91,8 @@ export class Observer {
     )
     if (error === ErrorCode.NONE && !client.refusals.isEmpty) this.#succeeded(client, apiKey, request, response)
     if (this.#sampler === undefined) this.#scheduleSample()
+    if (apiKey === API_KEY.PRODUCE && (request as ProduceRequest).acks === 1)
+      this.#earlyAcks.answered(request as ProduceRequest, response as never, client.clientId, this.#options)
     const read = READERS.get(apiKey)
     if (read === undefined || client.isInspector || (response === null && apiKey !== API_KEY.PRODUCE)) return
     const histories = { client, groups: this.#groups, partitions: this.#partitions }
@@ -128,6 +138,12 @@ export class Observer {
       this.#autoCreated.set(topicId, { topic, clientId: shortened(clientId), atMs: clock.wallMs() })
   }
 
+  /** Notes that a follower is about to remove its records from an offset on, because its leader does not have them. */
+  diverged(follower: Partition, offset: number): void {
+    const { clock, earlyAcks } = this.#options
+    this.#truncations.add(follower, offset, this.#earlyAcks, earlyAcks !== undefined, clock.wallMs())
+  }
+
   groupEvent(event: GroupEvent): void {
     this.#groups.addEvent(event, this.#options.clock.wallMs())
   }
@@ -161,6 +177,7 @@ export class Observer {
     this.#clients = new ClientHistories()
     this.#groups = new GroupHistories()
     this.#partitions = new PartitionHistories()
+    this.#truncations = new Truncations()
     this.#sampler?.cancel()
     this.#sampler = undefined
   }
@@ -183,6 +200,12 @@ export class Observer {
       partitions: this.#led()
         .flatMap((partition) => this.#partitions.evidence(partition, isCleanerOn(), nowMs) ?? [])
         .filter(({ topic }) => may.topic(topic)),
+      truncations: this.#truncations.evidence(nowMs).filter(({ topic }) => may.topic(topic)),
+      acksOne: this.#led().flatMap((partition) => {
+        const { topic, index } = partition
+        const clientId = this.#earlyAcks.lastClientOf(partition)
+        return clientId !== undefined && may.topic(topic) ? { topic, partition: index, clientId } : []
+      }),
     }
   }
 

@@ -315,6 +315,7 @@ export class BrokerPart {
       maxProducers: () => Math.floor(heapLimitBytes() / HEAP_BYTES_PER_PRODUCER),
       directoryReports: () => this.assignments,
       onAppend: this.#resources.setup.hooks?.onAppend,
+      onDivergence: (follower, offset) => this.observer.diverged(follower, offset),
       replication: {
         links: brokerLinks({
           nodeId,
@@ -373,6 +374,7 @@ export class BrokerPart {
       connections: () => this.server.connections,
       isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
       isInjected: (code) => this.#resources.setup.hooks?.faults.hasInjected(code) ?? false,
+      earlyAcks: this.#resources.setup.hooks?.earlyAcks,
       isCleanerOn: () => live.values['log.cleaner.enable'],
       trends: {
         time: this.#resources.system,

@@ -11,6 +11,7 @@ import type { LogWriter } from '../log-writer.ts'
 import { type Partition, partitionKey } from '../partition.ts'
 import type { LeaderLink, ReplicationPorts } from '../ports.ts'
 import type { ReplicationTraffic } from '../replication-traffic.ts'
+import type { DivergenceListener } from '../types.ts'
 import { FetchDeadline } from './fetch-deadline.ts'
 import { FetchInterrupter } from './fetch-interrupter.ts'
 import { type AskedPartition, FetchSessionClient } from './fetch-session-client.ts'
@@ -33,6 +34,7 @@ export interface FetcherContext {
   metadataVersion(): number
   /** Called when a follower's high watermark or log start offset moved, or its log was truncated. */
   changed(partition: Partition): void
+  readonly onDivergence?: DivergenceListener | undefined
   /** Called when replication of a partition failed; it resumes with the next leader epoch. */
   failed(partition: Partition): void
 }
@@ -323,6 +325,11 @@ export class Fetcher {
   #truncate(state: FetchState, truncation: Truncation): void {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
+    const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
+    // A leader also sends a follower back to offset 0 if the follower's log starts too late. No record is lost then.
+    const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
+    if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
+      this.#context.onDivergence?.(partition, truncation.to)
     try {
       if (!state.truncate(truncation)) return
     } catch (error) {
@@ -331,7 +338,7 @@ export class Fetcher {
     }
     const { topic, index, log } = partition
     const fields = { topic, partition: index, from: logEndOffset, to: log.logEndOffset }
-    if (truncation.kind === 'cut' && truncation.to === 0 && isCompacted(log.config))
+    if (isCopiedAnew)
       this.#logger.info('copying a compacted log anew: it may have missed tombstones or markers', fields)
     else if (log.logEndOffset < highWatermark) this.#logger.warn('log truncated below the high watermark', fields)
     else this.#logger.debug('log truncated', fields)

@@ -1,0 +1,38 @@
+import { RECENT_MS, type TruncationEvidence } from '../../../protocol/observations.ts'
+import type { Partition } from '../../replica/partition.ts'
+import { pushBounded } from './bounded.ts'
+import type { EarlyAcks } from './early-acks.ts'
+
+const MAX_TRUNCATIONS = 200
+
+/** Remembers the truncations of this broker's replicas that have removed acknowledged records, or may have. */
+export class Truncations {
+  readonly #recent: TruncationEvidence[] = []
+
+  /**
+   * Notes that a follower is about to remove its records from an offset on. `remembersRestarts` says whether `acks` also
+   * knows the records from before this broker started.
+   */
+  add(follower: Partition, offset: number, acks: EarlyAcks, remembersRestarts: boolean, atMs: number): void {
+    const { topic, index: partition, highWatermark, loadedEnd, log } = follower
+    const note = (
+      reason: TruncationEvidence['reason'],
+      from: number,
+      to: number,
+      records = to - from,
+      clientId?: string,
+    ) => {
+      const truncation = { topic, partition, atMs, reason, leaderEpoch: log.epochOf(from), from, to, records, clientId }
+      if (from < to) pushBounded(this.#recent, truncation, MAX_TRUNCATIONS)
+    }
+    note('replicated', Math.max(offset, log.logStartOffset), highWatermark)
+    const unreplicated = Math.max(offset, highWatermark)
+    for (const { from, to, records, clientId } of acks.inLog(follower, unreplicated))
+      note('acks=1', from, to, records, clientId)
+    if (!remembersRestarts) note('unknown', unreplicated, loadedEnd)
+  }
+
+  evidence(nowMs: number): TruncationEvidence[] {
+    return this.#recent.filter(({ atMs }) => nowMs - atMs <= RECENT_MS)
+  }
+}
