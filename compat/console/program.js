@@ -21,6 +21,7 @@ export async function startProgram(...args) {
   return {
     url: printed('console'),
     bootstrap: printed('bootstrap'),
+    controlsUrl: printed('controls')?.split(',')[0],
     registryUrl: printed('schema registry')?.split(',')[0],
     stop: () => child.kill() && once(child, 'exit'),
   }

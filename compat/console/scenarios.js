@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { anyKafka } from './any-kafka.js'
 import { DESKTOP, openTab, PHONE } from './browser.js'
+import { chaos } from './chaos.js'
 import { outage } from './outage.js'
 import { PAGES } from './pages.js'
 import { startCluster, startProgram } from './program.js'
@@ -220,6 +221,7 @@ scenario('cluster: a follower is stopped, the ISR shrinks, acks=all fails, and b
   tab.assertNoFaults()
 })
 
+chaos(tab)
 outage({ tab, ...cluster })
 
 scenario('a broker that goes away is said, and the page recovers', async () => {

@@ -1,16 +1,27 @@
+import { endpointsOf } from '../http/endpoint.ts'
 import { openApiOf } from '../http/openapi.ts'
-import { type ControlEndpoint, ROUTES } from '../instruments/http-routes.ts'
+import { object, orNull } from '../http/shape.ts'
+import { ChaosTimeline } from '../instruments/chaos-timeline.ts'
+import { type ControlEndpoint, type Controlled, ROUTES } from '../instruments/http-routes.ts'
 import { SCHEMAS } from '../instruments/http-schemas.ts'
 import { About } from './answers.ts'
 import { ENDPOINTS } from './routes/index.ts'
 
+const TIMELINE = endpointsOf<Controlled, unknown>()({
+  method: 'GET',
+  path: '/timeline',
+  doc: 'Returns the course of the current or the last chaos run: its failures, and the replicas of each partition.',
+  returns: object({ run: orNull(ChaosTimeline) }),
+  run: ({ timeline }) => ({ run: timeline?.() ?? null }),
+})
+
 /** The test controls that a user can operate from the web page. */
-export const CONTROLS: readonly ControlEndpoint[] = ROUTES.filter(({ path }) =>
-  /^\/(faults|clock|reset|nodes)\b/.test(path),
-).map((route) => ({
-  ...route,
-  path: `/api/controls${route.path}`,
-}))
+export const CONTROLS: readonly ControlEndpoint[] = [...ROUTES, TIMELINE]
+  .filter(({ path }) => /^\/(faults|clock|reset|nodes|timeline)\b/.test(path))
+  .map((route) => ({
+    ...route,
+    path: `/api/controls${route.path}`,
+  }))
 
 const ABOUT = { method: 'GET', path: '/api/about', doc: 'Returns what this console offers.', returns: About } as const
 

@@ -8,6 +8,7 @@ import { type Endpoint, endpointsOf } from '../http/endpoint.ts'
 import { type InputOf, optional, required } from '../http/fields.ts'
 import { list } from '../http/shape.ts'
 import { CHAOS_ROUTES, type HttpChaos } from './chaos-routes.ts'
+import type { ChaosTimeline } from './chaos-timeline.ts'
 import type { RecordFields, RecordToProduce, RunningNode, TestControls } from './controls.ts'
 import { ref } from './http-schemas.ts'
 import { DEFAULT_TIMEOUT_MS } from './waits.ts'
@@ -17,6 +18,8 @@ export interface Controlled {
   readonly controls: TestControls
   /** Returns the nodes of a cluster in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
+  /** Returns the course of the current or the last chaos run. Only the console has a route for it. */
+  readonly timeline?: () => ChaosTimeline | undefined
   /** The chaos controls of a cluster in this process. */
   readonly chaos?: HttpChaos | undefined
 }

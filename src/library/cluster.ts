@@ -174,7 +174,7 @@ export class Cluster {
       this.#console = await maybeOpenConsole(
         this.#common,
         running,
-        this.controls && { controls: this.controls, members },
+        this.controls && { controls: this.controls, members, timeline: () => this.observed?.timeline?.() },
         () => this.nodes.flatMap(({ image, isRunning }) => (image ? { image, isRunning } : [])),
       )
     } catch (error) {

@@ -43,6 +43,18 @@ t.test('records with acks=1 on a leader that is cut off and killed are lost, and
     remedy: 'Set acks=all.',
     cause: { text: 'broker 1 was cut off' },
   })
+  const { partitions, verdicts } = cluster.observed!.timeline!()!
+  t.match(verdicts, [{ kind: 'lost' }])
+  t.match(partitions, [{ topic, lost: [{ first: 1, last: 2, clientId: 'shop' }] }])
+  const { samples, replicas } = partitions[0]!
+  t.ok(
+    samples.some(({ logEnds }) => logEnds[replicas.indexOf(1)] === null),
+    'the time line shows that broker 1 was down',
+  )
+  t.ok(
+    samples.some(({ leader, isr }) => leader !== null && !isr.includes(1)),
+    'the time line shows the new leader',
+  )
   const truncation = async () => (await controls.findings()).filter(({ kind }) => kind === 'records-lost')
   await until(async () => (await truncation()).length)
   t.match(await truncation(), [{ summary: 'Partition orders-0 lost 2 acknowledged records.', clientId: 'shop' }])

@@ -58,6 +58,16 @@ export class Failures {
     return this.all.length > 0 && atMs >= this.all[0]!.atMs - NEAR_MS
   }
 
+  /**
+   * Returns the cause of what went wrong with a send. On a slow machine a send may still be unanswered or unreplicated
+   * when the next failure begins, so that failure is the cause if no failure was near the time of the send.
+   */
+  causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
+    return (
+      this.causeOf(sentMs, partition) ?? this.all.find(({ atMs }) => atMs > sentMs && atMs <= sentMs + AFTERMATH_MS)
+    )
+  }
+
   /** Returns whether any failure was in effect at a time, or began shortly afterwards. */
   isAnyNear(atMs: number): boolean {
     return this.all.some((failure) => isActive(failure, atMs, NEAR_MS) || isActive(failure, atMs + NEAR_MS, NEAR_MS))

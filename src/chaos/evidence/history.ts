@@ -76,6 +76,11 @@ export class History {
     return Math.fround(this.#clock.monotonicMs() - this.#beganMs)
   }
 
+  /** Returns a time of the history as it is shown, which counts from the beginning of the run. */
+  shownMs(atMs: number): number {
+    return Math.max(Math.round(atMs - this.originMs), 0)
+  }
+
   get isFull(): boolean {
     return this.fullMs !== undefined
   }

@@ -59,6 +59,11 @@ export class PartitionHistory {
     return `${this.topic}-${this.index}`
   }
 
+  /** Whether the application has produced to the partition, or has asked for its records. */
+  get isUsed(): boolean {
+    return this.produced > 0 || this.readers.size > 0
+  }
+
   /** Whether the history has every record that the partition has ever had. */
   get isComplete(): boolean {
     return !this.hasUnknownRecords && this.earlierReadTo >= (this.earlierEnd ?? Number.POSITIVE_INFINITY)

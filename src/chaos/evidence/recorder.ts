@@ -1,10 +1,12 @@
 import { OrderedTasks } from '../../base/ordered-tasks.ts'
 import type { Timer } from '../../base/time.ts'
+import type { ChaosTimeline } from '../../instruments/chaos-timeline.ts'
 import { findOffsets } from '../../instruments/groups.ts'
 import type { ObservedCluster, Recording } from '../../instruments/observed-cluster.ts'
 import type { AppendListener } from '../../replica/types.ts'
+import { timelineOf } from '../timeline.ts'
 import { CatchUp } from '../verdicts/catch-up.ts'
-import { judge } from '../verdicts/judge.ts'
+import { judge, judgeLosses } from '../verdicts/judge.ts'
 import type { Judgement, Rules } from '../verdicts/verdict.ts'
 import { isOwnClient } from './clients.ts'
 import { readEarlierRecords } from './earlier-records.ts'
@@ -12,6 +14,7 @@ import { addEffects, type Effect } from './effects.ts'
 import type { FailureNotice } from './failures.ts'
 import type { GroupHistory } from './group-history.ts'
 import { type Exit, History } from './history.ts'
+import { ReplicaSamples } from './replica-samples.ts'
 import { RequestWitness } from './request-witness.ts'
 
 export interface RecorderOptions {
@@ -47,6 +50,12 @@ const SAMPLE_MS = 200
 /** How long `judge` waits for every partition to have a leader. */
 const LEADERS_MS = 15_000
 
+/** Returns a function that returns `value`, and that keeps no other variable in memory. */
+const constant =
+  <Value>(value: Value) =>
+  (): Value =>
+    value
+
 /** Records what an application does on all nodes of a cluster in this process, and has that evidence judged. */
 export class Recorder implements Recording {
   readonly onAppend: AppendListener
@@ -55,6 +64,9 @@ export class Recorder implements Recording {
   readonly #rules: Rules
   readonly #catchUp: CatchUp
   readonly #samples = new OrderedTasks<'sample'>()
+  readonly #replicas: ReplicaSamples
+  /** The time line as it was when the run was last judged. */
+  #judgedTimeline: ChaosTimeline | undefined
   #timer: Timer | undefined
   #isStopped = false
 
@@ -67,12 +79,15 @@ export class Recorder implements Recording {
     this.#history = history
     this.#rules = { expect, exactlyOnce, stallMs }
     this.#catchUp = new CatchUp(history, this.#rules)
+    this.#replicas = new ReplicaSamples(history)
     this.onAppend = witness.produces.appended
     history.hasEarlierDeliveries = cluster.requests
       .list()
       .some(({ api, clientId }) => CONSUMER_APIS.includes(api) && !isOwnClient(clientId))
     cluster.recording?.stop()
     cluster.recording = this
+    cluster.timeline = () =>
+      this.#judgedTimeline ?? timelineOf(history, this.#replicas, undefined, judgeLosses(history))
     cluster.requests.witness = witness
     this.#sampleRegularly()
   }
@@ -93,14 +108,14 @@ export class Recorder implements Recording {
 
   /** Whether the application has produced to a partition, or has asked for the records of a partition. */
   get hasTraffic(): boolean {
-    return this.#history.partitions.some(({ produced, readers }) => produced > 0 || readers.size > 0)
+    return this.#history.partitions.some(({ isUsed }) => isUsed)
   }
 
   /** Returns what the application uses, with the busiest partition first. `sinceMs` omits partitions idle since then. */
   inUse(sinceMs?: number): InUse {
     const history = this.#history
     const partitions = history.partitions
-      .filter((one) => history.exists(one) && (one.produced > 0 || one.readers.size > 0))
+      .filter((one) => history.exists(one) && one.isUsed)
       .filter(({ lastUsedMs }) => sinceMs === undefined || lastUsedMs >= sinceMs + history.originMs)
       .sort((one, other) => other.produced + other.delivered - one.produced - one.delivered)
       .map(({ topic, index: partition, produced, delivered, producers }) => {
@@ -116,7 +131,7 @@ export class Recorder implements Recording {
   failure(notice: FailureNotice): { end(text?: string): void } {
     const history = this.#history
     const failure = history.failures.begin(notice, history.nowMs, history.partitions)
-    history.healedMs = history.stoppingMs = undefined
+    history.healedMs = history.stoppingMs = this.#judgedTimeline = undefined
     return {
       end: (text = failure.text) => {
         failure.endMs ??= history.nowMs
@@ -171,18 +186,24 @@ export class Recorder implements Recording {
     const hasLeaders = () => history.partitions.every((one) => !history.exists(one) || history.leaderOf(one))
     await history.view.waits.atMost(LEADERS_MS, hasLeaders)
     await this.#sample(true)
-    return judge(history, this.#rules)
+    const judgement = judge(history, this.#rules)
+    this.#replicas.take()
+    this.#judgedTimeline = timelineOf(history, this.#replicas, judgement, judgement.verdicts)
+    return judgement
   }
 
+  /** Ends the recording. The console keeps the time line of a run that was judged, but the history is released. */
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()
     if (this.#cluster.recording !== this) return
     this.#cluster.recording = this.#cluster.requests.witness = undefined
+    this.#cluster.timeline = constant(this.#judgedTimeline)
   }
 
   #sampleRegularly(): void {
     this.#followLeaders()
+    this.#replicas.take()
     void this.#sample(this.#history.healedMs !== undefined).then(() => {
       if (!this.#isStopped) this.#timer = this.#cluster.system.timers.after(SAMPLE_MS, () => this.#sampleRegularly())
     })

@@ -96,7 +96,7 @@ export function findGivenUp(producers: ProducerCase, rules: Rules, report: Repor
     }
     const atMs = sends.sentMs.get(first.send)
     const what = `that ${nameOf(client)} never sent again after it got ${reply}`
-    const cause = failures.causeOf(atMs, partition)
+    const cause = failures.causeOfSend(atMs, partition)
     report.add(
       { kind: 'gave up', client, atMs, cause, what, remedy: remedyFor('errors', client) },
       partition,

@@ -8,7 +8,7 @@ import { countOf, nameOf, Report } from './report.ts'
 import { findRetries } from './retries.ts'
 import { findSkipped } from './skipped.ts'
 import { findStalled } from './stalled.ts'
-import type { Judgement, Rules } from './verdict.ts'
+import type { Judgement, Rules, Verdict } from './verdict.ts'
 
 /** Runs all checks on the evidence of a run. */
 export function judge(history: History, rules: Rules): Judgement {
@@ -36,19 +36,27 @@ export function judge(history: History, rules: Rules): Judgement {
     return {
       kind,
       text,
-      atMs: report.shownMs(atMs),
-      endMs: endMs === undefined ? null : report.shownMs(endMs),
+      atMs: history.shownMs(atMs),
+      endMs: endMs === undefined ? null : history.shownMs(endMs),
       metTraffic,
     }
   })
   return { verdicts: report.verdicts, provedNothing, notes: report.notes, failures, counts: countsOf(history, fates) }
 }
 
+/** Returns only the verdicts about lost records, which are known while a run is still going on. */
+export function judgeLosses(history: History): Verdict[] {
+  const report = new Report(history)
+  const fates = new Fates(history)
+  findLost({ history, fates, retries: findRetries(history, fates) }, report)
+  return report.verdicts
+}
+
 /** Says which evidence is missing. */
 function noteGaps(history: History, fates: Fates, report: Report): void {
   if (history.fullMs !== undefined)
     report.note(
-      `The history was full at ${report.seconds(history.fullMs)}: it holds ${countOf(history.maxRecords, 'record')}, or fewer if there are more than ${MAX_OBJECTS.toLocaleString('en-US')} combinations of client and partition. Later records and commits were not checked, and neither were stalls or missing results.`,
+      `The history was full at ${(history.shownMs(history.fullMs) / 1000).toFixed(1)} s: it holds ${countOf(history.maxRecords, 'record')}, or fewer if there are more than ${MAX_OBJECTS.toLocaleString('en-US')} combinations of client and partition. Later records and commits were not checked, and neither were stalls or missing results.`,
     )
   if (history.records.hasDroppedKeys)
     report.note(
@@ -62,7 +70,7 @@ function noteGaps(history: History, fates: Fates, report: Report): void {
     report.note(`With acks=0, ${nameOf(link!.client)} may also have lost records that never reached a broker.`)
   if (history.hasShareConsumers) report.note('The consumers of share groups were not checked.')
   for (const partition of history.partitions) {
-    if (fates.partitions.includes(partition) || (partition.produced === 0 && partition.readers.size === 0)) continue
+    if (fates.partitions.includes(partition) || !partition.isUsed) continue
     report.note(
       `${partition.name} was not checked, since ${history.exists(partition) ? 'it has no leader' : 'its topic was deleted'}.`,
     )

@@ -40,7 +40,7 @@ function lossCharge({ sends, failures }: History, send: number): Charge {
   const { link, partition, acks } = sends.sourceOf(send)
   const { client } = link!
   const atMs = sends.sentMs.get(send)
-  const common = { kind: 'lost', client, atMs, cause: failures.causeOf(atMs, partition) } as const
+  const common = { kind: 'lost', client, atMs, cause: failures.causeOfSend(atMs, partition) } as const
   const sentWith = `that ${nameOf(client)} sent with`
   if (sends.has(send, Flag.REUSED_SEQUENCE))
     return {
@@ -126,7 +126,7 @@ function retryCharge({ sends, failures }: History, kind: Charge['kind'], { send 
     kind,
     client,
     atMs,
-    cause: failures.causeOf(atMs, partition),
+    cause: failures.causeOfSend(atMs, partition),
     what: `that ${nameOf(client)} sent ${when} ${producerId < 0 ? 'without idempotence' : 'with a new sequence number'}`,
     remedy: remedyFor(producerId < 0 ? 'idempotence' : 'ownRetry', client),
   }

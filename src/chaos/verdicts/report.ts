@@ -67,15 +67,6 @@ export class Report {
     return [...this.#notes].map(([text, count]) => text.replace('{records}', countOf(count, 'record')))
   }
 
-  /** Returns a time of the history as it is shown, which counts from the beginning of the run. */
-  shownMs(atMs: number): number {
-    return Math.max(Math.round(atMs - this.#history.originMs), 0)
-  }
-
-  seconds(atMs: number): string {
-    return `${(this.shownMs(atMs) / 1000).toFixed(1)} s`
-  }
-
   get verdicts(): Verdict[] {
     const verdicts = [...this.#entries.values()].map(({ charge, records, count }): Verdict => {
       const { kind, client, groupId = null, atMs, cause, what, remedy } = charge
@@ -86,8 +77,9 @@ export class Report {
         clientId: client?.clientId ?? null,
         library: client === undefined ? null : likelyLibrary(client),
         groupId,
-        atMs: atMs === undefined ? null : this.shownMs(atMs),
-        cause: cause === undefined ? null : { kind: cause.kind, text: cause.text, atMs: this.shownMs(cause.atMs) },
+        atMs: atMs === undefined ? null : this.#history.shownMs(atMs),
+        cause:
+          cause === undefined ? null : { kind: cause.kind, text: cause.text, atMs: this.#history.shownMs(cause.atMs) },
         count,
         records,
       }

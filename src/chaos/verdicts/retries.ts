@@ -117,7 +117,7 @@ class RetryFinder {
         : `${producerId} ${partition.index} ${sends.producerEpochs.get(send)} ${sequence}`
     }
     this.#pair(attempts, sequenceOf, () => true)
-    const byStamp = this.#pair(attempts, stampOf, mayBeRepeated)
+    const byStamp = [isUnconfirmed, mayBeRepeated].flatMap((isWaiting) => this.#pair(attempts, stampOf, isWaiting))
     const isStampKept = KEEP_TIMESTAMPS.includes(likelyLibrary(sends.clientOf(attempts[0]!.send)!))
     const byContent = this.#pair(
       attempts,

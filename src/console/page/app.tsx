@@ -5,6 +5,7 @@ import { link, useAddress } from './address.ts'
 import { AboutContext, useLoad } from './api.ts'
 import { AccessPage } from './pages/access.tsx'
 import { BrokerPage } from './pages/broker.tsx'
+import { ChaosPage } from './pages/chaos.tsx'
 import { ClientPage, ClientsPage } from './pages/clients.tsx'
 import { ClusterPage } from './pages/cluster.tsx'
 import { ControlsPage } from './pages/controls.tsx'
@@ -31,6 +32,7 @@ const SECTIONS: Readonly<Record<string, Readonly<Record<string, ComponentType>>>
   Cluster: { cluster: ClusterPage, broker: BrokerPage },
   Access: { access: AccessPage },
   Controls: { controls: ControlsPage },
+  Chaos: { chaos: ChaosPage },
 }
 
 export function App() {

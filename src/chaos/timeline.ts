@@ -1,0 +1,50 @@
+import type { ChaosTimeline, PartitionTimeline } from '../instruments/chaos-timeline.ts'
+import type { History } from './evidence/history.ts'
+import type { PartitionHistory } from './evidence/partition-history.ts'
+import type { ReplicaSamples } from './evidence/replica-samples.ts'
+import type { Judgement, Verdict } from './verdicts/verdict.ts'
+
+/** A partition's time line shows at most this many ranges of lost records. */
+const MAX_LOST_RANGES = 100
+
+/** Returns the course of a run for the console. While the run is not judged, `losses` are the losses so far. */
+export function timelineOf(
+  history: History,
+  { series }: ReplicaSamples,
+  judgement: Judgement | undefined,
+  losses: readonly Verdict[],
+): ChaosTimeline {
+  const shown = (atMs: number) => history.shownMs(atMs)
+  const partitions = [...series].map(([partition, { replicas, samples }]) => ({
+    topic: partition.topic,
+    partition: partition.index,
+    replicas,
+    samples: samples.filter(({ atMs }) => atMs >= history.originMs).map((one) => ({ ...one, atMs: shown(one.atMs) })),
+    lost: lostIn(partition, losses),
+  }))
+  return {
+    durationMs: shown(history.nowMs),
+    failures: history.failures.all.map(({ text, atMs, endMs }) => {
+      return { text, atMs: shown(atMs), endMs: endMs === undefined ? null : shown(endMs) }
+    }),
+    verdicts: judgement?.verdicts.map(({ kind, text, remedy, atMs }) => ({ kind, text, remedy, atMs })) ?? null,
+    notes: judgement?.notes ?? [],
+    partitions: partitions.sort(
+      (one, other) => one.topic.localeCompare(other.topic) || one.partition - other.partition,
+    ),
+    omittedPartitions: history.partitions.filter((one) => one.isUsed && !series.has(one)).length,
+  }
+}
+
+function lostIn({ topic, index }: PartitionHistory, verdicts: readonly Verdict[]): PartitionTimeline['lost'] {
+  const ranges: { atMs: number; first: number; last: number; clientId: string | null }[] = []
+  for (const { records, atMs, clientId } of verdicts.filter(({ kind }) => kind === 'lost')) {
+    for (const { offset, ...place } of records) {
+      if (offset === null || place.topic !== topic || place.partition !== index) continue
+      const last = ranges.at(-1)
+      if (last?.atMs === atMs && last.last === offset - 1) last.last = offset
+      else ranges.push({ atMs: atMs!, first: offset, last: offset, clientId })
+    }
+  }
+  return ranges.slice(0, MAX_LOST_RANGES)
+}
