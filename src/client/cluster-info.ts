@@ -44,7 +44,7 @@ export interface Reassignment {
 /** First version of DescribeCluster that can include fenced brokers (KIP-1073). */
 const FENCED_SINCE = 2
 
-/** Lists all registered brokers, including fenced ones if the cluster can report them. `broker` is the one to ask. */
+/** Lists all registered brokers, including fenced ones if the cluster can report them. The request goes to `broker`. */
 export async function clusterInfo(client: Client, broker: Sender = client): Promise<ClusterInfo> {
   const canIncludeFenced = client.serves(API_KEY.DESCRIBE_CLUSTER, FENCED_SINCE)
   const { errorCode, errorMessage, clusterId, controllerId, brokers } = await broker.send(API_KEY.DESCRIBE_CLUSTER, {

@@ -1,6 +1,8 @@
+/** Formats a whole number with commas between the thousands, such as `1,200`. */
+export const withCommas = (number: number): string => String(number).replace(/\B(?=(\d{3})+$)/g, ',')
+
 /** Formats a number with its noun in the singular or plural, such as `1 member` or `1,200 members`. */
-export const count = (number: number, noun: string): string =>
-  `${String(number).replace(/\B(?=(\d{3})+$)/g, ',')} ${noun}${number === 1 ? '' : 's'}`
+export const count = (number: number, noun: string): string => `${withCommas(number)} ${noun}${number === 1 ? '' : 's'}`
 
 const UNITS = [
   ['day', 86_400_000],

@@ -10,7 +10,7 @@ import {
   silenceOf,
   votersOf,
 } from '../nodes.ts'
-import { count, duration, listed, sentence } from '../words.ts'
+import { duration, listed, sentence, withCommas } from '../words.ts'
 
 /** A node that does not take part in the cluster. */
 export interface DownNode {
@@ -102,10 +102,10 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   ]
 }
 
-/** A volume is nearly full below `always` of its size, or below `small` of its size if that is less than `bytes`. */
+/** A volume is nearly full if its free share is below `always`, or if it is below `small` and less than `bytes` are free. */
 const FREE = { always: 0.01, small: 0.1, bytes: 2 ** 30 }
 
-const mebibytes = (bytes: number): string => `${count(Math.floor(bytes / 2 ** 20), 'MiB').replace(/s$/, '')}`
+const mebibytes = (bytes: number): string => `${withCommas(Math.floor(bytes / 2 ** 20))} MiB`
 
 /** Finds log directories that are offline or nearly full. */
 export const diskFindings = ({ id: nodeId, logDirs }: ProbedBroker): Finding[] =>

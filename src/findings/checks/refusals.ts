@@ -8,7 +8,7 @@ const MIN_REFUSALS = 3
 /** Refusals are reported only after this time, in which a script may still create the user or the ACL. */
 const SETUP_MS = 10_000
 
-const acl = (what: string): string => `Allow the client's user ${what} with "odradek acls add", or correct the name.`
+const acl = (what: string): string => `Use "odradek acls add" to allow the client's user ${what}, or correct the name.`
 const FENCED =
   'Another producer has started with the same transactional.id, or a transaction took longer than ' +
   'transaction.timeout.ms. Give each running producer its own transactional.id, and replace a producer that is fenced.'
@@ -22,7 +22,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
     "the broker, and check the client's certificate if the listener asks for one.",
   [LOGIN_ERROR.OTHER]:
     "Make the client's security.protocol match the listener, and check that the port is the right one.",
-  TOPIC_AUTHORIZATION_FAILED: acl('to describe the topic, and to write or read it,'),
+  TOPIC_AUTHORIZATION_FAILED: acl('to describe the topic, and to write or read it'),
   GROUP_AUTHORIZATION_FAILED: acl('to read the group'),
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: acl('to write the transactional id'),
   CLUSTER_AUTHORIZATION_FAILED: 'Allow the client\'s user this operation on the cluster with "odradek acls add".',
