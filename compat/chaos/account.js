@@ -1,0 +1,68 @@
+// Works out from a shop's own account, and from the topics as they are after the run, which records a verdict must name.
+import assert from 'node:assert/strict'
+
+/**
+ * Returns, for each kind of verdict, the keys that it must name (`certain`) and the keys that it may name (`possible`).
+ * The two differ only where the shop cannot know what has reached the broker, or what the broker has delivered.
+ *
+ * @param account the text that the shop has written, with an event and a key in each line
+ * @param topics the committed records of the topics `orders` and `invoices`
+ */
+function expectedKeys(account, { orders, invoices }) {
+  const lines = account.split('\n').map((line) => line.split(' '))
+  const keysOf = (wanted) => lines.filter(([event]) => event === wanted).map(([, key]) => key)
+  const [ordered, billed] = [orders, invoices].map((records) => records.map(({ key }) => key))
+  const exactly = (keys) => ({ certain: keys, possible: keys })
+  const refused = without(keysOf('refused'), ordered)
+  const unread = without(ordered, keysOf('received'))
+  return {
+    lost: exactly(without(keysOf('acknowledged'), ordered)),
+    doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
+    reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
+    // A send without an answer may have been written to a connection whose broker was dead already.
+    'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
+    // The client may have fetched an order ahead, and dropped it when it was killed or lost its partitions.
+    skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
+    missing: exactly(within(without(ordered, billed), keysOf('received'))),
+    twice: exactly(within(extraCopies(billed), extraCopies(keysOf('invoiced')))),
+  }
+}
+
+/**
+ * Asserts that the report and the shop's account agree record by record.
+ *
+ * @param kinds the kinds of verdicts that must be complete, even if the report does not have them
+ */
+export function assertAgreement({ verdicts, text }, account, topics, kinds) {
+  const expected = expectedKeys(account, topics)
+  for (const kind of new Set([...kinds, ...verdicts.map(({ kind }) => kind)])) {
+    const named = verdicts.flatMap((verdict) => (verdict.kind === kind ? verdict.records.map(({ key }) => key) : []))
+    assert.ok(kind in expected, `the account gives no reason for the verdict "${kind}"\n${text}`)
+    const { certain, possible } = expected[kind]
+    assert.deepEqual(without(named, possible), [], `"${kind}" names records that the account clears\n${text}`)
+    assert.deepEqual(without(certain, named), [], `"${kind}" lacks records that the account has\n${text}`)
+  }
+}
+
+const without = (keys, others) => keys.filter((key) => !others.includes(key))
+const within = (keys, others) => keys.filter((key) => others.includes(key))
+const extraCopies = (keys) => keys.filter((key, at) => keys.indexOf(key) < at)
+
+/** Returns the keys of the orders that their partition has behind an order that the shop has sent later. */
+function overtaken(orders, sent) {
+  const isOvertaking = (one, other) =>
+    one.partition === other.partition && one.offset < other.offset && sent.indexOf(one.key) > sent.indexOf(other.key)
+  return orders.filter((order) => orders.some((other) => isOvertaking(other, order))).map(({ key }) => key)
+}
+
+/** Returns the orders that a restarted shop has written before its consumer had partitions. */
+function acknowledgedBeforeRejoin(lines) {
+  const keys = []
+  let [hasReceived, isJoining] = [false, false]
+  for (const [event, key] of lines) {
+    if (event === 'received') hasReceived = true
+    if (event === 'started' || event === 'assigned') isJoining = event === 'started' && hasReceived
+    if (event === 'acknowledged' && isJoining) keys.push(key)
+  }
+  return keys
+}

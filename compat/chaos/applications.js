@@ -1,0 +1,65 @@
+// The applications that run under `odradek chaos`. Each is a shop that writes orders with unique keys, and most also
+// write an invoice for each order. A shop appends what it does to the file that the variable ACCOUNT names.
+import { fileURLToPath } from 'node:url'
+
+const here = (path) => fileURLToPath(new URL(path, import.meta.url))
+
+/** These options make a JVM start sooner and use less CPU time. run.sh writes the archive of classes. */
+const SMALL_JVM = [
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  '-XX:-UsePerfData',
+  '-Xmx128m',
+  `-XX:SharedArchiveFile=${here('target/java/shop.jsa')}`,
+  '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
+]
+
+export const COMMANDS = {
+  Java: ['java', ...SMALL_JVM, '-cp', `${here('target/java/shop.jar')}:${here('target/java/jars/*')}`, 'Shop'],
+  librdkafka: [here('target/bin/python'), '-B', here('shop.py')],
+  kafkajs: [process.execPath, here('shop.js')],
+}
+
+const EXPECT = ['--kill-app', '--expect', 'orders:invoices']
+const EXACTLY_ONCE = [...EXPECT, '--exactly-once']
+
+/** Each bug has the argument that turns it on, the verdict that must find it, and the clients that have it. */
+export const BUGS = [
+  { bug: 'acks-1', title: 'acks=1', verdict: 'lost', clients: ['kafkajs', 'Java', 'librdkafka'], flags: [] },
+  {
+    bug: 'no-idempotence',
+    title: 'retries without idempotence',
+    verdict: 'doubled',
+    clients: ['librdkafka', 'kafkajs', 'Java'],
+    flags: [],
+  },
+  { bug: 'ignored-error', title: 'a send whose error is ignored', verdict: 'gave up', clients: ['Java'], flags: [] },
+  {
+    bug: 'early-commit',
+    title: 'a commit before processing',
+    verdict: 'missing',
+    clients: ['kafkajs', 'Java', 'librdkafka'],
+    flags: EXPECT,
+  },
+  {
+    bug: 'seek',
+    title: 'a seek past records',
+    verdict: 'skipped',
+    clients: ['librdkafka', 'Java'],
+    flags: ['--kill-app'],
+  },
+  {
+    bug: 'no-transaction',
+    title: 'a missing transaction between input and output',
+    verdict: 'twice',
+    clients: ['Java', 'librdkafka'],
+    flags: EXACTLY_ONCE,
+  },
+]
+
+/** The applications without a bug. They use idempotence, and transactions from orders to invoices. */
+export const CORRECTED = [
+  { title: 'Java', command: [...COMMANDS.Java, 'none'], flags: EXACTLY_ONCE },
+  { title: 'librdkafka', command: [...COMMANDS.librdkafka, 'none'], flags: EXACTLY_ONCE },
+  { title: 'Kafka Streams', command: [...COMMANDS.Java, 'streams'], flags: EXACTLY_ONCE },
+]

@@ -1,0 +1,26 @@
+#!/bin/bash
+# Runs small applications with kafkajs, the Java client and librdkafka under `odradek chaos`. Each bug must get its
+# verdict, and the corrected applications must get none.
+#   compat/chaos/run.sh                        each bug with one client, and 2 seeds for each corrected application
+#   compat/chaos/run.sh --all-clients bug      each bug with all clients; words select the scenarios that contain them
+#   compat/chaos/run.sh --seeds 50 corrected   50 seeds for each corrected application; --seed is the first seed
+# --jobs is the number of runs at once; default 4.
+# Needs a JDK of 17 or newer, Maven and Python, which download the clients at the first run.
+set -euo pipefail
+cd "$(dirname "$0")"
+source ../lib/venv.sh
+source ../lib/jars.sh
+(cd ../kafkajs && source ../lib/install.sh)
+download_jars target/java/jars
+if [ ! target/java/shop.jsa -nt Shop.java ] || [ ! target/java/shop.jsa -nt target/java/jars/.complete ]; then
+  javac -cp 'target/java/jars/*' -d target/java/classes Shop.java
+  jar --create --file target/java/shop.jar -C target/java/classes .
+  # A short run of Kafka Streams lists the classes for an archive, with which the later JVMs start sooner.
+  [ -e target/java/classes.txt ] ||
+  ACCOUNT=$PWD/target/java/account node ../../bin/odradek.js chaos --for 1s --topic orders --topic invoices -- \
+    java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:DumpLoadedClassList=target/java/classes.txt \
+    -cp "$PWD/target/java/shop.jar:$PWD/target/java/jars/*" Shop streams >target/java/archive.log 2>&1 || true
+  java -Xshare:dump -XX:SharedClassListFile=target/java/classes.txt -XX:SharedArchiveFile=target/java/shop.jsa \
+    -cp "$PWD/target/java/shop.jar:$PWD/target/java/jars/*" >>target/java/archive.log 2>&1
+fi
+exec node --test-reporter=tap scenarios.js "$@"
