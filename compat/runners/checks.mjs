@@ -48,6 +48,7 @@ const CHECKS = [
 const EXAMPLE_CHECKS = [
   ['examples/orders: its tests', ['node_modules/vitest/vitest.mjs', 'run']],
   ['examples/orders: the service loses no order when nodes are killed, and stops on SIGTERM', ['example-process.mjs']],
+  ['examples/orders: odradek chaos finds nothing', ['example-chaos.mjs']],
 ]
 
 const wanted = process.argv.slice(2)

@@ -17,5 +17,5 @@ npm install ./odradek-*.tgz
 npm install --prefix jest-29 jest@29.7.0
 # The example is copied out of the package and installed as its README says.
 cp -r node_modules/odradek/examples/orders example
-(cd example && npm install --save-dev ../odradek-*.tgz && cp "$here/example-process.mjs" .)
+(cd example && npm install --save-dev ../odradek-*.tgz && cp "$here"/example-*.mjs .)
 node "$here/checks.mjs" "$@"

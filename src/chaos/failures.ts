@@ -12,7 +12,7 @@ import type { FailureKind, PlannedFailure } from './schedule.ts'
 /** How long a failure waits for the request or the group member that it aims at. */
 const TARGET_WITHIN_MS = 3000
 /** How long the schedule waits for traffic from an application that it has started again. */
-const RESTART_WITHIN_MS = 15_000
+const RESTART_WITHIN_MS = 30_000
 /** Lagging followers leave the ISR after this time, instead of after replica.lag.time.max.ms, which is 30 seconds. */
 const MAX_LAG_MS = 500
 
