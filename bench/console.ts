@@ -48,12 +48,12 @@ const SEARCHES = {
 
 /** The routes that each page of the console loads in parallel. */
 const PAGES = {
-  overview: ['cluster?sizes=none', 'groups', 'findings'],
+  overview: ['state', 'cluster?sizes=none', 'groups', 'findings'],
   topics: ['topics'],
   records: [`topics/${BIG}`, `topics/${BIG}/search`],
   groups: ['groups'],
   group: ['group?id=group-7', 'group/events?id=group-7'],
-  transactions: ['transactions'],
+  transactions: ['transactions/open'],
   clients: ['clients'],
   cluster: ['cluster'],
 }

@@ -85,6 +85,19 @@ scenario(
   },
 )
 
+scenario(
+  'clients: a topic names its producers and consumers, and a consumer that has joined has no errors',
+  async () => {
+    await shop.consume('auditing', 'auditing-1')
+    await open('topic', { name: 'orders', tab: 'clients' })
+    await sees('checkout', rows('Producers'))
+    const consumer = rows('Consumers').filter({ hasText: 'auditing-1' })
+    assert.equal(await consumer.locator('td').last().textContent(), '0')
+    assert.equal(await rows('Producers').filter({ hasText: 'auditing-1' }).count(), 0)
+    tab.assertNoFaults()
+  },
+)
+
 scenario('controls: a fault is a switch, and the client has its errors', async () => {
   await open('controls')
   const fails = page.getByRole('switch', { name: 'Writes fail' })
@@ -97,7 +110,7 @@ scenario('controls: a fault is a switch, and the client has its errors', async (
   await sees('The fault is removed.')
   await open('clients')
   await page.getByRole('link', { name: 'unlucky' }).click()
-  await sees('NOT_ENOUGH_REPLICAS', rows('Last errors'))
+  await sees('NOT_ENOUGH_REPLICAS', rows('Last errors').filter({ hasText: 'orders' }))
   tab.assertNoFaults()
 })
 

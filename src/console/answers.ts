@@ -334,6 +334,8 @@ export const Clients = object({
       software: list(text),
       hosts: list(text),
       users: list(text),
+      writes: doc(list(text), 'The topics to which the client has written.'),
+      reads: doc(list(text), 'The topics that the client has fetched.'),
       connections: doc(integer, '0 for a client that has gone.'),
       lastMs: timeMs,
       requests: integer,
@@ -348,7 +350,12 @@ const REQUEST = { api: text, version: integer }
 
 export const Requests = object({
   apis: list(object({ ...REQUEST, count: integer, errors: integer, bytes: integer, lastMs: timeMs })),
-  failures: doc(list(object({ ...REQUEST, atMs: timeMs, nodeId: integer, error: text })), 'The newest first.'),
+  failures: doc(
+    list(
+      object({ ...REQUEST, atMs: timeMs, nodeId: integer, error: text, topic: orNull(text), message: orNull(text) }),
+    ),
+    'The newest first.',
+  ),
   unchecked,
 })
 export type Requests = TypeOf<typeof Requests>

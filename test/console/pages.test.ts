@@ -123,6 +123,7 @@ t.test('the console and the commands say that a topic does not exist, and sugges
   for (const [method, path] of [
     ['GET', 'topics/ordres'],
     ['DELETE', 'topics/ordres'],
+    ['POST', 'topics/ordres/search'],
     ['GET', 'topics/ordres/configs'],
   ])
     t.equal(await refusal(method!, path!), '404 There is no topic ordres. Did you mean orders?')

@@ -57,6 +57,8 @@ export const OBSERVATIONS = [
         software: distinct(seen.map(({ software }) => software)),
         hosts: distinct(seen.map(({ host }) => host)),
         users: distinct(seen.map(({ user }) => user)),
+        writes: distinct(seen.flatMap(({ writes }) => writes)).sort(),
+        reads: distinct(seen.flatMap(({ reads }) => reads)).sort(),
         connections: total(seen, 'connections'),
         lastMs: latest(seen),
         requests: total(seen, 'requests'),

@@ -5,6 +5,7 @@ import { constants, getPriority, setPriority } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import type { TlsClient } from '../../base/network.ts'
 import { answerCalls } from '../../base/system/thread.ts'
+import { withNearestTopic } from '../../client/missing-topic.ts'
 import type { Reply } from '../../http/routes.ts'
 import { formatHostPort } from '../../net/listener.ts'
 import { peerCheck } from '../../security/tls/certificate-problems.ts'
@@ -58,7 +59,11 @@ async function run({ path, topic = '', input, login }: RouteRequest): Promise<Re
   const controller = () => sessions.clientOf(login, 'controller').then(controllerView)
   const registry = hasRegistry ? parentRegistry() : undefined
   const call = { client, topic, registry, clock: target.system.clock, controller }
-  return answer(await ENDPOINTS.find((each) => each.readsAll && each.path === path)!.run(call, input, {}))
+  try {
+    return await answer(await ENDPOINTS.find((each) => each.readsAll && each.path === path)!.run(call, input, {}))
+  } catch (error) {
+    throw await withNearestTopic(client, error)
+  }
 }
 
 lowerPriority()

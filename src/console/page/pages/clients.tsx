@@ -1,8 +1,8 @@
 import type { Clients, Requests } from '../../answers.ts'
-import { clientLink, link, useAddress, withQuery } from '../address.ts'
+import { clientLink, link, topicLink, useAddress, withQuery } from '../address.ts'
 import { useLoad } from '../api.ts'
 import { clockTime, count, size, time } from '../format.ts'
-import { Heading, Section, Show, Unchecked, useFilter } from '../parts/layout.tsx'
+import { Facts, Heading, Section, Show, Unchecked, useFilter } from '../parts/layout.tsx'
 import { named, Status } from '../parts/status.tsx'
 import { type Column, numbers, Table } from '../parts/table.tsx'
 
@@ -11,23 +11,39 @@ const errorColumn = <Row extends { errors: number }>(): Column<Row> => ({
   cell: ({ errors }) => (errors === 0 ? 0 : <Status tone="warn">{count(errors)}</Status>),
 })
 
-const COLUMNS: readonly Column<Clients['clients'][number]>[] = [
+type Client = Clients['clients'][number]
+
+/** A row of the list names at most this many topics in each column. The page of the client names all topics. */
+const TOPICS_IN_LIST = 3
+
+function TopicLinks({ topics, most = topics.length }: { topics: readonly string[]; most?: number }) {
+  return (
+    <>
+      {topics.slice(0, most).map((topic, at) => [
+        at > 0 && ', ',
+        <a key={topic} href={topicLink(topic)}>
+          {topic}
+        </a>,
+      ])}
+      {topics.length > most && ` and ${count(topics.length - most)} more`}
+    </>
+  )
+}
+
+const COLUMNS: readonly Column<Client>[] = [
   {
     name: 'Client id',
     style: 'name',
     cell: ({ clientId }) => <a href={clientLink(clientId)}>{named(clientId)}</a>,
     sortBy: ({ clientId }) => clientId,
   },
-  {
-    name: 'Software',
-    style: 'fill',
-    cell: ({ software }) => software.join(', ') || <span class="muted">not sent</span>,
-  },
-  { name: 'From', style: 'name minor muted', cell: ({ hosts }) => hosts.join(', ') },
-  { name: 'User', style: 'name minor muted', cell: ({ users }) => users.join(', ') },
+  { name: 'Writes', style: 'wrap minor', cell: ({ writes }) => <TopicLinks topics={writes} most={TOPICS_IN_LIST} /> },
+  { name: 'Reads', style: 'wrap minor', cell: ({ reads }) => <TopicLinks topics={reads} most={TOPICS_IN_LIST} /> },
+  { name: 'Software', style: 'name minor extra muted', cell: ({ software }) => software.join(', ') },
+  { name: 'From', style: 'name minor extra muted', cell: ({ hosts }) => hosts.join(', ') },
+  { name: 'User', style: 'name minor extra muted', cell: ({ users }) => users.join(', ') },
   {
     name: 'Connections',
-    style: 'minor',
     cell: ({ connections, lastMs }) => (
       <Status tone={connections > 0 ? 'good' : 'idle'}>{connections || `left ${clockTime(lastMs)}`}</Status>
     ),
@@ -37,8 +53,15 @@ const COLUMNS: readonly Column<Clients['clients'][number]>[] = [
   errorColumn(),
 ]
 
+function ClientTable({ label, clients, empty }: { label: string; clients: readonly Client[]; empty: string | false }) {
+  // Some libraries, such as kafkajs, do not send their name.
+  const hasSoftware = clients.some(({ software }) => software.length > 0)
+  const columns = COLUMNS.filter(({ name }) => name !== 'Software' || hasSoftware)
+  return <Table label={label} columns={columns} rows={clients} keyOf={({ clientId }) => clientId} empty={empty} />
+}
+
 export function ClientsPage() {
-  const [matches, filter] = useFilter('Filter clients')
+  const [matches, filter] = useFilter('Filter by client or topic')
   return (
     <>
       <Heading title="Clients" />
@@ -46,18 +69,18 @@ export function ClientsPage() {
       <Show loaded={useLoad<Clients>('clients')}>
         {({ clients, unchecked }) => (
           <>
-            <Table
+            <Unchecked unchecked={unchecked} />
+            <ClientTable
               label="Clients"
-              columns={COLUMNS}
-              rows={clients.filter(({ clientId, software }) => matches(clientId, ...software))}
-              keyOf={({ clientId }) => clientId}
+              clients={clients.filter(({ clientId, software, writes, reads }) =>
+                matches(clientId, ...software, ...writes, ...reads),
+              )}
               empty={
                 clients.length > 0
                   ? 'No client matches the filter.'
-                  : unchecked.join(' ') || 'No client has connected yet.'
+                  : unchecked.length === 0 && 'The running brokers have seen no client.'
               }
             />
-            {clients.length > 0 && <Unchecked unchecked={unchecked} />}
           </>
         )}
       </Show>
@@ -65,9 +88,50 @@ export function ClientsPage() {
   )
 }
 
+/** Shows the clients that write to a topic, and the clients that read it. */
+export function TopicClients({ topic }: { topic: string }) {
+  const section = ({ clients, unchecked }: Clients, title: string, use: 'writes' | 'reads') => (
+    <Section title={title}>
+      <ClientTable
+        label={title}
+        clients={clients.filter((client) => client[use].includes(topic))}
+        empty={unchecked.length === 0 && `The running brokers have seen no client that ${use} this topic.`}
+      />
+    </Section>
+  )
+  return (
+    <Show loaded={useLoad<Clients>('clients')}>
+      {(all) => (
+        <>
+          <Unchecked unchecked={all.unchecked} />
+          {section(all, 'Producers', 'writes')}
+          {section(all, 'Consumers', 'reads')}
+        </>
+      )}
+    </Show>
+  )
+}
+
+function ClientFacts({ id }: { id: string }) {
+  const client = useLoad<Clients>('clients').data?.clients.find(({ clientId }) => clientId === id)
+  if (client === undefined) return null
+  const { software, hosts, users, writes, reads } = client
+  return (
+    <Facts
+      facts={{
+        ...(software.length > 0 && { Software: software.join(', ') }),
+        From: hosts.join(', '),
+        User: users.join(', '),
+        ...(writes.length > 0 && { Writes: <TopicLinks topics={writes} /> }),
+        ...(reads.length > 0 && { Reads: <TopicLinks topics={reads} /> }),
+      }}
+    />
+  )
+}
+
 const request = ({ api, version }: { api: string; version: number }) => (
   <>
-    {api} <span class="muted">v{version}</span>
+    {api} {version >= 0 && <span class="muted">v{version}</span>}
   </>
 )
 
@@ -76,15 +140,17 @@ export function ClientPage() {
   return (
     <>
       <Heading title={named(id)} parent={['Clients', link('clients')]} />
+      <ClientFacts id={id} />
       <Show loaded={useLoad<Requests>(withQuery('requests', { clientId: id }))}>
         {({ apis, failures, unchecked }) => (
           <>
+            <Unchecked unchecked={unchecked} />
             <Section title="Requests">
               <Table<Requests['apis'][number]>
                 label="Requests"
                 rows={apis}
                 keyOf={({ api, version }) => `${api} ${version}`}
-                empty="The running brokers have seen no request of this client."
+                empty={unchecked.length === 0 && 'The running brokers have seen no request of this client.'}
                 columns={[
                   { name: 'Request', style: 'fill', cell: request, sortBy: ({ api }) => api },
                   { name: 'Last', style: 'minor muted', cell: ({ lastMs }) => clockTime(lastMs) },
@@ -99,16 +165,32 @@ export function ClientPage() {
                 label="Last errors"
                 rows={failures}
                 keyOf={(failure) => failures.indexOf(failure)}
-                empty="No request has failed."
+                empty={
+                  unchecked.length === 0
+                    ? 'The running brokers have seen no request of this client fail.'
+                    : 'Not all brokers have answered.'
+                }
                 columns={[
                   { name: 'Time', style: 'muted minor', cell: ({ atMs }) => time(atMs) },
                   { name: 'Request', cell: request },
-                  { name: 'Error', style: 'fill mono', cell: ({ error }) => error },
+                  {
+                    name: 'Topic',
+                    style: 'name minor',
+                    cell: ({ topic }) => topic !== null && <a href={topicLink(topic)}>{topic}</a>,
+                  },
+                  {
+                    name: 'Error',
+                    style: 'wrap',
+                    cell: ({ error, message }) => (
+                      <>
+                        <code>{error}</code> {message}
+                      </>
+                    ),
+                  },
                   { name: 'Node', style: 'number minor', cell: ({ nodeId }) => nodeId },
                 ]}
               />
             </Section>
-            <Unchecked unchecked={unchecked} />
           </>
         )}
       </Show>

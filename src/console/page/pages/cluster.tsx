@@ -93,7 +93,7 @@ export function UnhealthyPartitions(cluster: Cluster) {
   return (
     <Section title="Partitions that lack replicas">
       <p>
-        {causesOf(cluster).join(' ')} {!isUrgent && 'All of these partitions have a leader and accept writes.'}
+        {causesOf(cluster).join(' ')} {!isUrgent && 'All of these partitions still have a leader.'}
       </p>
       <details key={isUrgent} open={isUrgent}>
         <summary>List of the partitions</summary>

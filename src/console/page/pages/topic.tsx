@@ -9,6 +9,7 @@ import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { Produce } from '../records/produce.tsx'
 import { Records } from '../records/records.tsx'
 import { useSubjectLinks } from '../records/subjects.tsx'
+import { TopicClients } from './clients.tsx'
 import { GroupTable } from './groups.tsx'
 import { TopicConfigs } from './topic-configs.tsx'
 import { leaderBytes, Partitions } from './topic-partitions.tsx'
@@ -16,7 +17,10 @@ import { leaderBytes, Partitions } from './topic-partitions.tsx'
 export function TopicPage() {
   const { name = '' } = useAddress().query
   const loaded = useLoad<Topic>(topicPath(name))
-  const [tab, tabs] = useTabs(['Records', 'Partitions', 'Groups', 'Configuration'], { q: undefined, sort: undefined })
+  const [tab, tabs] = useTabs(['Records', 'Partitions', 'Groups', 'Clients', 'Configuration'], {
+    q: undefined,
+    sort: undefined,
+  })
   const [round, setRound] = useState(0)
   const searchAgain = () => setRound((last) => last + 1)
   return (
@@ -34,6 +38,7 @@ export function TopicPage() {
               <Partitions topic={topic} atMs={loaded.atMs} isCurrent={fresh(loaded) !== undefined} />
             )}
             {tab === 'Groups' && <TopicGroups topic={name} />}
+            {tab === 'Clients' && <TopicClients topic={name} />}
             {tab === 'Configuration' && <TopicConfigs topic={name} isEditable={loaded.data?.isInternal === false} />}
           </>
         )}

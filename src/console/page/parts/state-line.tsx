@@ -69,7 +69,8 @@ function remarksOfState(loaded: Loaded<State>): Remark[] {
   const { down, troubles, unchecked } = state
   const remarks: Remark[] = []
   if (down.length > 0) {
-    const text = `${nodesText(down).replace('n', 'N')} ${down.length === 1 ? 'is' : 'are'} down.`
+    const how = troubles.some(({ summary }) => summary.includes(' is cut off ')) ? 'down or cut off' : 'down'
+    const text = `${nodesText(down).replace('n', 'N')} ${down.length === 1 ? 'is' : 'are'} ${how}.`
     remarks.push({ tone: 'warn', text, page: 'cluster' })
   }
   if (lacksController(state)) remarks.push({ tone: 'bad', text: 'There is no active controller.', page: 'cluster' })
