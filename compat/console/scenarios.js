@@ -59,7 +59,6 @@ scenario('groups: a rebalance is shown with its reason', async () => {
 })
 
 scenario('findings: a consumer of a misspelt topic is on the first page', async () => {
-  await shop.admin.createTopics({ topics: [{ topic: 'order', numPartitions: 1 }] })
   await shop.consume('typo', 'typo-1', 'order')
   await open('')
   await sees('What to change', page.getByRole('article').filter({ hasText: 'typo' }))

@@ -32,7 +32,6 @@ const acl = {
   permissionType: 3,
 }
 await shop.admin.createAcls({ acl: [{ ...acl, principal: 'User:billing' }] })
-await shop.admin.createTopics({ topics: [{ topic: 'order', numPartitions: 1 }] })
 await shop.consume('shipping', 'shipping-1', 'order')
 
 let next = ORDERS
