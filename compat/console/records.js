@@ -250,7 +250,7 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
     await sees('"grams"', page.locator('ins'))
     assert.doesNotMatch(await page.getByRole('table').textContent(), /SHIPPED/)
     await examine('diff')
-    await page.getByRole('button', { name: /unchanged lines/ }).click()
+    await button('Show 16 unchanged lines').click()
     await sees('SHIPPED', page.getByRole('table'))
     await page.getByRole('link', { name: 'parcels', exact: true }).waitFor()
     await open('schemas', { q: 'parcels' })
