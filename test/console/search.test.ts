@@ -130,5 +130,6 @@ t.test('an invalid search is refused with the reason', async (t) => {
   t.match(await post('topics/timed/search', { cursor: '0:500:600' }), {
     cursor: null,
     problems: [/OFFSET_OUT_OF_RANGE/],
+    leftOut: [0],
   })
 })

@@ -24,7 +24,13 @@ const headerColumn = (name: string): Column<ShownRecord> => ({
   style: 'mono header',
   cell: (record) => {
     const header = record.headers.find(({ key }) => key === name)
-    return header && <DataLine data={header.value} mark={markIn(record, 'header', name)} />
+    return (
+      header && (
+        <span data-name={name}>
+          <DataLine data={header.value} mark={markIn(record, 'header', name)} />
+        </span>
+      )
+    )
   },
 })
 
@@ -38,13 +44,15 @@ export const columnsWith = (headers: readonly string[]): Column<ShownRecord>[] =
     style: 'mono fill',
     cell: (record) => (
       <>
-        {record.transaction === 'aborted' && <span class="tag bad">aborted</span>}
-        {record.transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
-        <DataLine data={record.value} mark={markIn(record, 'value')} />
+        <div class="line">
+          {record.transaction === 'aborted' && <span class="tag bad">aborted</span>}
+          {record.transaction === 'unstable' && <span class="tag warn">not yet stable</span>}
+          <DataLine data={record.value} mark={markIn(record, 'value')} />
+        </div>
         {record.marks
           .filter(({ header }) => header !== null && !headers.includes(header))
           .map((mark) => (
-            <div key={mark.header} class="matched">
+            <div key={mark.header} class="line">
               <span class="tag">header</span>
               <bdi>{mark.header}</bdi>: <Marked {...mark} />
             </div>

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { ShownRecord, Written } from '../../answers.ts'
 import { withQuery } from '../address.ts'
-import { call, topicPath, useLoad } from '../api.ts'
+import { type ApiError, call, topicPath, useLoad } from '../api.ts'
 import { count, counted } from '../format.ts'
 import { Action } from '../parts/action.tsx'
 import type { Values } from '../parts/fields.tsx'
@@ -35,9 +35,10 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
     } catch (error) {
       if (ordered.length === 1) throw error
       const { partition, offset } = ordered[written.length]!
+      const doubt = (error as ApiError).isOutage ? ' That record may have been written.' : ''
       throw new Error(
         `${count(written.length)} of ${count(ordered.length)} records were written, and the others stay selected. ` +
-          `The replay stopped at offset ${offset} of partition ${partition}: ${(error as Error).message}`,
+          `The replay stopped at offset ${offset} of partition ${partition}: ${(error as Error).message}${doubt}`,
       )
     } finally {
       setDoneCount(undefined)

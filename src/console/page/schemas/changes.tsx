@@ -5,7 +5,7 @@ import { call } from '../api.ts'
 import { Action } from '../parts/action.tsx'
 import { Input, Select, type Values } from '../parts/fields.tsx'
 
-const TYPES = { '': 'By the text', AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }
+const TYPES = { '': 'Detect from the schema', AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }
 
 /** @param subject the subject that gets a new version, with the text to begin with. Otherwise the user names a subject. */
 export function Register({ subject }: { subject?: { readonly name: string; readonly text: string } }) {
