@@ -76,8 +76,12 @@ export function withNumbers(json: Json, replace: (number: JsonNumber) => Json): 
 /** Prints JSON without white space. @param onToken is called for each key and each value that is no list or object */
 export function printJson(json: Json, onToken?: (text: string) => void): string {
   if (isList(json)) return `[${json.map((item) => printJson(item, onToken)).join(',')}]`
-  if (isObject(json))
-    return `{${entriesOf(json).map(([key, item]) => `${printJson(key, onToken)}:${printJson(item, onToken)}`)}}`
+  if (isObject(json)) {
+    let members = ''
+    for (const key of keyOrders.get(json) ?? Object.keys(json))
+      members += `${members && ','}${printJson(key, onToken)}:${printJson(json[key]!, onToken)}`
+    return `{${members}}`
+  }
   const text = typeof json === 'string' ? JSON.stringify(json) : Object.is(json, -0) ? '-0' : String(json)
   onToken?.(text)
   return text

@@ -76,7 +76,7 @@ export function HeaderChoice({ known, chosen }: { known: readonly string[]; chos
     change({ headers: next.length > 0 ? next.join('\n') : undefined })
   }
   return (
-    <select aria-label="Header columns" onChange={flip}>
+    <select class="header-choice" aria-label="Header columns" onChange={flip}>
       <option>Header columns</option>
       {names.map((name) => (
         <option key={name}>{`${chosen.includes(name) ? 'Hide' : 'Show'} ${named(name)}`}</option>

@@ -105,7 +105,7 @@ class Decoder {
     const time = this.#timesAsText ? timeTypeOf(type) : undefined
     if (time === undefined) return count
     this.#budget.spend(8)
-    return timeText(BigInt(count), time) ?? count
+    return timeText(count, time) ?? count
   }
 
   #choice<T>(choices: readonly T[], index: number, what: string): T {
@@ -132,16 +132,24 @@ class Decoder {
   }
 
   #string(): string {
-    const bytes = this.#take(this.#int())
-    if (!isUtf8(bytes)) throw this.#error('a string is not UTF-8')
-    return bytes.toString()
+    const start = this.#skip(this.#int())
+    const text = this.#bytes.toString('utf8', start, this.#at)
+    // Invalid UTF-8 is decoded as U+FFFD, so only a text with that character needs the check.
+    if (text.includes('\ufffd') && !isUtf8(this.#bytes.subarray(start, this.#at)))
+      throw this.#error('a string is not UTF-8')
+    return text
   }
 
   #take(length: number): Buffer {
+    return this.#bytes.subarray(this.#skip(length), this.#at)
+  }
+
+  /** Moves past some bytes, and returns the position at which they begin. */
+  #skip(length: number): number {
     if (length < 0) throw this.#error(`a length is ${length}`)
     if (length > this.#bytes.length - this.#at) throw this.#error('the value is cut short')
     this.#at += length
-    return this.#bytes.subarray(this.#at - length, this.#at)
+    return this.#at - length
   }
 
   #int(): number {
@@ -153,11 +161,14 @@ class Decoder {
   #long(): number | bigint {
     const start = this.#at
     let zigzag = 0
+    let weight = 1
     let byte: number | undefined
     do {
       byte = this.#bytes[this.#at]
       if (byte === undefined) throw this.#error('the value is cut short')
-      zigzag += (byte & 0x7f) * 2 ** (7 * (this.#at++ - start))
+      zigzag += (byte & 0x7f) * weight
+      weight *= 128
+      this.#at++
     } while (byte >= 0x80 && this.#at - start < MAX_VARINT_BYTES)
     if (this.#at - start === MAX_VARINT_BYTES && byte > 1) throw this.#error('a number has more than 64 bits')
     if (zigzag <= Number.MAX_SAFE_INTEGER) return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2

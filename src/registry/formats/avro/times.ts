@@ -12,15 +12,16 @@ export interface TimeType {
 }
 
 const DAY_SECONDS = 86_400n
+const UNITS_PER_SECOND = [1, 1e3, 1e6, 1e9]
 const UNITS = Object.entries({ millis: 3, micros: 6, nanos: 9 })
 
-/** The date and time types, keyed by the underlying Avro type and the name of the logical type. */
-const TIME_TYPES = new Map<string, TimeType>([
-  ['int date', { form: 'date', digits: 0 }],
-  ['int time-millis', { form: 'time', digits: 3 }],
-  ['long time-micros', { form: 'time', digits: 6 }],
-  ...UNITS.map(([unit, digits]) => [`long timestamp-${unit}`, { form: 'instant', digits }] as const),
-  ...UNITS.map(([unit, digits]) => [`long local-timestamp-${unit}`, { form: 'local', digits }] as const),
+/** The date and time types, keyed by the name of the logical type, each with its underlying Avro type. */
+const TIME_TYPES = new Map<string, TimeType & { readonly kind: 'int' | 'long' }>([
+  ['date', { kind: 'int', form: 'date', digits: 0 }],
+  ['time-millis', { kind: 'int', form: 'time', digits: 3 }],
+  ['time-micros', { kind: 'long', form: 'time', digits: 6 }],
+  ...UNITS.map(([unit, digits]) => [`timestamp-${unit}`, { kind: 'long', form: 'instant', digits }] as const),
+  ...UNITS.map(([unit, digits]) => [`local-timestamp-${unit}`, { kind: 'long', form: 'local', digits }] as const),
 ])
 
 export const TIME_EXAMPLES: Record<TimeType['form'], string> = {
@@ -38,7 +39,8 @@ const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,30}))?)
  */
 export function timeTypeOf(type: AvroType): TimeType | undefined {
   const name = 'properties' in type ? type.properties.logicalType : undefined
-  return typeof name === 'string' ? TIME_TYPES.get(`${type.kind} ${name}`) : undefined
+  const found = typeof name === 'string' ? TIME_TYPES.get(name) : undefined
+  return found?.kind === type.kind ? found : undefined
 }
 
 /**
@@ -59,12 +61,31 @@ export function timeCount(text: string, { form, digits }: TimeType): bigint | un
 }
 
 /** The reverse of `timeCount`. Returns undefined outside of the years 0 to 9999, and for a time outside of a day. */
-export function timeText(count: bigint, { form, digits }: TimeType): string | undefined {
-  const unit = 10n ** BigInt(digits)
-  const fraction = ((count % unit) + unit) % unit
-  const seconds = form === 'date' ? count * DAY_SECONDS : (count - fraction) / unit
-  const [, date, whole] = /^(\d{4}-.{5})T(.{8})/.exec(new Date(Number(seconds) * 1000).toJSON() ?? '') ?? []
-  if (date === undefined || (form === 'time' && date !== '1970-01-01')) return undefined
-  const time = `${whole}.${String(fraction).padStart(digits, '0')}`
-  return { date, time, local: `${date}T${time}`, instant: `${date}T${time}Z` }[form]
+export function timeText(count: number | bigint, { form, digits }: TimeType): string | undefined {
+  if (form === 'date') return dateText(Number(count))
+  const [seconds, fraction] = divided(count, UNITS_PER_SECOND[digits / 3]!)
+  const [day, second] = divided(seconds, Number(DAY_SECONDS))
+  const date = dateText(day)
+  if (date === undefined || (form === 'time' && day !== 0)) return undefined
+  const clock = `${twoDigits(second / 3600)}:${twoDigits((second / 60) % 60)}:${twoDigits(second % 60)}`
+  const time = `${clock}.${String(fraction).padStart(digits, '0')}`
+  return form === 'time' ? time : `${date}T${time}${form === 'instant' ? 'Z' : ''}`
 }
+
+/** Returns the quotient, rounded down, and the remainder, which is never negative. */
+function divided(count: number | bigint, unit: number): [number, number] {
+  const isSmall = typeof count === 'number'
+  const rest = isSmall ? count % unit : Number(count % BigInt(unit))
+  const quotient = isSmall ? (count - rest) / unit : Number(count / BigInt(unit))
+  return rest < 0 ? [quotient - 1, rest + unit] : [quotient, rest]
+}
+
+/** Prints a day since 1970. It avoids `toISOString`, which takes longer than decoding the rest of a typical record. */
+function dateText(day: number): string | undefined {
+  const date = new Date(day * 86_400_000)
+  const year = date.getUTCFullYear()
+  if (!(year >= 0 && year <= 9999)) return undefined
+  return `${String(year).padStart(4, '0')}-${twoDigits(date.getUTCMonth() + 1)}-${twoDigits(date.getUTCDate())}`
+}
+
+const twoDigits = (value: number): string => (value < 10 ? '0' : '') + Math.floor(value)
