@@ -236,12 +236,12 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
   scenario(
     'records: a search that could not read some partitions names them, and does not claim to be complete',
     async () => {
-      const lost = { leftOut: [0, 1, 4], problems: ['nothing listens on localhost:1'] }
+      const lost = { leftOut: [0, 1, 4], problems: ['Nothing listens on localhost:1.'] }
       await page.route('**/search', async (route) =>
         route.fulfill({ json: { ...(await (await route.fetch()).json()), ...lost } }),
       )
       await open('topic', { name: 'orders', text: 'nowhere' })
-      await sees('Partitions 0–1, 4 could not be read. Nothing listens on localhost:1.')
+      await sees(/Partitions 0–1, 4 could not be read.*Nothing listens on localhost:1/)
       await sees('Incomplete: 0 records')
       await sees('The partitions that could be read have no match.')
       await page.unrouteAll()

@@ -37,10 +37,12 @@ export function Gaps({ leftOut, problems, undecoded, fields, state }: Progress) 
     <>
       {leftOut.length > 0 && (
         <Notice>
-          {leftOut.length === 1 ? 'Partition' : 'Partitions'} {ranges(leftOut)} could not be read.{' '}
-          {problems
-            .map((problem) => problem.replace(/^./, (first) => first.toUpperCase()).replace(/[^.?]$/, '$&.'))
-            .join(' ')}
+          {leftOut.length === 1 ? 'Partition' : 'Partitions'} {ranges(leftOut)} could not be read.
+          {problems.map((problem) => (
+            <span key={problem} class="reason">
+              {problem}
+            </span>
+          ))}
         </Notice>
       )}
       {example && (
