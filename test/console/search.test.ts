@@ -118,7 +118,7 @@ t.test(
 
 t.test('an invalid search is refused with the reason', async (t) => {
   const search = (criteria: object, topic = 'timed') => refusal('POST', `topics/${topic}/search`, criteria)
-  t.match(await search({}, 'absent'), /^404 Topic absent/)
+  t.match(await search({}, 'absent'), /^404 There is no topic absent/)
   t.match(await search({ partition: 3 }), /^404 Topic timed has no partition 3/)
   t.match(await search({ from: 'top' }), /^400 from must be one of newest/)
   t.match(await search({ limit: 201 }), /^400 limit must be from 1 to 200/)
