@@ -52,8 +52,9 @@ export class LogReader {
     let segment = segments.holding(options.offset)
     while (segment !== undefined) {
       const { truncations } = segment
-      const mayUseRange = acceptsRange !== undefined && mayBeRange(this.#log, segment, options, acceptsRange)
-      const slice = await (mayUseRange ? this.#readRange(segment, options) : this.#readBatches(segment, options))
+      const slice = await (acceptsRange
+        ? this.#readRange(segment, options, acceptsRange)
+        : this.#readBatches(segment, options))
       // The log was truncated meanwhile; the bytes read may no longer be valid.
       if (segment.truncations !== truncations || segment.isRemoved) {
         if (slice !== undefined) giveBack(slice.records)
@@ -80,22 +81,31 @@ export class LogReader {
   }
 
   #readBatches(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {
-    const { slabs, readAhead } = this.#log.environment
-    return this.#unlessRemoved(segment, () => segment.readLending(readBatches(segment, options), slabs, readAhead))
+    return this.#unlessRemoved(segment, () => this.#readIntoBuffers(segment, options))
   }
 
-  /** Returns the batches as a range of the segment's file, or in buffers if a range is not possible after all. */
-  #readRange(segment: Segment, options: ReadOptions): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
+  #readIntoBuffers(segment: Segment, options: ReadOptions): Promise<SegmentSlice | undefined> {
+    const { slabs, readAhead } = this.#log.environment
+    return segment.readLending(readBatches(segment, options), slabs, readAhead)
+  }
+
+  /** Returns the batches as a range of the segment's file, or in buffers if a range is not possible. */
+  #readRange(
+    segment: Segment,
+    options: ReadOptions,
+    acceptsRange: AcceptsRange,
+  ): Promise<SegmentSlice<Buffer | FileRange> | undefined> {
     const { slabs } = this.#log.environment
     const { truncations } = segment
     return this.#unlessRemoved(segment, async () => {
+      if (!mayBeRange(this.#log, segment, options, acceptsRange)) return this.#readIntoBuffers(segment, options)
       const extent = await segment.readHeaders(findExtent(segment, options), slabs)
       if (extent === undefined || segment.isRemoved || segment.truncations !== truncations) return undefined
       const { position, bytes } = extent
       const isAllowed = !this.#log.isClosed && isCommitted(this.#log, segment, position + bytes, options.upTo)
       const range = isAllowed ? segment.range(position, bytes) : undefined
       if (range !== undefined) return { ...extent, segment, records: [range] }
-      return segment.readLending(readBatches(segment, options), slabs)
+      return this.#readIntoBuffers(segment, options)
     })
   }
 
@@ -137,7 +147,12 @@ export class LogReader {
     }
     if (options.isolated) {
       const { segments, logEndOffset } = this.#log
-      result.abortedTransactions = abortedTransactions(segments, slice, options.offset, logEndOffset)
+      try {
+        result.abortedTransactions = abortedTransactions(segments, slice, options.offset, logEndOffset)
+      } catch (error) {
+        giveBack(records)
+        throw error
+      }
     }
     return result
   }

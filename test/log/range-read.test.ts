@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { type Chunk, type FileRange, isFileRange } from '../../src/base/chunks.ts'
 import { DiskError } from '../../src/base/disk.ts'
 import { giveBack } from '../../src/base/slabs.ts'
@@ -116,6 +117,17 @@ t.test('after a range could not be sent, the segment is read into buffers', asyn
   const world = new World()
   ;(await world.range(0)).onUnreadable()
   t.same((await world.read(0)).records.map(isFileRange), [false])
+})
+
+t.test('an index that cannot be read takes the log offline, and no file stays held', async (t) => {
+  const world = new World(undefined, { 'segment.bytes': 12 * BATCH_BYTES })
+  await world.reopenClean({ highWatermark: 20 })
+  world.disk.open = world.disk.readFile = () => {
+    throw new DiskError('EIO', 'cannot read: EIO')
+  }
+  await t.rejects(world.read(3), { code: 'EIO' })
+  await t.rejects(world.read(3), { code: ErrorCode.KAFKA_STORAGE_ERROR })
+  t.equal(world.environment.files.leasedFiles, 0)
 })
 
 t.test('at most half of the open files are held open by ranges', async (t) => {
