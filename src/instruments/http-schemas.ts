@@ -81,7 +81,7 @@ export const SCHEMAS = {
       evidence: list(text),
       advice: text,
     },
-    { topic: text, partition: integer, groupId: text, clientId: text, transactionalId: text },
+    { nodeId: integer, topic: text, partition: integer, groupId: text, clientId: text, transactionalId: text },
   ),
   GroupEvent: object({ at: TIME, groupId: text, event: oneOf('join', 'rebalance'), reason: text }),
   Producer: object({
