@@ -52,6 +52,7 @@ export function chaos(tab) {
     for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
       await page.emulateMedia({ colorScheme })
       await page.setViewportSize(viewport)
+      await page.evaluate(() => scrollTo(0, 0))
       const { SCREENSHOTS } = process.env
       if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `chaos-${look}.png`), fullPage: true })
       assert.deepEqual(await tab.violations(), [])

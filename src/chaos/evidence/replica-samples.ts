@@ -32,7 +32,11 @@ export class ReplicaSamples {
       const image = view.image.topics.byId.get(partition.topicId)?.partitions.get(partition.index)
       if (image === undefined || !partition.isUsed) continue
       if (!this.series.has(partition) && this.series.size < MAX_PARTITIONS)
-        this.series.set(partition, { replicas: image.replicas, samples: [], stepMs: 0 })
+        this.series.set(partition, {
+          replicas: image.replicas.toSorted((one, other) => one - other),
+          samples: [],
+          stepMs: 0,
+        })
       const series = this.series.get(partition)
       if (series === undefined) continue
       const replicaOn = (nodeId: number) =>

@@ -67,7 +67,7 @@ export function PartitionChart({ run, timeline }: { run: ChaosTimeline; timeline
   )
   const lostCount = lost.reduce((sum, { first, last }) => sum + last - first + 1, 0)
   return (
-    <article class="timeline" aria-label={name}>
+    <article class="partition-chart" aria-label={name}>
       <h3>
         {name} {lostCount > 0 && <span class="tag bad">{counted(lostCount, 'record')} lost</span>}
       </h3>
