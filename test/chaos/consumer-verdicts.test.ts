@@ -149,6 +149,13 @@ t.test('an expected key is missing only if its input is committed, and aborted o
   t.same(await scene.summary(), [])
 })
 
+t.test('an unchecked record is counted once, although both its output and its effect are expected', async (t) => {
+  const scene = await Scene.open(t, { expect: true })
+  await sendEach(scene, 'a')
+  scene.recorder.processed([{ topic: scene.topic, key: 'a' }])
+  t.match(await scene.notes(), /The results of 1 record in orders were not checked/)
+})
+
 t.test('more output than input for a key is a verdict only if exactly-once is demanded', async (t) => {
   for (const exactlyOnce of [false, true]) {
     const scene = await Scene.open(t, { expect: true, exactlyOnce })

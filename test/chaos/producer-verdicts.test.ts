@@ -112,9 +112,21 @@ t.test('a retry is reordered only if a later record of the same producer has ove
   await scene.send(['b'], SAME_TIME)
   t.same(await scene.summary(), [])
   await scene.sendRefused(['c'], SAME_TIME)
-  await scene.send(['d'])
+  await scene.send(['d'], { timestamp: SAME_TIME.timestamp + 1 })
   await scene.send(['c'], SAME_TIME)
   t.same(await scene.summary(), ['reordered c@4'])
+})
+
+t.test('a record is not reordered behind an older record whose first attempt never reached a broker', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.sendRefused(['second'], SAME_TIME)
+  await scene.send(['first'], { timestamp: SAME_TIME.timestamp - 1 })
+  await scene.send(['second'], SAME_TIME)
+  const producer = { ...(await scene.initProducer()), ...SAME_TIME }
+  await scene.sendRefused(['fourth'], { ...producer, baseSequence: 1 })
+  await scene.send(['third'], producer)
+  await scene.send(['fourth'], { ...producer, baseSequence: 1 })
+  t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { stored: 4 } })
 })
 
 t.test('a producer has given up a refused record once it has gone on without that record', async (t) => {

@@ -29,9 +29,7 @@ export class Outputs {
   countOpen(): { missing: number; unfinished: number } {
     const open = { missing: 0, unfinished: 0 }
     this.#eachMissing(() => open.missing++)
-    const inputs = new Set([...this.#rules.expect.map(({ input }) => input), ...this.#history.effects.keys()])
-    for (const partition of this.#fates.partitions.filter(({ topic }) => inputs.has(topic)))
-      this.#fates.eachRecord(partition, this.#unfinishedIn(partition), () => open.unfinished++)
+    this.#eachUnfinished(() => open.unfinished++)
     return open
   }
 
@@ -54,6 +52,11 @@ export class Outputs {
       )
     }
     this.#eachMissing(onMissing, report)
+    this.#eachUnfinished(({ topic }) =>
+      report.note(
+        `The results of {records} in ${topic} were not checked, since the application had not finished with them.`,
+      ),
+    )
   }
 
   /** Finds the results beyond one for each input record. They are verdicts with `exactlyOnce`, and otherwise a note. */
@@ -85,7 +88,7 @@ export class Outputs {
     const arrived = this.#keysOf([output])
     const isOutputComplete = isOutputAbsent || this.#isKnown(output, true)
     for (const partition of this.#partitionsOf(input)) {
-      const due = this.#dueIn(partition, report)
+      const due = { from: 0, to: this.#unfinishedIn(partition).from }
       if (!isOutputComplete || !partition.isComplete)
         report?.note(`Not all records that ${input} had before the run were looked for in ${output}.`)
       if (!isOutputComplete) due.from = partition.earlierEnd!
@@ -102,7 +105,7 @@ export class Outputs {
     const { byKey, byPosition } = effects.get(topic)!
     const [keys, positions] = [byKey.toSorted(), byPosition.toSorted()]
     for (const partition of this.#partitionsOf(topic)) {
-      const due = this.#dueIn(partition, report)
+      const due = { from: 0, to: this.#unfinishedIn(partition).from }
       const starts = [...groups.values()].map((group) => group.positions.get(partition)?.start ?? 0)
       due.from = Math.max(hasEarlierDeliveries ? partition.earlierEnd! : 0, ...starts)
       this.#fates.eachRecord(partition, due, (record, offset, send) => {
@@ -114,12 +117,11 @@ export class Outputs {
     }
   }
 
-  /** Returns the offsets that must have their result by now, and notes how many records are left out. */
-  #dueIn(partition: PartitionHistory, report: Report | undefined): Range {
-    const unfinished = this.#unfinishedIn(partition)
-    const text = `The results of {records} in ${partition.topic} were not checked, since the application had not finished with them.`
-    if (report !== undefined) this.#fates.eachRecord(partition, unfinished, () => report.note(text))
-    return { from: 0, to: unfinished.from }
+  /** Calls `visit` for each input record that the application has not finished with, and that is therefore not checked. */
+  #eachUnfinished(visit: (partition: PartitionHistory) => void): void {
+    const inputs = new Set([...this.#rules.expect.map(({ input }) => input), ...this.#history.effects.keys()])
+    for (const partition of this.#fates.partitions.filter(({ topic }) => inputs.has(topic)))
+      this.#fates.eachRecord(partition, this.#unfinishedIn(partition), () => visit(partition))
   }
 
   /**
@@ -135,8 +137,9 @@ export class Outputs {
     )
     const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
-    // Without a commit, nothing shows that the application is done with a record, unless it had time to catch up.
-    const finishedTo = groups.length > 0 ? committedTo : history.healedMs === undefined ? 0 : readTo
+    // A consumer in no group commits nothing. It is done with what it has received once it had time to catch up.
+    const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
+    const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
   }
 

@@ -1,5 +1,4 @@
-// The verdicts about records that a producer has written: lost, doubled and reordered.
-import { firstIndex } from '../evidence/column.ts'
+// The verdicts about records that a producer has written: lost and doubled.
 import type { History } from '../evidence/history.ts'
 import { Flag } from '../evidence/sends.ts'
 import { Fate, type Fates } from './fates.ts'
@@ -76,49 +75,13 @@ export function findDoubled({ history, fates, retries }: ProducerCase, report: R
   }
 }
 
-/** Finds the records that were stored only by a retry, behind a record that their producer had sent later. */
-export function findReordered({ history, fates, retries }: ProducerCase, report: Report): void {
-  const { sends } = history
-  const firstAttemptOf = new Map(retries.flatMap((attempts) => attempts.map(({ record }) => [record, attempts[0]!])))
-  const isOvertaken = (attempts: readonly Attempt[], stored: Attempt): boolean => {
-    const first = attempts[0]!
-    const { partition, producerId } = sends.sourceOf(first.send)
-    // Several producers may share a client id, so only a connection or a producer id proves that two records have one.
-    const links = new Set(attempts.map(({ send }) => sends.sourceOf(send).link))
-    const { appends } = partition
-    for (let at = firstIndex(appends.length, (one) => appends.get(one) > first.send); at < appends.length; at++) {
-      const other = appends.get(at)
-      if (other >= stored.send) return false
-      if (fates.of(other) !== Fate.STORED || sends.offsets.get(other) > sends.offsets.get(stored.send)) continue
-      const begun = firstAttemptOf.get(sends.recordEnd(other) - 1)?.send ?? other
-      const source = sends.sourceOf(begun)
-      if (begun > first.send && (producerId < 0 ? links.has(source.link) : source.producerId === producerId))
-        return true
-    }
-    return false
-  }
-  const known = new Map<string, boolean>()
-  for (const attempts of retries) {
-    const first = attempts[0]!
-    const place = attempts.findIndex(({ send }) => fates.of(send) !== Fate.ABSENT)
-    const stored = attempts[place]
-    if (stored === undefined || stored === first || fates.of(stored.send) !== Fate.STORED) continue
-    const { partition, isTransactional } = sends.sourceOf(stored.send)
-    const isCertain = attempts.slice(0, place + 1).every(({ isDoubtful }) => !isDoubtful)
-    if (!isCertain || isTransactional || partition !== sends.sourceOf(first.send).partition) continue
-    const key = `${first.send} ${stored.send}`
-    if (!known.has(key)) known.set(key, isOvertaken(attempts, stored))
-    if (known.get(key))
-      report.add(
-        retryCharge(history, 'reordered', first, 'again, after later records,'),
-        partition,
-        stored.record,
-        offsetOf(history, stored),
-      )
-  }
-}
-
-function retryCharge({ sends, failures }: History, kind: Charge['kind'], { send }: Attempt, when: string): Charge {
+/** Returns the charge for a record that was sent again after the given attempt. */
+export function retryCharge(
+  { sends, failures }: History,
+  kind: Charge['kind'],
+  { send }: Attempt,
+  when: string,
+): Charge {
   const { link, partition, producerId } = sends.sourceOf(send)
   const { client } = link!
   const atMs = sends.sentMs.get(send)
@@ -132,7 +95,7 @@ function retryCharge({ sends, failures }: History, kind: Charge['kind'], { send 
   }
 }
 
-function offsetOf({ sends }: History, { record, send }: Attempt): number | null {
+export function offsetOf({ sends }: History, { record, send }: Attempt): number | null {
   const base = sends.offsets.get(send)
   return base < 0 ? null : base + record - sends.firstRecord(send)
 }

@@ -23,6 +23,9 @@ export interface Backlog extends Range {
   readonly isDelivered: boolean
 }
 
+const AFTER_KILL =
+  'After a kill, the group also waits for the session timeout and the transaction timeout: lower these.'
+
 /** Returns the backlogs of the groups that were still consuming when the failures began. */
 export const backlogsOf = (history: History, fates: Fates): Backlog[] =>
   [...history.groups.values()].flatMap((group) =>
@@ -83,6 +86,7 @@ export function findStalled(history: History, fates: Fates, { stallMs }: Rules, 
       )
       const what = `that group ${groupId} left waiting, since ${nameOf(client)} made no progress for ${stallMs / 1000} s after the last failure`
       const cause = history.failures.causeOf(atMs, partition)
+      const remedy = `${remedyFor('keepPolling', client)}${history.killsMs.length > 0 ? ` ${AFTER_KILL}` : ''}`
       const charge = {
         kind: 'stalled',
         client,
@@ -90,7 +94,7 @@ export function findStalled(history: History, fates: Fates, { stallMs }: Rules, 
         atMs,
         cause,
         what,
-        remedy: remedyFor('keepPolling', client),
+        remedy,
       } as const
       fates.eachRecord(partition, backlog, (record, offset) => report.add(charge, partition, record, offset))
     }
