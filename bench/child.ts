@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
  * process, so that the CPU time of each can be measured.
  */
 
-const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
+export const BINARY = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
 const START_DEADLINE_MS = 120_000
 
 export interface Target {

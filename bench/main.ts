@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util'
 import { background } from './background.ts'
+import { chaos } from './chaos.ts'
 import { compare } from './compare/compare.ts'
 import { moveToNewerNode } from './compare/newer-node.ts'
 import { consoleBench } from './console.ts'
@@ -15,7 +16,7 @@ import { fetch, produce } from './throughput.ts'
 import { tlsCrowd } from './tls-crowd.ts'
 import { transactions } from './transactions.ts'
 
-const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|registry|transactions|tls-crowd|console|all [options]
+const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|registry|transactions|tls-crowd|console|chaos|all [options]
        npm run bench -- start --against COMMIT [options]
                     compares the start with that of another commit, in paired rounds
        npm run bench -- console --against COMMIT [options]
@@ -70,7 +71,7 @@ export interface Settings {
 
 /** The benches that need no other program, such as Apache Kafka. */
 const OWN = { start, produce, fetch, latency, background, reset, registry, growth }
-const VERBS = { ...OWN, transactions, 'tls-crowd': tlsCrowd, cost, console: consoleBench, guard, compare }
+const VERBS = { ...OWN, transactions, 'tls-crowd': tlsCrowd, cost, console: consoleBench, chaos, guard, compare }
 const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost']
 const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
 
