@@ -5,6 +5,7 @@ import { compare } from './compare/compare.ts'
 import { moveToNewerNode } from './compare/newer-node.ts'
 import { consoleBench } from './console.ts'
 import { cost } from './cost/cost.ts'
+import { dump } from './dump.ts'
 import { growth } from './growth/growth.ts'
 import { guard } from './guard.ts'
 import { latency } from './latency.ts'
@@ -25,6 +26,9 @@ const USAGE = `npm run bench -- start|produce|fetch|latency|background|reset|reg
                     compares this build with another commit; exits with 1 if it is slower
        npm run bench -- growth [CASE ...]
                     measures work at a size N and at 10 N; exits with 1 if it grows too fast
+       npm run bench -- dump [--megabytes N] [--rounds N]
+                    dumps and loads N MB (default: 2000) and a tenth of that, beside kcat -C into a file (default: 3 rounds);
+                    exits with 1 if the time grows too fast, or a dump takes over 200 MB or is slower than kcat
        npm run bench -- cost [CASE ...]
                     sends expensive input to a broker with a small heap; exits with 1 if the broker ends or stalls
        npm run bench -- compare [PART OF A NAME ...] [options]
@@ -71,9 +75,9 @@ export interface Settings {
 
 /** The benches that need no other program, such as Apache Kafka. */
 const OWN = { start, produce, fetch, latency, background, reset, registry, growth }
-const VERBS = { ...OWN, transactions, 'tls-crowd': tlsCrowd, cost, console: consoleBench, chaos, guard, compare }
+const VERBS = { ...OWN, dump, transactions, 'tls-crowd': tlsCrowd, cost, console: consoleBench, chaos, guard, compare }
 const TAKE_NAMES = ['guard', 'compare', 'growth', 'cost']
-const MEGABYTES: Readonly<Record<string, number>> = { background: 2000, guard: 300 }
+const MEGABYTES: Readonly<Record<string, number>> = { dump: 2000, background: 2000, guard: 300 }
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -103,7 +107,7 @@ if (first === 'compare') moveToNewerNode()
 const isApart = first === 'compare' && words[0] === 'apart'
 for (const verb of verbs as (keyof typeof VERBS)[]) {
   const result = await VERBS[verb]({
-    rounds: Number(values.rounds ?? (verb === 'start' ? 11 : isApart ? 3 : 5)),
+    rounds: Number(values.rounds ?? (verb === 'start' ? 11 : verb === 'dump' || isApart ? 3 : 5)),
     megabytes: Number(values.megabytes ?? MEGABYTES[verb] ?? 1000),
     connections: Number(values.connections),
     inFlight: Number(values['in-flight']),

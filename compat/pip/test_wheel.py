@@ -226,6 +226,17 @@ def test_a_broker_with_seed_and_token_stops_beside_a_forked_process(tmp_path, mo
     assert list(tmp_path.iterdir()) == [seed]
 
 
+def test_a_loaded_dump_has_its_offsets_also_after_a_reset(tmp_path):
+    with odradek.start_broker() as source:
+        source.produce("orders", ["a", "b"])
+        for words in (["topics", "truncate", "orders", "--to-offset", "1"], ["dump", "-o", tmp_path / "my dump"]):
+            subprocess.run([COMMAND, *words, "-b", source.bootstrap_servers], check=True)
+    with odradek.start_broker(load=tmp_path / "my dump") as broker:
+        broker.produce("orders", ["c"])
+        broker.reset()
+        assert [(message.offset, message.value) for message in broker.messages("orders")] == [(1, b"b")]
+
+
 def test_the_schema_registry_has_the_files_also_after_a_reset(tmp_path):
     schema = tmp_path / "order.avsc"
     schema.write_text('"int"')

@@ -240,6 +240,15 @@ t.test('dump reads the groups of a source that has the APIs of Kafka 2.8', async
   t.same(new Set((await Dump.open(path('dump'))).manifest.groups), new Set(groups))
 })
 
+t.test('the start offsets of a share group survive a load and another dump', async (t) => {
+  const path = pathsOf(t)
+  const groups = [{ groupId: 'jobs', type: 'share', offsets: [{ topic: 'a', partition: 0, offset: 4, metadata: '' }] }]
+  const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([3, 4])]] }], { groups })
+  const { broker } = await start(t, {}, { load })
+  await dump(broker, path('dump'))
+  t.same((await Dump.open(path('dump'))).manifest.groups, groups)
+})
+
 t.test('dump logs in with TLS and SCRAM', async (t) => {
   const path = pathsOf(t)
   const { broker } = await start(t, { a: { seed: ['x'] } }, { tls: true, sasl: { users: { ann: 'secret' } } })

@@ -166,7 +166,7 @@ t.test('an interrupted load is refused without its dump, and begins again with i
   renameSync(path('away'), path('dump', 'late-0'))
   await t.rejects(startBroker({ dataDir }), /interrupted while it loaded a dump.*same --load again/)
   await t.rejects(startBroker({ dataDir, load: makeDump(path('other'), []) }), /while it loaded another dump/)
-  await withBroker({ dataDir, load }, async (broker) => {
+  await withBroker({ dataDir, load, logLevel: 'error' }, async (broker) => {
     t.same([await offsetsIn(broker, 'orders'), await offsetsIn(broker, 'late')], [[7, 9, 41_207], [3]])
   })
   await withBroker({ dataDir }, async (broker) => t.same(await offsetsIn(broker, 'late'), [3]))
