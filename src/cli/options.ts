@@ -44,6 +44,7 @@ export interface Bootstrap {
   /** The time limit for connecting and for each response. If it is undefined, the defaults of Client apply. */
   readonly timeoutMs: number | undefined
   readonly retry?: ClientOptions['retry']
+  readonly slabs?: ClientOptions['slabs']
 }
 
 export interface BootstrapArguments {

@@ -18,13 +18,13 @@ const KEEP_ALIVE_MS = 3_600_000
 
 /** Runs `use` with a connected client, and closes the client even if `use` fails. */
 export async function withClient<T>(
-  { servers, security, timeoutMs, retry }: Bootstrap,
+  { servers, security, timeoutMs, retry, slabs }: Bootstrap,
   use: (client: Client) => Promise<T>,
   clientId = CLIENT_ID,
 ): Promise<T> {
   const addresses = parseServers(servers)
   const closedHint = security.login === undefined ? SASL_HINT : undefined
-  const options = { clientId, software: SOFTWARE, security, timeoutMs, retry, closedHint }
+  const options = { clientId, software: SOFTWARE, security, timeoutMs, retry, slabs, closedHint }
   // This interval keeps the process running while the client waits for a retry with all its connections closed. The
   // client's own timers would not do that.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)

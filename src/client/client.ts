@@ -2,6 +2,7 @@ import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, errorMessage, errorName } from '../../protocol/errors.ts'
 import type { HostPort } from '../base/network.ts'
 import type { System } from '../base/ports.ts'
+import type { SlabPool } from '../base/slabs.ts'
 import { pause } from '../base/time.ts'
 import { type ClientSecurity, Connector } from '../net/connector.ts'
 import { formatHostPort } from '../net/listener.ts'
@@ -59,6 +60,8 @@ export interface ClientOptions {
    * A hint that is appended to the error message if the bootstrap server closes the connection instead of answering.
    */
   readonly closedHint?: string | undefined
+  /** Reusable buffers for large responses. With them, fetched bytes are valid only until the connection's next request. */
+  readonly slabs?: SlabPool | undefined
   /** Whether a broker runs in the same process. If so, the client must not block the event loop for long. */
   readonly isBesideBroker?: boolean | undefined
   /**
@@ -357,7 +360,7 @@ export function errorText(about: string, errorCode: number, message?: string | n
 export const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)
 
 async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Peer> {
-  const { clientId, software, security, timeoutMs } = options
+  const { clientId, software, security, timeoutMs, slabs } = options
   const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS
   const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs }
   try {
@@ -365,6 +368,7 @@ async function connect(system: System, address: HostPort, options: ClientOptions
       clientId,
       software,
       ...limits,
+      ...(slabs && { slabs }),
     })
   } catch (error) {
     if (!(error instanceof PeerError) || error.code !== 'ETIMEDOUT') throw error

@@ -77,7 +77,10 @@ class Fetcher {
       const sentMs = this.#client.system.clock.monotonicMs()
       const { partitions, throttleTimeMs } = await fetchCommitted(leader, active, maxBytes)
       const byKey = new Map(active.map((copy) => [partitionKey(copy), copy]))
-      for (const answer of partitions) await this.#take(byKey.get(partitionKey(answer))!, leaderId, answer)
+      // All batches are written before the next request, which reuses their memory.
+      for (const answer of partitions) this.#write(byKey.get(partitionKey(answer))!, answer)
+      for (const answer of partitions)
+        await this.#checkError(byKey.get(partitionKey(answer))!, leaderId, answer.errorCode)
       // A leader that has sent nothing is behind the end offset, as a new leader is until its followers have fetched.
       const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
       if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
@@ -85,10 +88,13 @@ class Fetcher {
     }
   }
 
-  async #take(copy: PartitionCopy, leaderId: number, { errorCode, batches, next }: CommittedBatches): Promise<void> {
+  async #checkError(copy: PartitionCopy, leaderId: number, errorCode: number): Promise<void> {
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && (await this.#skipDeleted(copy, leaderId))) return
     check(errorCode, partitionText(copy))
-    if (next === undefined) return
+  }
+
+  #write(copy: PartitionCopy, { errorCode, batches, next }: CommittedBatches): void {
+    if (errorCode !== ErrorCode.NONE || next === undefined) return
     if (next <= copy.offset)
       throw new CommandError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
     try {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { SlabPool } from '../../base/slabs.ts'
 import { type Client, COORDINATOR_PENDING, mayPass } from '../../client/client.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { LEADER_CHANGED } from '../../client/topic-reader.ts'
@@ -31,7 +32,8 @@ export class Source {
   #failingSinceMs: number | undefined
 
   constructor(bootstrap: Bootstrap) {
-    this.#bootstrap = bootstrap
+    // Reusing the buffers of Fetch responses saves the time to allocate and collect them.
+    this.#bootstrap = { ...bootstrap, slabs: new SlabPool() }
   }
 
   /** Notes that the current step has advanced, so that the next failure gets the whole time limit again. */

@@ -52,7 +52,7 @@ async function writeDump(source: Source, writer: DumpWriter, options: DumpOption
     for (const batch of written) named?.scan(batch)
   }
   await source.run((client) => copyRecords(client, { topics, copies, bytesPerSecond, onProgress }))
-  progress('reading schemas')
+  if (registry !== undefined) progress('reading schemas')
   const schemas = registry === undefined ? [] : await readSchemas(registry, named?.names)
   const dumped = topics.map(({ name, configs }, at) => {
     return { name, configs, partitions: copiesByTopic[at]!.map((copy) => copy.finish()) }
