@@ -53,7 +53,7 @@ export async function sendRange(
 }
 
 /**
- * Sends bytes without a copy, and returns their number. Passing a call to a thread costs a third more CPU time, so
+ * Sends bytes without a copy, and returns their number. Passing a call to a thread costs extra CPU time, so
  * cached bytes are sent on the event loop unless that could delay other clients.
  */
 async function sendDirectly(fd: number | undefined, { file }: FileRange, position: number, length: number) {
