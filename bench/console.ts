@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_KEY } from '../protocol/api/index.ts'
 import { buildBatch } from '../protocol/records/build.ts'
-import type { Found } from '../src/console/answers.ts'
+import type { Found, Topic } from '../src/console/answers.ts'
 import { restMs } from '../src/console/page/rest.ts'
 import { RecordCodec } from '../src/registry/records/codec.ts'
 import { RegistryClient } from '../src/registry/records/registry-client.ts'
@@ -87,7 +87,7 @@ export function consoleBench(settings: Settings): Promise<object> {
       overviewOpen: (endMs) => keepOpen(PAGES.overview, call, endMs),
     }
     const latencies: Latencies = new Map()
-    await besideProducer(broker.address, settings, works, latencies)
+    await besideProducer(broker.address, call, settings, works, latencies)
     return { records: RECORDS, topics: TOPICS, groups: TOPICS, pageMs, searchedPerSecond, producer: p99Of(latencies) }
   }, ARGS)
 }
@@ -104,8 +104,8 @@ async function againstCommit(settings: Settings, commit: string): Promise<object
     const [owns, others]: [Latencies, Latencies] = [new Map(), new Map()]
     const oneRound = { ...settings, rounds: 1 }
     for (let done = 0; done < settings.rounds; done++) {
-      await besideProducer(own.address, oneRound, searchWorks(ownCall, ['text', 'avroField']), owns)
-      await besideProducer(other.address, oneRound, searchWorks(otherCall, ['text']), others)
+      await besideProducer(own.address, ownCall, oneRound, searchWorks(ownCall, ['text', 'avroField']), owns)
+      await besideProducer(other.address, otherCall, oneRound, searchWorks(otherCall, ['text']), others)
     }
     const producer = { thisBuild: p99Of(owns), commit: p99Of(others) }
     const ratioOf = (name: SearchName) => round(p99In(owns, name) / p99In(others, 'text'), 2)
@@ -190,10 +190,13 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
 /** Runs each kind of console work for a minimum time in each round. Adds a producer's latencies to `latencies`. */
 async function besideProducer(
   address: string,
+  call: Call,
   { rounds, perSecond, seconds }: Pick<Settings, 'rounds' | 'perSecond' | 'seconds'>,
   works: Works,
   latencies: Latencies,
 ): Promise<void> {
+  const endOffset = async () => (await call<Topic>('topics/latency')).partitions[0]!.highWatermark
+  const before = await endOffset()
   const load = startPart<Lap>('load', {
     address,
     request: produceRequest('latency', 1, batchOf(1024, 900)).toString('base64'),
@@ -204,6 +207,8 @@ async function besideProducer(
     perSecond,
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
+  // The load generator loses a message that arrives before it has started, so this waits for its first write.
+  while ((await endOffset()) === before) await sleep(100)
   await sleep(2000)
   for (let done = 0; done < rounds; done++) {
     for (const [name, work] of Object.entries(works)) {

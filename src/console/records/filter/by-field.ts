@@ -14,7 +14,7 @@ const MAX_COMPARED_HEADERS = 10_000
 export type Verdict = boolean | string
 
 /** A record under test. Its key and its value are parsed at most once. */
-export interface Candidate {
+interface Candidate {
   readonly record: LazyRecord
   readonly key: Content
   readonly value: Content

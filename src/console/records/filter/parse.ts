@@ -17,7 +17,7 @@ const OPERATOR = /==?|!=|<=?|>=?|contains(?![^\s"'])/iy
 const BARE_VALUE = /[^\s()=!<>"'&|]+/y
 const KEYWORDS = { or: /or(?![^\s(])/iy, and: /and(?![^\s(])/iy, not: /not(?=\s*\(|\s+[^\s=!<>])/iy }
 
-export type Operator = '=' | '<' | '<=' | '>' | '>=' | 'contains'
+type Operator = '=' | '<' | '<=' | '>' | '>=' | 'contains'
 
 export interface Comparison {
   readonly kind: 'comparison'
