@@ -6,8 +6,8 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, 
 import { modifiedMs } from './freshness.js'
 
 const QUIET = ['--ignore-scripts', '--no-audit', '--no-fund']
-/** The devDependencies that only tests and checks need. The others are build tools, or are bundled. */
-const TEST_TOOLS = ['@biomejs/biome', 'fast-check', 'kafkajs', 'knip', 'lz4', 'oxc-parser', 'tap', 'wabt']
+/** The devDependencies that only tests, checks and the single executable need. The others are build tools, or are bundled. */
+const TEST_TOOLS = ['@biomejs/biome', 'fast-check', 'kafkajs', 'knip', 'lz4', 'oxc-parser', 'postject', 'tap', 'wabt']
 
 function run(command, args, what, cwd) {
   process.stderr.write(`${what} ...\n`)

@@ -40,7 +40,7 @@ const PORTS: readonly [what: string, pattern: RegExp][] = [
 const PORT_MODULES = ['fs', 'fs/promises', 'net', 'tls', 'dgram', 'child_process', 'timers', 'timers/promises', 'dns']
 const PROCESS = /\bprocess\s*\.|\bconsole\s*\./
 const REAL_PORTS = /^src\/base\/system\//
-const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|cli)\//
+const PROCESS_FOLDERS = /^src\/(?:dump|node|instruments|console|library|process|cli|executable)\//
 
 /** The files that may read from disk directly, because they load the code of a package that `import` cannot load. */
 const PACKAGE_LOADERS = ['protocol/compression/packages.ts']

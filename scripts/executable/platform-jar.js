@@ -1,0 +1,29 @@
+// Packs an executable into a jar, from which the JUnit extension in java/ unpacks it.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { crc32 } from 'node:zlib'
+import { zipSync } from 'fflate'
+
+/** Returns the Maven description of the jar, with which `mvn install:install-file` needs no further option. */
+const pom = (artifact, version) => `<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>odradek</groupId>
+  <artifactId>${artifact}</artifactId>
+  <version>${version}</version>
+</project>
+`
+
+export function writePlatformJar(jar, executable, { name, version, nodeLicense }) {
+  const artifact = `odradek-${name}`
+  const content = readFileSync(executable)
+  const files = {
+    'META-INF/MANIFEST.MF': Buffer.from('Manifest-Version: 1.0\n'),
+    'META-INF/LICENSE': readFileSync('LICENSE'),
+    'META-INF/NODE-LICENSE': readFileSync(nodeLicense),
+    'META-INF/THIRD-PARTY-LICENSES.txt': readFileSync('dist/program/THIRD-PARTY-LICENSES.txt'),
+    [`META-INF/maven/odradek/${artifact}/pom.xml`]: Buffer.from(pom(artifact, version)),
+    [`odradek/${name}/odradek`]: content,
+    [`odradek/${name}/odradek.properties`]: Buffer.from(`version=${version}\ncrc32=${crc32(content)}\n`),
+  }
+  // With a fixed time, the same files give the same jar.
+  writeFileSync(jar, zipSync(files, { mtime: new Date(2000, 0, 1) }))
+}

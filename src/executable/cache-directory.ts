@@ -1,0 +1,85 @@
+// Chooses the directory into which the single executable unpacks the program. The program runs from that directory, so no
+// other user may be able to change it.
+import * as fs from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { dirname, isAbsolute, join } from 'node:path'
+
+const IS_WINDOWS = process.platform === 'win32'
+const CACHE_VARIABLE = IS_WINDOWS ? 'LOCALAPPDATA' : 'XDG_CACHE_HOME'
+const STICKY = 0o1000
+const GROUP_WRITES = 0o020
+const OTHERS_WRITE = 0o002
+
+/**
+ * Calls `unpackInto` with one directory after the other until it succeeds, and returns that directory. The directories are
+ * the user's cache, a cache of this user in the system's temporary directory, and a new directory that is removed at exit.
+ * @param name the name of this build's directory inside a cache
+ * @throws with the reason for each directory, and what to do
+ */
+export function unpackSomewhere(name: string, unpackInto: (directory: string) => void): string {
+  const problems = new Set<string>()
+  const candidates = [
+    () => privateDirectory(privateDirectory(userCache(), 'odradek'), name),
+    () => privateDirectory(privateDirectory(tmpdir(), `odradek.cache-${process.getuid?.() ?? 'user'}`), name),
+    directoryUntilExit,
+  ]
+  for (const candidate of candidates) {
+    let directory: string | undefined
+    try {
+      directory = candidate()
+      unpackInto(directory)
+      return directory
+    } catch (error) {
+      problems.add(`\n  ${directory === undefined ? '' : `${directory}: `}${(error as Error).message}`)
+    }
+  }
+  throw new Error(
+    `cannot unpack its files:${[...problems].join('')}\n` +
+      `Set ${CACHE_VARIABLE} to a directory of your own in which files may be written and executed.`,
+  )
+}
+
+/** Returns the user's cache directory, after checking that no other user can replace it or a directory above it. */
+function userCache(): string {
+  const configured = process.env[CACHE_VARIABLE]
+  const cache = configured && isAbsolute(configured) ? configured : join(homedir(), '.cache')
+  if (!isAbsolute(cache)) throw new Error('this user has no home directory')
+  fs.mkdirSync(cache, { recursive: true, mode: 0o700 })
+  const real = fs.realpathSync(cache)
+  for (let directory = real; directory !== dirname(directory) && !IS_WINDOWS; directory = dirname(directory)) {
+    const stats = fs.statSync(directory)
+    const isOwnerTrusted = stats.uid === 0 || stats.uid === process.getuid!()
+    if (!isOwnerTrusted || (othersMayWrite(stats) && (stats.mode & STICKY) === 0)) throw sharedDirectory(directory)
+  }
+  return real
+}
+
+/** Creates a directory unless it exists, and checks that it is no link and that only this user can change it. */
+function privateDirectory(parent: string, name: string): string {
+  const directory = join(fs.realpathSync(parent), name)
+  fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
+  const stats = fs.lstatSync(directory)
+  // On Windows each user has a cache and a temporary directory that other users cannot open.
+  if (!IS_WINDOWS && (!stats.isDirectory() || stats.uid !== process.getuid!() || othersMayWrite(stats)))
+    throw sharedDirectory(directory)
+  return directory
+}
+
+/** Many systems give each user a group with the user's own id, and let that group write. Such a group has no other user. */
+function othersMayWrite({ mode, uid, gid }: fs.Stats): boolean {
+  return (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITES) !== 0 && (gid !== uid || uid === 0))
+}
+
+const sharedDirectory = (directory: string) => new Error(`${directory}: another user could change this directory`)
+
+function directoryUntilExit(): string {
+  const directory = fs.mkdtempSync(join(fs.realpathSync(tmpdir()), 'odradek.program-'))
+  process.on('exit', () => {
+    try {
+      fs.rmSync(directory, { recursive: true, force: true })
+    } catch {
+      // Windows does not delete native code that this process has loaded.
+    }
+  })
+  return directory
+}

@@ -1,0 +1,40 @@
+// The script that Node runs inside the single executable. Threads, native codecs and the console need real files, so the
+// script unpacks the npm package from the executable's assets, and then runs the package as `npx odradek` does.
+import { createRequire } from 'node:module'
+import { isAbsolute, join } from 'node:path'
+import { getAsset, getRawAsset } from 'node:sea'
+import { unpackSomewhere } from './cache-directory.ts'
+import { INDEX_ASSET, type ProgramIndex, unpack } from './unpack.ts'
+
+const ENTRY = join('bin', 'odradek.js')
+
+/** Returns the path of the unpacked entry script, and removes that path from the arguments of a child process. */
+function entryScript(): string {
+  // `fork` passes the parent's script as the first argument, and the parent has unpacked the files.
+  const first = process.argv[2]
+  if (process.send !== undefined && first !== undefined && isAbsolute(first) && first.endsWith(ENTRY))
+    return process.argv.splice(2, 1)[0]!
+  const { name, files } = JSON.parse(getAsset(INDEX_ASSET, 'utf8')) as ProgramIndex
+  const compressed = (path: string) => new Uint8Array(getRawAsset(path) as ArrayBuffer)
+  return join(
+    unpackSomewhere(name, (directory) => unpack(directory, files, compressed)),
+    ENTRY,
+  )
+}
+
+function run(): void {
+  let entry: string
+  try {
+    entry = entryScript()
+  } catch (error) {
+    process.stderr.write(`odradek: ${(error as Error).message}\n`)
+    process.exitCode = 1
+    return
+  }
+  process.argv[1] = entry
+  const load = createRequire(entry)
+  load('../own-packages.cjs')
+  load(entry)
+}
+
+run()

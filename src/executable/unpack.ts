@@ -1,0 +1,98 @@
+// Writes the files of the program from the single executable into a directory, and repairs a damaged copy.
+import * as fs from 'node:fs'
+import { dirname, join } from 'node:path'
+import { crc32, inflateRawSync } from 'node:zlib'
+
+/** The name of the asset that holds the `ProgramIndex` as JSON. Each other asset is a deflated file, named by its path. */
+export const INDEX_ASSET = 'index.json'
+
+export interface ProgramFile {
+  /** The path below the program's directory, with forward slashes. */
+  readonly path: string
+  readonly size: number
+  /** The CRC-32 of the uncompressed file. */
+  readonly checksum: number
+}
+
+export interface ProgramIndex {
+  /** The name of the directory to unpack into. It contains a hash of all files, so two builds never share a directory. */
+  readonly name: string
+  readonly files: readonly ProgramFile[]
+}
+
+/** Files are checked through a buffer of this size, so that the check does not raise the memory of an idle broker. */
+const CHUNK_BYTES = 128 * 1024
+
+/**
+ * Writes each file that is missing or differs from the index. Several processes may do that at once: a file gets its name
+ * only when it is complete, and all processes write the same bytes.
+ * @param compressed returns the deflated content of a file
+ * @throws if the directory cannot be written, or its file system does not allow native code to run
+ */
+export function unpack(
+  directory: string,
+  files: readonly ProgramFile[],
+  compressed: (path: string) => Uint8Array,
+): void {
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+  for (const file of files) {
+    const target = join(directory, file.path)
+    if (isIntact(target, file, chunk)) continue
+    try {
+      replace(target, inflateRawSync(compressed(file.path)))
+    } catch (error) {
+      // Windows cannot replace a file that another process has just written and loaded.
+      if (!isIntact(target, file, chunk)) throw error
+    }
+  }
+  const native = files.find(({ path }) => path.endsWith('.node'))
+  if (native !== undefined) ensureExecutable(join(directory, native.path))
+}
+
+function isIntact(target: string, { size, checksum }: ProgramFile, chunk: Buffer): boolean {
+  let descriptor: number | undefined
+  try {
+    descriptor = fs.openSync(target, 'r')
+    let position = 0
+    let found = 0
+    while (position <= size) {
+      const bytes = fs.readSync(descriptor, chunk, 0, chunk.length, position)
+      if (bytes === 0) break
+      found = crc32(chunk.subarray(0, bytes), found)
+      position += bytes
+    }
+    return position === size && found === checksum
+  } catch {
+    return false
+  } finally {
+    if (descriptor !== undefined) fs.closeSync(descriptor)
+  }
+}
+
+function replace(target: string, content: Uint8Array): void {
+  fs.mkdirSync(dirname(target), { recursive: true, mode: 0o700 })
+  // Containers that share a cache often have the same process id.
+  const temporary = `${target}.${process.pid}-${process.hrtime.bigint()}`
+  try {
+    fs.writeFileSync(temporary, content, { mode: 0o700, flag: 'wx' })
+    fs.renameSync(temporary, target)
+  } finally {
+    fs.rmSync(temporary, { force: true })
+  }
+}
+
+/** Linux denies the right to execute a file on a mount with `noexec`, whatever the file's mode is. */
+function ensureExecutable(file: string): void {
+  const mayExecute = () => {
+    try {
+      fs.accessSync(file, fs.constants.X_OK)
+      return true
+    } catch {
+      return false
+    }
+  }
+  if (mayExecute()) return
+  // An archive of a CI cache may have lost the mode.
+  fs.chmodSync(file, 0o700)
+  if (!mayExecute()) throw new Error('files may not be executed there (noexec)')
+}
