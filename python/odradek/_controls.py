@@ -221,11 +221,12 @@ class Controls:
         self._http.post("snapshots", name, "restore")
 
     def _messages(self, topic: str, decode: bool, **wait: object) -> list[Message]:
-        route = ("topics", topic, "messages")
-        messages = [message_of(record) for record in self._http.get(*route, format="records", **wait)]
+        records = self._http.get("topics", topic, "messages", format="records", **wait)
+        messages = [message_of(record) for record in records]
         if not decode:
             return messages
         # The decoded format lacks repeated and binary headers, so the two formats are joined.
-        decoded = {(one["partition"], one["offset"]): one for one in self._http.get_unchanged(*route, format="decoded")}
+        records = self._http.get_unchanged("topics", topic, "messages", format="decoded")
+        decoded = {(record["partition"], record["offset"]): record for record in records}
         pairs = ((message, decoded.get((message.partition, message.offset))) for message in messages)
         return [decoded_message_of(message, fields) for message, fields in pairs if fields is not None]

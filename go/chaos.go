@@ -1,0 +1,59 @@
+package odradektest
+
+import (
+	"testing"
+	"time"
+)
+
+// Chaos holds the options of a run of failures. A field that is zero has the default of `odradek chaos`.
+type Chaos struct {
+	// Seed chooses the failures.
+	Seed int
+	// Duration is the time in which failures happen.
+	Duration time.Duration
+	// Patience is the time that the application gets to catch up after the failures.
+	Patience time.Duration
+	// Expect has pairs such as "orders:invoices": each key of the first topic must reach the second topic.
+	Expect []string
+	// ExactlyOnce makes it an error if an expected key arrives twice.
+	ExactlyOnce bool
+}
+
+// A Judgement is the result of a run of failures.
+type Judgement struct {
+	Seed int
+	// Verdicts is empty if the run has found nothing wrong with the application.
+	Verdicts []Entry
+	// ProvedNothing is true if no failure has met any traffic.
+	ProvedNothing bool
+	// Text is the report as `odradek chaos` prints it.
+	Text string
+}
+
+// Chaos begins to inflict failures on a cluster, and returns at once.
+func (b *Broker) Chaos(t testing.TB, c Chaos) {
+	t.Helper()
+	input := fields{"seed": c.Seed, "expect": c.Expect, "exactlyOnce": c.ExactlyOnce}.withoutZeros()
+	for name, duration := range map[string]time.Duration{"duration": c.Duration, "patience": c.Patience} {
+		if duration != 0 {
+			input[name] = milliseconds(duration)
+		}
+	}
+	call[any](t, b, "POST /chaos", input)
+}
+
+// Processed reports that the application has had its effect for these keys of a topic, such as a row in a database.
+func (b *Broker) Processed(t testing.TB, topic string, keys ...string) {
+	t.Helper()
+	records := make([]fields, len(keys))
+	for i, key := range keys {
+		records[i] = fields{"topic": topic, "key": key}
+	}
+	call[any](t, b, "POST /processed", fields{"records": records})
+}
+
+// Verdict waits until the failures are over and the application has caught up, and returns the result.
+func (b *Broker) Verdict(t testing.TB) Judgement {
+	t.Helper()
+	return call[Judgement](t, b, "GET /verdict", nil)
+}

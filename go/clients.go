@@ -1,0 +1,71 @@
+package odradektest
+
+import (
+	"strings"
+	"testing"
+)
+
+// A Group is a group of consumers with its members.
+type Group struct {
+	GroupID, State string
+	Members        []struct{ MemberID, ClientID string }
+}
+
+// A Finding is something that goes wrong in the cluster or in a client, with the evidence and what to change.
+type Finding struct {
+	Kind, Severity, Summary string
+	Evidence                []string
+	Advice                  string
+}
+
+// An Entry is a request, a client, a verdict or the like, with the fields that /openapi.json describes.
+type Entry = map[string]any
+
+// WaitForGroup returns a group when it has this number of members, and each member has its partitions.
+func (b *Broker) WaitForGroup(t testing.TB, group string, members int) Group {
+	t.Helper()
+	return call[Group](t, b, "GET /groups/{group}", b.waiting(fields{"group": group, "members": members}))
+}
+
+// WaitForNoLag returns the offsets of a group when it has committed all records of these topics, by default of its own.
+func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Offset {
+	t.Helper()
+	input := fields{"group": group, "topics": strings.Join(topics, ",")}
+	return call[[]Offset](t, b, "GET /groups/{group}/lag", b.waiting(input))
+}
+
+// Findings returns the findings, apart from the kinds to ignore.
+func (b *Broker) Findings(t testing.TB, ignore ...string) []Finding {
+	t.Helper()
+	return call[[]Finding](t, b, "GET /findings", fields{"ignore": strings.Join(ignore, ",")})
+}
+
+// Requests returns the last requests. An empty client id or API selects all clients or all APIs.
+func (b *Broker) Requests(t testing.TB, clientID, api string) []Entry {
+	t.Helper()
+	return call[[]Entry](t, b, "GET /requests", fields{"clientId": clientID, "api": api})
+}
+
+// Clients returns the connected clients with their software.
+func (b *Broker) Clients(t testing.TB) []Entry {
+	t.Helper()
+	return call[[]Entry](t, b, "GET /clients", nil)
+}
+
+// GroupEvents returns the joins and rebalances of a group with their reasons.
+func (b *Broker) GroupEvents(t testing.TB, group string) []Entry {
+	t.Helper()
+	return call[[]Entry](t, b, "GET /groups/{group}/events", fields{"group": group})
+}
+
+// Producers returns the idempotent and transactional producers of each partition.
+func (b *Broker) Producers(t testing.TB) []Entry {
+	t.Helper()
+	return call[[]Entry](t, b, "GET /producers", nil)
+}
+
+// Transactions returns the transactional ids with their last transactions.
+func (b *Broker) Transactions(t testing.TB) []Entry {
+	t.Helper()
+	return call[[]Entry](t, b, "GET /transactions", nil)
+}

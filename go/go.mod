@@ -1,0 +1,3 @@
+module odradektest
+
+go 1.21

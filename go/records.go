@@ -1,0 +1,171 @@
+package odradektest
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"testing"
+	"time"
+)
+
+// A Header is a header of a record. A record may have several headers with the same key.
+type Header struct {
+	Key   string
+	Value []byte
+}
+
+// A Record is a record for Produce. A Value that is nil makes a tombstone.
+type Record struct {
+	Key, Value []byte
+	Headers    []Header
+	// Timestamp is the broker's time if it is zero.
+	Timestamp time.Time
+	// Partition is chosen by the key if it is nil, as Kafka's Java client chooses it.
+	Partition *int
+	// With a subject, the key or value must be JSON, and is encoded by the latest schema of that subject.
+	KeySubject, ValueSubject string
+}
+
+// An Offset is the position of a record in a partition, or the offset that a group has committed.
+type Offset struct {
+	Topic     string
+	Partition int
+	Offset    int64
+}
+
+// A Message is a committed record of a topic.
+type Message struct {
+	Topic      string
+	Partition  int
+	Offset     int64
+	Timestamp  time.Time
+	Key, Value []byte
+	Headers    []Header
+}
+
+// A DecodedMessage has the key and the value as JSON, decoded by their schemas. Without a schema they are JSON strings.
+type DecodedMessage struct {
+	Topic      string
+	Partition  int
+	Offset     int64
+	Timestamp  time.Time
+	Key, Value json.RawMessage
+}
+
+// Produce writes records, and returns where they are stored.
+func (b *Broker) Produce(t testing.TB, topic string, records ...Record) []Offset {
+	t.Helper()
+	encoded := make([]fields, len(records))
+	for i, record := range records {
+		encoded[i] = record.fields()
+	}
+	written := call[[]Offset](t, b, "POST /topics/{topic}/messages", fields{"topic": topic, "records": encoded})
+	for i := range written {
+		written[i].Topic = topic
+	}
+	return written
+}
+
+// Messages returns the committed records of a topic.
+func (b *Broker) Messages(t testing.TB, topic string) []Message {
+	t.Helper()
+	return b.WaitForMessages(t, topic, 0)
+}
+
+// WaitForMessages returns all committed records of a topic when there are at least count.
+func (b *Broker) WaitForMessages(t testing.TB, topic string, count int) []Message {
+	t.Helper()
+	var messages []Message
+	for _, record := range read[storedRecord](t, b, topic, count, "records") {
+		messages = append(messages, record.message())
+	}
+	return messages
+}
+
+// WaitForMatches returns the records for which matches is true when there are at least count.
+func (b *Broker) WaitForMatches(t testing.TB, topic string, count int, matches func(Message) bool) []Message {
+	t.Helper()
+	for deadline := time.Now().Add(b.timeout); ; time.Sleep(50 * time.Millisecond) {
+		all := b.Messages(t, topic)
+		selected := slices.DeleteFunc(all, func(message Message) bool { return !matches(message) })
+		if len(selected) >= count {
+			return selected
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("odradek: %d of the %d records of %s match, and the wait needs %d", len(selected), len(all), topic, count)
+		}
+	}
+}
+
+// WaitForDecodedMessages is like WaitForMessages, but the schema registry decodes keys and values.
+func (b *Broker) WaitForDecodedMessages(t testing.TB, topic string, count int) []DecodedMessage {
+	t.Helper()
+	return read[DecodedMessage](t, b, topic, count, "decoded")
+}
+
+func read[Result any](t testing.TB, b *Broker, topic string, count int, format string) []Result {
+	t.Helper()
+	input := fields{"topic": topic, "format": format}
+	if count > 0 {
+		input["count"] = count
+	}
+	return call[[]Result](t, b, "GET /topics/{topic}/messages", b.waiting(input))
+}
+
+func (r Record) fields() fields {
+	headers := make([]fields, len(r.Headers))
+	for i, header := range r.Headers {
+		headers[i] = fields{"key": header.Key}.withBytes("value", header.Value, "")
+	}
+	result := fields{"headers": headers}.withBytes("key", r.Key, r.KeySubject).withBytes("value", r.Value, r.ValueSubject)
+	if r.Partition != nil {
+		result["partition"] = *r.Partition
+	}
+	if !r.Timestamp.IsZero() {
+		result["timestamp"] = r.Timestamp.UnixMilli()
+	}
+	return result
+}
+
+// withBytes adds a key or value: as text if a schema is to encode it, and otherwise as base64.
+func (f fields) withBytes(name string, value []byte, subject string) fields {
+	switch {
+	case value == nil:
+		f[name] = nil
+	case subject != "":
+		f[name], f[name+"Subject"] = string(value), subject
+	default:
+		f[name], f[name+"Encoding"] = value, "base64"
+	}
+	return f
+}
+
+// A storedRecord is a record or a header in the JSON of `odradek consume --json`.
+type storedRecord struct {
+	Topic                      string
+	Partition                  int
+	Offset, Timestamp          int64
+	Key, Value                 *string
+	KeyEncoding, ValueEncoding string
+	Headers                    []storedRecord
+}
+
+func (r storedRecord) message() Message {
+	var headers []Header
+	for _, header := range r.Headers {
+		headers = append(headers, Header{*header.Key, bytesOf(header.Value, header.ValueEncoding)})
+	}
+	key, value := bytesOf(r.Key, r.KeyEncoding), bytesOf(r.Value, r.ValueEncoding)
+	return Message{r.Topic, r.Partition, r.Offset, time.UnixMilli(r.Timestamp), key, value, headers}
+}
+
+func bytesOf(text *string, encoding string) []byte {
+	if text == nil {
+		return nil
+	}
+	if encoding == "" {
+		return []byte(*text)
+	}
+	decoded, _ := base64.StdEncoding.DecodeString(*text)
+	return decoded
+}

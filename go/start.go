@@ -1,0 +1,181 @@
+// Package odradektest runs a Kafka-wire-compatible broker or cluster for a test.
+//
+//	broker := odradektest.Start(t, odradektest.Topic("orders", 3))
+//	client := connect(broker.BootstrapServers...)
+//
+// The broker is the program odradek, which Start takes from ODRADEK_BIN or from the PATH. Each control takes the test
+// that calls it, and fails that test with the broker's message.
+package odradektest
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+const (
+	startLimit = 2 * time.Minute
+	// The broker limits its own stop to 35 seconds.
+	stopLimit = 45 * time.Second
+	howToGet  = "Put the executable of an Odradek release for your platform on the PATH as odradek, or set ODRADEK_BIN to " +
+		"its path. In a clone of Odradek, `npm run executable` builds it."
+)
+
+// An Option holds flags of `odradek start`.
+type Option []string
+
+// Flags passes any flags of `odradek start`, such as "--as-version=3.9" or "--log-level=info".
+func Flags(flags ...string) Option { return flags }
+
+// Topic creates a topic at the start, and again after each Reset.
+func Topic(name string, partitions int) Option {
+	return Flags(fmt.Sprintf("--topic=%s:%d", name, partitions))
+}
+
+// Brokers starts a cluster, whose nodes can be killed and isolated.
+func Brokers(count int) Option { return Flags(fmt.Sprintf("--brokers=%d", count)) }
+
+// Config sets a key of the broker's configuration.
+func Config(key string, value any) Option { return Flags(fmt.Sprintf("--set=%s=%v", key, value)) }
+
+// Seed fills a topic with the records of a file in the format of `odradek consume --json`.
+func Seed(topic, file string) Option { return Flags("--seed=" + topic + "=" + file) }
+
+// Load starts the broker with the records, groups and schemas in a directory that `odradek dump` has written.
+func Load(directory string) Option { return Flags("--load=" + directory) }
+
+// SchemaRegistry also starts a schema registry.
+func SchemaRegistry() Option { return Flags("--schema-registry=0") }
+
+// Schema starts the schema registry, and registers the schema in a file.
+func Schema(subject, file string) Option {
+	return append(SchemaRegistry(), "--schema="+subject+"="+file)
+}
+
+// A Broker is a running broker or cluster. Its methods may be called from parallel tests.
+type Broker struct {
+	// BootstrapServers has host:port of each node.
+	BootstrapServers []string
+	// SchemaRegistryURL is empty unless an option has started the registry.
+	SchemaRegistryURL string
+	// ControlsURL is the address of the HTTP controls, which /openapi.json describes.
+	ControlsURL string
+
+	timeout time.Duration
+}
+
+// WithTimeout returns the same broker with another limit for its waits. The default is 10 seconds.
+func (b *Broker) WithTimeout(timeout time.Duration) *Broker {
+	changed := *b
+	changed.timeout = timeout
+	return &changed
+}
+
+// Start returns a broker on free ports when it serves clients. The broker logs to the test. It stops and deletes its data
+// when the test and its subtests have ended, and also when the test's process is killed.
+func Start(t testing.TB, options ...Option) *Broker {
+	t.Helper()
+	command := exec.Command(executable(t), arguments(options)...)
+	// These variables are meant for the application under test, or for another broker.
+	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		return strings.HasPrefix(variable, "KAFKA_") || strings.HasPrefix(variable, "ODRADEK_")
+	})
+	input, err := command.StdinPipe()
+	must(t, err)
+	output, err := command.StdoutPipe()
+	must(t, err)
+	command.Stderr = command.Stdout
+	must(t, command.Start())
+
+	lines := bufio.NewReader(output)
+	ended := make(chan struct{})
+	t.Cleanup(func() {
+		// The flag --owned makes the broker stop when its standard input closes.
+		_ = input.Close()
+		defer time.AfterFunc(stopLimit, func() { _ = command.Process.Kill() }).Stop()
+		<-ended
+	})
+	limit := time.AfterFunc(startLimit, func() { _ = command.Process.Kill() })
+	broker, log := readUntilReady(lines)
+	limit.Stop()
+	if broker == nil {
+		err := command.Wait()
+		close(ended)
+		t.Fatalf("odradek did not start (%v): %s", err, strings.TrimSpace(log))
+	}
+	go func() {
+		defer close(ended)
+		for rest := bufio.NewReader(io.MultiReader(strings.NewReader(log), lines)); ; {
+			line, err := rest.ReadString('\n')
+			if err != nil {
+				break
+			}
+			t.Log("odradek:", strings.TrimSpace(line))
+		}
+		_ = command.Wait()
+	}()
+	return broker
+}
+
+func executable(t testing.TB) string {
+	t.Helper()
+	name := os.Getenv("ODRADEK_BIN")
+	if name == "" {
+		name = "odradek"
+	}
+	path, err := exec.LookPath(name)
+	if err != nil {
+		t.Fatalf("odradek is missing: %v. %s", err, howToGet)
+	}
+	return path
+}
+
+// arguments returns the flags of the options, and a default for each flag that the options do not have.
+func arguments(options []Option) []string {
+	var flags []string
+	for _, option := range options {
+		for _, flag := range option {
+			// Several options start the schema registry, but the broker accepts that flag only once.
+			if flag != SchemaRegistry()[0] || !slices.Contains(flags, flag) {
+				flags = append(flags, flag)
+			}
+		}
+	}
+	for name, value := range map[string]string{"--port": "0", "--controls": "0", "--log-level": "error"} {
+		if !slices.ContainsFunc(flags, func(flag string) bool { return flag == name || strings.HasPrefix(flag, name+"=") }) {
+			flags = append(flags, name+"="+value)
+		}
+	}
+	return append([]string{"start", "--owned"}, flags...)
+}
+
+// readUntilReady returns the broker that the process describes in a line of JSON, and all that it has printed before that
+// line. The broker is nil if the process has ended first.
+func readUntilReady(lines *bufio.Reader) (*Broker, string) {
+	var log strings.Builder
+	for {
+		line, err := lines.ReadString('\n')
+		var ready struct{ Bootstrap, SchemaRegistry, Controls string }
+		if strings.HasPrefix(line, `{"bootstrap":`) && json.Unmarshal([]byte(line), &ready) == nil {
+			return &Broker{strings.Split(ready.Bootstrap, ","), ready.SchemaRegistry, ready.Controls, 10 * time.Second}, log.String()
+		}
+		log.WriteString(line)
+		if err != nil {
+			return nil, log.String()
+		}
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatalf("odradek: %v", err)
+	}
+}

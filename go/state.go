@@ -1,0 +1,45 @@
+package odradektest
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// Now returns the time of records, groups and transactions.
+func (b *Broker) Now(t testing.TB) time.Time {
+	t.Helper()
+	return call[struct{ Now time.Time }](t, b, "GET /clock", nil).Now
+}
+
+// AdvanceClock sets the clock forward. Whatever is too old then expires at once, including the sessions of group members.
+func (b *Broker) AdvanceClock(t testing.TB, by time.Duration) {
+	t.Helper()
+	call[any](t, b, "POST /clock", fields{"advance": milliseconds(by)})
+}
+
+// AdvanceClockKeepingSessions sets the clock forward, while the members of groups keep their sessions.
+func (b *Broker) AdvanceClockKeepingSessions(t testing.TB, by time.Duration) {
+	t.Helper()
+	call[any](t, b, "POST /clock", fields{"advance": milliseconds(by), "keepSessions": true})
+}
+
+// Reset deletes topics, schemas, groups, open transactions and faults, and creates the topics of the start again.
+func (b *Broker) Reset(t testing.TB) {
+	t.Helper()
+	call[any](t, b, "POST /reset", nil)
+}
+
+// Snapshot keeps topics, schemas, committed records and group offsets in memory.
+func (b *Broker) Snapshot(t testing.TB, name string) {
+	t.Helper()
+	call[any](t, b, "POST /snapshots/{name}", fields{"name": name})
+}
+
+// Restore replaces all topics, schemas and groups with the contents of a snapshot.
+func (b *Broker) Restore(t testing.TB, name string) {
+	t.Helper()
+	call[any](t, b, "POST /snapshots/{name}/restore", fields{"name": name})
+}
+
+func milliseconds(duration time.Duration) string { return fmt.Sprintf("%dms", duration.Milliseconds()) }

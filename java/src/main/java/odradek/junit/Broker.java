@@ -1,0 +1,279 @@
+package odradek.junit;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+
+/**
+ * A running broker or cluster, with its test controls. A method that fails throws {@link OdradekException} with the broker's
+ * message. Results of type Map have the fields that the broker's /openapi.json describes.
+ */
+public final class Broker implements AutoCloseable {
+    private static final Duration POLL = Duration.ofMillis(50);
+
+    private final OwnedProcess process;
+    private final Http http;
+    private final Duration timeout;
+
+    private Broker(OwnedProcess process, Duration timeout) {
+        this.process = process;
+        this.http = new Http(process.ready.text("controls"));
+        this.timeout = timeout;
+    }
+
+    /** Starts a broker on a free port without {@link Odradek}. The flags are those of {@code odradek start}. */
+    public static Broker start(String... flags) {
+        return new Broker(new OwnedProcess(List.of(flags)), Duration.ofSeconds(10));
+    }
+
+    /** Returns when the process has ended and its temporary data is deleted. */
+    @Override
+    public void close() {
+        process.stop();
+    }
+
+    /** Returns the same broker with another limit for its waits. The default is 10 seconds. */
+    public Broker withTimeout(Duration timeout) {
+        return new Broker(process, timeout);
+    }
+
+    public String bootstrapServers() {
+        return process.ready.text("bootstrap");
+    }
+
+    public Optional<String> schemaRegistryUrl() {
+        return Optional.ofNullable(process.ready.text("schemaRegistry"));
+    }
+
+    public String controlsUrl() {
+        return http.url();
+    }
+
+    /** The position of a record in a partition, or the offset that a group has committed. */
+    public record Offset(String topic, int partition, long offset) {}
+
+    /** Writes records that have only a value. */
+    public List<Offset> produce(String topic, String... values) {
+        return produce(topic, Arrays.stream(values).map(NewRecord::of).toArray(NewRecord[]::new));
+    }
+
+    public List<Offset> produce(String topic, NewRecord... records) {
+        var fields = Arrays.stream(records).map(record -> record.fields).toList();
+        return http.route("POST /topics/{topic}/messages", topic).with("records", fields).send()
+                .list(written -> new Offset(topic, written.integer("partition"), written.number("offset")));
+    }
+
+    /** Returns the committed records of a topic. */
+    public List<Message> messages(String topic) {
+        return read(topic, "records", null).list(Message::of);
+    }
+
+    /** Returns all committed records of a topic when there are at least {@code count}. */
+    public List<Message> waitForMessages(String topic, int count) {
+        return read(topic, "records", count).list(Message::of);
+    }
+
+    /** Returns the records that a condition selects when there are at least {@code count}. */
+    public List<Message> waitForMessages(String topic, int count, Predicate<Message> where) {
+        for (var deadline = Instant.now().plus(timeout); ; LockSupport.parkNanos(POLL.toNanos())) {
+            var all = messages(topic);
+            var selected = all.stream().filter(where).toList();
+            if (selected.size() >= count) return selected;
+            if (Instant.now().isAfter(deadline) || Thread.currentThread().isInterrupted())
+                throw new OdradekException("the condition selects %d of the %d records of %s, and the wait needs %d"
+                        .formatted(selected.size(), all.size(), topic, count));
+        }
+    }
+
+    /** Like {@link #waitForMessages(String, int)}, but the schema registry decodes each {@code key} and {@code value}. */
+    public List<Map<String, Object>> waitForDecodedMessages(String topic, int count) {
+        return read(topic, "decoded", count).list(Json::fields);
+    }
+
+    /** Returns a group when it has this number of members, and each member has its partitions. */
+    public Map<String, Object> waitForGroup(String groupId, int members) {
+        return waiting(http.route("GET /groups/{group}", groupId).with("members", members)).fields();
+    }
+
+    /** Returns the offsets of a group when it has committed all records of these topics, by default of its own topics. */
+    public List<Offset> waitForNoLag(String groupId, String... topics) {
+        return waiting(http.route("GET /groups/{group}/lag", groupId).with("topics", joined(topics)))
+                .list(found -> new Offset(found.text("topic"), found.integer("partition"), found.number("offset")));
+    }
+
+    /** Something that goes wrong in the cluster or in a client, with the evidence and what to change. */
+    public record Finding(String kind, String severity, String summary, List<String> evidence, String advice) {}
+
+    /** Returns the findings, apart from the kinds to ignore. */
+    public List<Finding> findings(String... ignore) {
+        return http.route("GET /findings").with("ignore", joined(ignore)).send()
+                .list(found -> new Finding(found.text("kind"), found.text("severity"), found.text("summary"),
+                        found.get("evidence").list(line -> (String) line.value()), found.text("advice")));
+    }
+
+    /** Switches a fault on until it is removed, or until the next test begins. */
+    public InjectedFault inject(Fault fault) {
+        return new InjectedFault(http.route("POST /faults").with(fault.fields).send());
+    }
+
+    public List<InjectedFault> faults() {
+        return http.route("GET /faults").send().list(InjectedFault::new);
+    }
+
+    public void clearFaults() {
+        http.route("DELETE /faults").send();
+    }
+
+    /** A fault that the broker applies to requests. */
+    public final class InjectedFault {
+        private final Json fault;
+
+        private InjectedFault(Json fault) {
+            this.fault = fault;
+        }
+
+        /** Returns the number of requests that the fault has affected. */
+        public int hits() {
+            return waitForHits(0);
+        }
+
+        /** Waits until the fault has affected this number of requests, and returns the number that it has affected. */
+        public int waitForHits(int hits) {
+            return waiting(http.route("GET /faults/{id}", fault.number("id")).with("hits", hits)).integer("hits");
+        }
+
+        public void remove() {
+            http.route("DELETE /faults/{id}", fault.number("id")).send();
+        }
+
+        @Override
+        public String toString() {
+            return fault.text("description");
+        }
+    }
+
+    /** Returns the time of records, groups and transactions. */
+    public Instant now() {
+        return Instant.parse(http.route("GET /clock").send().text("now"));
+    }
+
+    /** Sets the clock forward. Whatever is too old then expires at once, including the sessions of group members. */
+    public void advanceClock(Duration duration) {
+        http.route("POST /clock").with("advance", duration.toMillis() + "ms").send();
+    }
+
+    /** Sets the clock forward, while the members of groups keep their sessions. */
+    public void advanceClockKeepingSessions(Duration duration) {
+        http.route("POST /clock").with("advance", duration.toMillis() + "ms").with("keepSessions", true).send();
+    }
+
+    /** Deletes topics, schemas, groups, open transactions and faults, and creates the topics of the start again. */
+    public void reset() {
+        http.route("POST /reset").send();
+    }
+
+    /** Keeps topics, schemas, committed records and group offsets in memory. */
+    public void snapshot(String name) {
+        http.route("POST /snapshots/{name}", name).send();
+    }
+
+    /** Replaces all topics, schemas and groups with the contents of a snapshot. */
+    public void restore(String name) {
+        http.route("POST /snapshots/{name}/restore", name).send();
+    }
+
+    /** Returns the last requests. A client id or an API that is null selects all clients or all APIs. */
+    public List<Map<String, Object>> requests(String clientId, String api) {
+        return http.route("GET /requests").with("clientId", clientId).with("api", api).send().list(Json::fields);
+    }
+
+    public List<Map<String, Object>> clients() {
+        return http.route("GET /clients").send().list(Json::fields);
+    }
+
+    /** Returns the joins and rebalances of a group with their reasons. */
+    public List<Map<String, Object>> groupEvents(String groupId) {
+        return http.route("GET /groups/{group}/events", groupId).send().list(Json::fields);
+    }
+
+    public List<Map<String, Object>> producers() {
+        return http.route("GET /producers").send().list(Json::fields);
+    }
+
+    public List<Map<String, Object>> transactions() {
+        return http.route("GET /transactions").send().list(Json::fields);
+    }
+
+    /** Begins to inflict failures on a cluster, and returns at once. */
+    public void chaos(Chaos chaos) {
+        http.route("POST /chaos").with(chaos.fields).send();
+    }
+
+    /** Reports that the application has had its effect for these keys of a topic, such as a row in a database. */
+    public void processed(String topic, String... keys) {
+        var records = Arrays.stream(keys).map(key -> Map.of("topic", topic, "key", key)).toList();
+        http.route("POST /processed").with("records", records).send();
+    }
+
+    /**
+     * The result of {@link #chaos}.
+     *
+     * @param verdicts what the run has found wrong with the application
+     * @param provedNothing true if no failure has met any traffic
+     * @param text the report as {@code odradek chaos} prints it
+     */
+    public record Judgement(long seed, List<Map<String, Object>> verdicts, boolean provedNothing, String text) {}
+
+    /** Waits until the failures are over and the application has caught up, and returns the result. */
+    public Judgement verdict() {
+        var result = http.route("GET /verdict").send();
+        return new Judgement(result.number("seed"), result.get("verdicts").list(Json::fields),
+                result.flag("provedNothing"), result.text("text"));
+    }
+
+    /** Makes the replica on a node the leader of a partition. */
+    public void moveLeader(String topic, int partition, int nodeId) {
+        http.route("POST /topics/{topic}/leader", topic).with("partition", partition).with("nodeId", nodeId).send();
+    }
+
+    public List<Node> nodes() {
+        return process.ready.get("nodes").list(node -> new Node(http, node.integer("id"), node.text("bootstrap")));
+    }
+
+    /** Returns a node of a cluster. The ids begin at 1. */
+    public Node node(int id) {
+        return nodes().stream().filter(node -> node.id() == id).findAny()
+                .orElseThrow(() -> new OdradekException("there is no node " + id + "; ids are 1 to " + nodes().size()));
+    }
+
+    /** Removes the faults, ends isolations, and starts the nodes that an earlier test has ended. */
+    void recover() {
+        clearFaults();
+        if (nodes().size() == 1) return;
+        nodes().forEach(Node::heal);
+        // A start returns only when a majority of the nodes is back, so each start needs a thread of its own.
+        var starts = new ArrayList<CompletableFuture<Void>>();
+        for (var node : nodes())
+            if (!node.isRunning()) starts.add(CompletableFuture.runAsync(node::start, task -> new Thread(task).start()));
+        starts.forEach(CompletableFuture::join);
+    }
+
+    private Json read(String topic, String format, Integer count) {
+        return waiting(http.route("GET /topics/{topic}/messages", topic).with("format", format).with("count", count));
+    }
+
+    private Json waiting(Http.Call call) {
+        return call.with("timeoutMs", timeout.toMillis()).send();
+    }
+
+    private static String joined(String[] names) {
+        return names.length == 0 ? null : String.join(",", names);
+    }
+}

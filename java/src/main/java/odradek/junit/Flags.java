@@ -1,0 +1,67 @@
+package odradek.junit;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+import java.util.function.UnaryOperator;
+
+/** Turns the annotation into flags of {@code odradek start}. */
+final class Flags {
+    private static final String CLASSPATH = "classpath:";
+
+    private Flags() {}
+
+    /** Returns the flags. {@code resolve} replaces the placeholders in a text. */
+    static List<String> of(Odradek options, UnaryOperator<String> resolve) {
+        var settings = new Properties();
+        settings.setProperty("num.partitions", String.valueOf(options.partitions()));
+        load(settings, resolve.apply(options.brokerPropertiesLocation()));
+        for (var setting : options.brokerProperties()) {
+            var pair = resolve.apply(setting).split("=", 2);
+            if (pair.length != 2) throw new OdradekException("brokerProperties: write \"" + setting + "\" as key=value");
+            settings.setProperty(pair[0].strip(), pair[1].strip());
+        }
+
+        var flags = new ArrayList<>(List.of("--brokers=" + options.brokers()));
+        // Tests that were written for @EmbeddedKafka often set `port`, a key that Apache Kafka 3.0 has removed.
+        var port = settings.remove("port");
+        if (port == null && options.port() != 0) port = options.port();
+        if (port != null && !settings.containsKey("listeners")) flags.add("--port=" + port);
+        settings.forEach((key, value) -> flags.add("--set=" + key + "=" + value));
+        for (var topic : options.topics()) {
+            var name = resolve.apply(topic);
+            flags.add("--topic=" + (name.contains(":") ? name : name + ":" + options.partitions()));
+        }
+        for (var seed : options.seeds()) flags.add("--seed=" + resolve.apply(seed));
+        for (var schema : options.schemas()) flags.add("--schema=" + resolve.apply(schema));
+        if (options.schemaRegistry() || options.schemas().length > 0) flags.add("--schema-registry=0");
+        if (!options.load().isEmpty()) flags.add("--load=" + resolve.apply(options.load()));
+        for (var flag : options.flags()) flags.add(resolve.apply(flag));
+        return flags;
+    }
+
+    private static void load(Properties settings, String location) {
+        if (location.isEmpty()) return;
+        try (var input = open(location)) {
+            if (input == null) throw new IOException("there is no such resource");
+            var bytes = input.readAllBytes();
+            var isUtf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
+            var text = new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+            settings.load(new StringReader(text.replaceFirst("^\uFEFF", "")));
+        } catch (IOException error) {
+            throw new OdradekException("brokerPropertiesLocation: cannot read " + location + ": " + error, error);
+        }
+    }
+
+    private static InputStream open(String location) throws IOException {
+        if (!location.startsWith(CLASSPATH)) return Files.newInputStream(Path.of(location.replaceFirst("^file:", "")));
+        var name = location.substring(CLASSPATH.length()).replaceFirst("^/", "");
+        return Thread.currentThread().getContextClassLoader().getResourceAsStream(name);
+    }
+}

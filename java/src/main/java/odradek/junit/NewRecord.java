@@ -1,0 +1,71 @@
+package odradek.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Builds a record for {@link Broker#produce}. */
+public final class NewRecord {
+    private final List<Map<String, Object>> headers = new ArrayList<>();
+    final Map<String, Object> fields = new HashMap<>(Map.of("headers", headers));
+
+    private NewRecord() {}
+
+    public static NewRecord of(String value) {
+        return new NewRecord().with("value", value);
+    }
+
+    public static NewRecord of(byte[] value) {
+        return of(Base64.getEncoder().encodeToString(value)).with("valueEncoding", "base64");
+    }
+
+    /** Returns a record without a value, which deletes the key from a compacted topic. */
+    public static NewRecord tombstone(String key) {
+        return new NewRecord().with("value", null).key(key);
+    }
+
+    public NewRecord key(String key) {
+        return with("key", key);
+    }
+
+    public NewRecord key(byte[] key) {
+        return key(Base64.getEncoder().encodeToString(key)).with("keyEncoding", "base64");
+    }
+
+    public NewRecord header(String key, String value) {
+        return header(key, value.getBytes(UTF_8));
+    }
+
+    public NewRecord header(String key, byte[] value) {
+        headers.add(Map.of("key", key, "value", Base64.getEncoder().encodeToString(value), "valueEncoding", "base64"));
+        return this;
+    }
+
+    public NewRecord partition(int partition) {
+        return with("partition", partition);
+    }
+
+    public NewRecord timestamp(Instant timestamp) {
+        return with("timestamp", timestamp.toEpochMilli());
+    }
+
+    /** Encodes the key, which must be JSON, by the latest schema of a subject. */
+    public NewRecord keySubject(String subject) {
+        return with("keySubject", subject);
+    }
+
+    /** Encodes the value, which must be JSON, by the latest schema of a subject. */
+    public NewRecord valueSubject(String subject) {
+        return with("valueSubject", subject);
+    }
+
+    private NewRecord with(String name, Object value) {
+        fields.put(name, value);
+        return this;
+    }
+}

@@ -1,0 +1,65 @@
+package odradek.junit;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Runs a broker or a cluster for the tests of a class. Tests, their constructor and their life-cycle methods get it as a
+ * parameter of type {@link Broker}.
+ *
+ * <p>In a Spring test the broker belongs to the application context, and its address is set as a property. All texts
+ * may then contain placeholders such as {@code ${app.topic}}.
+ */
+@Documented
+@Inherited
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+@ExtendWith(OdradekExtension.class)
+public @interface Odradek {
+    /** The number of nodes. The nodes of a cluster can be killed and isolated. */
+    int brokers() default 1;
+
+    /** The topics to create, each as {@code name}, {@code name:partitions} or {@code name:partitions:replicas}. */
+    String[] topics() default {};
+
+    /** The partitions of each topic that does not state a number, including topics that clients create. */
+    int partitions() default 1;
+
+    /** The port of the first node; further nodes take the following ports. With 0 each node takes a free port. */
+    int port() default 0;
+
+    /** Settings of the broker, each as {@code key=value}. They override {@link #brokerPropertiesLocation}. */
+    String[] brokerProperties() default {};
+
+    /** A properties file with settings of the broker: a path, or a resource after {@code classpath:}. */
+    String brokerPropertiesLocation() default "";
+
+    /** Records for the topics, each as {@code topic=file}, in the format of {@code odradek consume --json}. */
+    String[] seeds() default {};
+
+    /** A directory that {@code odradek dump} has written, whose records, groups and schemas the broker starts with. */
+    String load() default "";
+
+    /** Whether a schema registry runs too. {@link #schemas} also starts the registry. */
+    boolean schemaRegistry() default false;
+
+    /** Schemas to register, each as {@code subject=file}. */
+    String[] schemas() default {};
+
+    /** Further flags of {@code odradek start}, such as {@code --as-version=3.9} or {@code --log-level=info}. */
+    String[] flags() default {};
+
+    /**
+     * Whether each test begins with {@link Broker#reset()}. Spring tests never do, because their listeners keep running
+     * between tests. In any case each test begins without faults, and with all nodes running.
+     */
+    boolean reset() default true;
+
+    /** A further Spring property that gets the broker's address, besides {@code spring.kafka.bootstrap-servers}. */
+    String bootstrapServersProperty() default "";
+}

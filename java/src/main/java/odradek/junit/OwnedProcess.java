@@ -1,0 +1,80 @@
+package odradek.junit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Runs {@code odradek --owned}, which ends when its standard input closes, and so also when this JVM is killed. */
+final class OwnedProcess {
+    private static final int START_SECONDS = 120;
+    /** The broker limits its own stop to 35 seconds. */
+    private static final int STOP_SECONDS = 45;
+
+    private final Process process;
+    /** The line of JSON in which the broker has printed its addresses. */
+    final Json ready;
+
+    OwnedProcess(List<String> flags) {
+        var command = new ArrayList<>(List.of(Executable.path(), "start", "--owned", "--controls=0"));
+        if (flags.stream().noneMatch(flag -> flag.startsWith("--log-level"))) command.add("--log-level=error");
+        if (flags.stream().noneMatch(flag -> flag.matches("--port.*|(--set=)?listeners=.*"))) command.add("--port=0");
+        command.addAll(flags);
+        var builder = new ProcessBuilder(command).redirectErrorStream(true);
+        // These variables are meant for the application under test, or for another broker.
+        builder.environment().keySet().removeIf(name -> name.startsWith("KAFKA_") || name.startsWith("ODRADEK_"));
+        try {
+            process = builder.start();
+        } catch (IOException error) {
+            throw new OdradekException(error.getMessage() + ". If ODRADEK_BIN is set, check it. On a Linux without glibc, "
+                    + "such as Alpine, " + Executable.USE_NODE + ".", error);
+        }
+        var line = new CompletableFuture<String>();
+        var reader = new Thread(() -> readOutput(line), "odradek log");
+        reader.setDaemon(true);
+        reader.start();
+        try {
+            ready = Json.parse(line.get(START_SECONDS, TimeUnit.SECONDS));
+        } catch (ExecutionException error) {
+            stop();
+            throw new OdradekException(error.getCause().getMessage());
+        } catch (TimeoutException | InterruptedException error) {
+            if (error instanceof InterruptedException) Thread.currentThread().interrupt();
+            process.destroy();
+            throw new OdradekException("the broker has not become ready; the limit is " + START_SECONDS + " s", error);
+        }
+    }
+
+    /** Completes {@code ready} with the line of JSON, or else with what the broker has printed. Passes on the log. */
+    private void readOutput(CompletableFuture<String> ready) {
+        var log = new StringBuilder();
+        try (var output = process.inputReader(UTF_8)) {
+            for (String line; (line = output.readLine()) != null; ) {
+                if (line.startsWith("{\"bootstrap\":") && ready.complete(line)) continue;
+                if (!ready.isDone()) log.append(line).append('\n');
+                System.err.println(line);
+            }
+        } catch (IOException error) {
+            log.append(error);
+        }
+        if (log.isEmpty()) log.append("the broker has ended with code ").append(process.onExit().join().exitValue());
+        ready.completeExceptionally(new OdradekException(log.toString().strip()));
+    }
+
+    void stop() {
+        try {
+            process.getOutputStream().close();
+            if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) process.destroyForcibly().waitFor();
+        } catch (IOException error) {
+            process.destroy();
+        } catch (InterruptedException error) {
+            // The broker has been told to stop, and needs no further attention.
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,74 @@
+// The packages for Python, JUnit and Go wrap the HTTP controls by hand. These tests read their sources, so that a new route
+// or field of the OpenAPI description is not forgotten in any of them. compat/pip, compat/junit and compat/go run them.
+import { readdirSync, readFileSync } from 'node:fs'
+import t from 'tap'
+import { startBroker } from '../src/index.ts'
+
+interface Operation {
+  parameters?: { name: string; in: string }[]
+  requestBody?: { content: Record<string, { schema: { properties: object } }> }
+}
+type Description = { paths: Record<string, Record<string, Operation>> }
+
+const sourceIn = (folder: string, extension: string) =>
+  readdirSync(folder)
+    .filter((name) => name.endsWith(extension))
+    .map((name) => readFileSync(`${folder}/${name}`, 'utf8'))
+    .join('\n')
+
+const withoutNames = (route: string) => route.replace(/\{\w+}/g, '{}')
+
+/** Returns the routes in a source that writes them as strings such as "GET /faults/{id}". */
+const quotedRoutes = (source: string) =>
+  [...source.matchAll(/"([A-Z]+ \/[^"]*)"/g)].map(([, route]) => withoutNames(route!))
+
+/** Returns the routes in a source that writes them as calls such as `_http.get("faults", self.id, hits=times)`. */
+function pythonRoutes(source: string) {
+  return [...source.matchAll(/_http\.(get|post|delete)\w*\(((?:\s*[\w."]+\s*[,)])+)/g)].map(([, method, list]) => {
+    const segments = list!.match(/[\w."]+/g)!.map((part) => (part.startsWith('"') ? part.slice(1, -1) : '{}'))
+    return `${method!.toUpperCase()} /${segments.join('/')}`
+  })
+}
+
+const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+const WRAPPERS = [
+  { language: 'Python', source: sourceIn('python/odradek', '.py'), routesOf: pythonRoutes, spell: snakeCase },
+  { language: 'JUnit', source: sourceIn('java/src/main/java/odradek/junit', '.java') },
+  { language: 'Go', source: sourceIn('go', '.go') },
+]
+
+t.test('the wrappers match the OpenAPI description of the controls', async (t) => {
+  const broker = await startBroker({ controls: 0 })
+  t.teardown(() => broker.stop())
+  const { paths } = (await (await fetch(`${broker.controlsUrl}/openapi.json`)).json()) as Description
+  const operations = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, { parameters = [], requestBody }]) => ({
+      route: withoutNames(`${method.toUpperCase()} ${path}`),
+      fields: [
+        ...parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name),
+        ...Object.keys(requestBody?.content['application/json']?.schema.properties ?? {}),
+      ],
+    })),
+  )
+  const fields = [...new Set(operations.flatMap(({ fields }) => fields))]
+  t.ok(fields.includes('timeoutMs') && fields.includes('delayMs'), 'the fields of queries and of bodies are found')
+
+  for (const { language, source, routesOf = quotedRoutes, spell = (name: string) => `"${name}"` } of WRAPPERS) {
+    const described = operations.map(({ route }) => route).sort()
+    t.same(
+      [...new Set(routesOf(source))].sort(),
+      described,
+      `the package for ${language} calls each route, and no other`,
+    )
+    const missing = fields.filter((name) => !source.includes(spell(name)))
+    t.same(missing, [], `the package for ${language} names each field`)
+  }
+})
+
+t.test('the jar for JUnit and its page have the version of the package', async (t) => {
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
+  for (const file of ['java/pom.xml', 'docs/junit.md']) {
+    const versions = [...readFileSync(file, 'utf8').matchAll(/>odradek-[\w-]+<\/artifactId>\s*<version>(.*)</g)]
+    t.same([...new Set(versions.map(([, found]) => found))], [version], file)
+  }
+})
