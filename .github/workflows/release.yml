@@ -11,8 +11,37 @@ jobs:
   checks:
     uses: ./.github/workflows/ci.yml
 
-  publish:
+  # Each executable is built and started on its own platform, on the build of Node that Node's makers publish.
+  executables:
     needs: checks
+    strategy:
+      matrix:
+        os: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15, windows-2025, windows-11-arm]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+      - id: node
+        run: sed -n "s/^export const NODE_VERSION = '\(.*\)'/version=\1/p" scripts/executable/targets.js >>"$GITHUB_OUTPUT"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ steps.node.outputs.version }}
+          package-manager-cache: false
+      - run: npm run executable -- --jar
+      - name: Start three nodes
+        run: |
+          executable=$(find dist/release -type f ! -name '*.jar')
+          sleep 20 | "$executable" --owned --port 0 --brokers 3 --topic orders:3 | grep '"bootstrap"'
+      - uses: actions/upload-artifact@v4
+        with:
+          name: executable-${{ matrix.os }}
+          path: dist/release
+
+  publish:
+    needs: executables
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -36,6 +65,18 @@ jobs:
           awk -v heading="## $version" '/^## / { inside = $0 == heading; next } inside' CHANGELOG.md >"$RUNNER_TEMP/notes.md"
           test -s "$RUNNER_TEMP/notes.md"
       - run: npm run release
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: mvn -B -f java package && cp java/target/odradek-junit-*.jar dist/release
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: executable-*
+          merge-multiple: true
+          path: dist/release
+      - run: sha256sum -- * >SHA256SUMS
+        working-directory: dist/release
       - run: .github/publish.sh "$RUNNER_TEMP/notes.md"
         env:
           GH_TOKEN: ${{ github.token }}

@@ -24,4 +24,7 @@ require (
 	golang.org/x/crypto v0.59.0 // indirect
 	golang.org/x/net v0.63.0 // indirect
 	golang.org/x/sys v0.50.0 // indirect
+	odradektest v0.0.0
 )
+
+replace odradektest => ../../go

@@ -1,40 +1,13 @@
 #!/bin/bash
 # Installs the wheel into a fresh virtualenv and uses it there, with the Node on the PATH and with the Node of the
-# extra. Also runs the recipes of the documentation for Python, Go and Java.
-#   compat/pip/run.sh [python] [go] [java]    only these languages
+# extra. Also runs the example of docs/python.md.
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$here/../.." && pwd)
 source "$repository/compat/lib/checks.sh"
-source "$repository/compat/lib/jars.sh"
-project=$(mktemp -d)
-trap 'rm -rf "$project"' EXIT
+source "$repository/compat/lib/wrappers.sh"
 venv=$project/venv/bin
-# Brokers keep their data here, and delete it when they stop.
-data=$project/data
-mkdir "$data"
 export PIP_DISABLE_PIP_VERSION_CHECK=1 PYTHONDONTWRITEBYTECODE=1 RUFF_NO_CACHE=true
-
-# recipe PAGE FILE: writes the code block that begins with the name of the file.
-recipe() {
-  awk -v file="$2" '/^```/ { inside = 0 } /^(#|\/\/) / && $2 == file { inside = 1 } inside' "$repository/docs/$1" >"$2"
-  [ -s "$2" ]
-}
-
-# fails_with TEXT COMMAND...: succeeds if the command fails and its output contains TEXT.
-fails_with() {
-  local output
-  output=$("${@:2}" 2>&1) && echo 'it has succeeded' && return 1
-  grep -F -- "$1" <<<"$output" || { echo "$output" && false; }
-}
-
-nothing_is_left() {
-  pgrep -af "$project/.*--owned"
-  [ $? = 1 ] && ! ls "$data" | grep odradek
-}
-
-# tidily COMMAND...: runs a command that must leave no broker and no data.
-tidily() { TMPDIR=$data timeout 300 "$@" && nothing_is_left; }
 
 install_wheel() {
   (cd "$repository" && node -e 'import("./scripts/wheel.js").then((m) => m.buildWheel(process.argv[1]))' "$project") &&
@@ -45,9 +18,7 @@ ruff() { (cd "$repository" && "$venv/ruff" "$@" --config python/ruff.toml python
 
 ends_with_python() {
   TMPDIR=$data "$venv/python" -c 'import odradek, os; broker = odradek.start_broker(); os.kill(os.getpid(), 9)'
-  [ $? = 137 ] || return 1
-  for _ in {1..300}; do nothing_is_left >/dev/null && return || sleep 0.1; done
-  nothing_is_left
+  [ $? = 137 ] && soon_nothing_is_left
 }
 
 # Python and pytest write bytecode here, as they do for users.
@@ -79,38 +50,6 @@ check_python() {
   check 'pip uninstall leaves no file' uninstalls_whole
 }
 
-# check_recipe LANGUAGE COMMAND...: checks that a recipe passes, and that it shows the broker's error after a failed
-# start.
-check_recipe() {
-  check "the $1 recipe" tidily "${@:2}"
-  check "the $1 recipe fails with the message of the broker" \
-    fails_with num.partitions tidily env KAFKA_NUM_PARTITIONS=many "${@:2}"
-}
-
-check_go() {
-  recipe testing.md orders_test.go
-  check 'the Go recipe compiles' go test -c -o orders.test orders_test.go && check_recipe Go ./orders.test
-}
-
-compile_java() {
-  (cd "$here" && download_jars target/jars) && recipe testing.md OrdersTest.java &&
-    javac -cp "$here/target/jars/*" -d classes OrdersTest.java
-}
-
-check_java() {
-  check 'the Java recipe compiles' compile_java &&
-    check_recipe Java java -cp "$here/target/jars/*:classes" org.junit.platform.console.ConsoleLauncher \
-      execute --select-class OrdersTest --fail-if-no-tests
-}
-
 cd "$project" || exit 1
-# Creates the link that `npm install` would create, so that npx finds the command.
-mkdir -p node_modules/.bin && echo '{ "private": true }' >package.json
-ln -s "$repository/bin/odradek.js" node_modules/.bin/odradek
-for language in ${*:-python go java}; do
-  case $language in
-    python | go | java) "check_$language" ;;
-    *) echo "$language: the languages are python, go and java" >&2 && exit 2 ;;
-  esac
-done
+check_python
 totals

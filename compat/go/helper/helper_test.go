@@ -1,0 +1,191 @@
+package helper
+
+import (
+	"fmt"
+	"odradektest"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// patience is the limit of waits, which is long because other suites share the machine.
+const patience = time.Minute
+
+func start(t *testing.T, options ...odradektest.Option) *odradektest.Broker {
+	t.Parallel()
+	return odradektest.Start(t, options...).WithTimeout(patience)
+}
+
+func connect(t *testing.T, broker *odradektest.Broker, options ...kgo.Opt) *kgo.Client {
+	defaults := []kgo.Opt{kgo.SeedBrokers(broker.BootstrapServers...), kgo.ClientID("shop"), kgo.MetadataMinAge(100 * time.Millisecond)}
+	client, err := kgo.NewClient(append(defaults, options...)...)
+	equal(t, err, nil)
+	t.Cleanup(client.Close)
+	return client
+}
+
+func send(t *testing.T, client *kgo.Client, value string) {
+	t.Helper()
+	equal(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(value)}).FirstErr(), nil)
+}
+
+func equal[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %#v, want %#v", got, want)
+	}
+}
+
+// failingTest keeps the message of Fatalf instead of failing the real test.
+type failingTest struct {
+	testing.TB
+	message string
+}
+
+func (f *failingTest) Fatalf(format string, args ...any) {
+	f.message = fmt.Sprintf(format, args...)
+	runtime.Goexit()
+}
+
+func failsWith(t *testing.T, text string, run func(testing.TB)) {
+	t.Helper()
+	failing, ended := &failingTest{TB: t}, make(chan struct{})
+	go func() {
+		defer close(ended)
+		run(failing)
+	}()
+	<-ended
+	if !strings.Contains(failing.message, text) {
+		t.Fatalf("the message %q lacks %q", failing.message, text)
+	}
+}
+
+func TestClientRetriesAfterAFault(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 1))
+	fault := broker.Inject(t, odradektest.Fault{API: "Produce", Error: "NOT_ENOUGH_REPLICAS", Topic: "orders", Partition: new(0), Times: 2})
+	send(t, connect(t, broker), "paid")
+	equal(t, broker.WaitForHits(t, fault, 2).Hits, 2)
+	equal(t, len(broker.Messages(t, "orders")), 1)
+	equal(t, len(broker.Requests(t, "shop", "Produce")), 3)
+	equal(t, len(broker.Producers(t)), 1)
+	equal(t, len(broker.Transactions(t)), 0)
+	equal(t, broker.Clients(t)[0]["clientId"], "shop")
+
+	delay := broker.Inject(t, odradektest.Fault{API: "Fetch", Delay: time.Second, Probability: 0.5, Seed: 1})
+	broker.Inject(t, odradektest.Fault{API: "Produce", Disconnect: true, Handled: true, ClientID: "other"})
+	broker.RemoveFault(t, delay)
+	equal(t, len(broker.Faults(t)), 1)
+	broker.ClearFaults(t)
+	equal(t, len(broker.Faults(t)), 0)
+}
+
+func TestRecordsKeepEveryByte(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 2))
+	at := time.UnixMilli(time.Now().UnixMilli() - 5000)
+	headers := []odradektest.Header{{Key: "a", Value: []byte{0xff}}, {Key: "a", Value: []byte("é\"\n")}, {Key: "none"}}
+	record := odradektest.Record{Key: []byte{0xfe, 0}, Value: []byte{}, Headers: headers, Timestamp: at, Partition: new(1)}
+	written := broker.Produce(t, "orders", record, odradektest.Record{Key: []byte("gone"), Partition: new(1)})
+	equal(t, written[1], odradektest.Offset{Topic: "orders", Partition: 1, Offset: 1})
+	messages := broker.WaitForMessages(t, "orders", 2)
+	equal(t, messages[0], odradektest.Message{Topic: "orders", Partition: 1, Timestamp: at, Key: record.Key, Value: []byte{}, Headers: headers})
+	equal(t, broker.WaitForMatches(t, "orders", 1, func(m odradektest.Message) bool { return m.Value == nil }), messages[1:])
+
+	broker.Snapshot(t, "two records")
+	broker.AdvanceClock(t, 8*24*time.Hour)
+	equal(t, broker.Now(t).After(at.Add(8*24*time.Hour)), true)
+	equal(t, len(broker.Messages(t, "orders")), 0)
+	broker.Restore(t, "two records")
+	equal(t, len(broker.Messages(t, "orders")), 2)
+	broker.Reset(t)
+	equal(t, len(broker.Messages(t, "orders")), 0)
+}
+
+func TestSchemasEncodeAndDecode(t *testing.T) {
+	schema := filepath.Join(t.TempDir(), "order.avsc")
+	equal(t, os.WriteFile(schema, []byte(`{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}`), 0o600), nil)
+	broker := start(t, odradektest.Topic("orders", 1), odradektest.SchemaRegistry(), odradektest.Schema("orders-value", schema))
+	broker.Produce(t, "orders", odradektest.Record{Value: []byte(`{"id":7}`), ValueSubject: "orders-value"})
+	equal(t, broker.Messages(t, "orders")[0].Value, []byte{0, 0, 0, 0, 1, 14})
+	equal(t, string(broker.WaitForDecodedMessages(t, "orders", 1)[0].Value), `{"id":7}`)
+	equal(t, strings.HasPrefix(broker.SchemaRegistryURL, "http://"), true)
+}
+
+func TestGroupCatchesUp(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 1))
+	broker.Produce(t, "orders", odradektest.Record{Value: []byte("paid")})
+	client := connect(t, broker, kgo.ConsumerGroup("billing/eu"), kgo.ConsumeTopics("orders"))
+	equal(t, client.CommitRecords(t.Context(), client.PollFetches(t.Context()).Records()...), nil)
+	equal(t, broker.WaitForGroup(t, "billing/eu", 1).Members[0].ClientID, "shop")
+	equal(t, broker.WaitForNoLag(t, "billing/eu", "orders"), []odradektest.Offset{{Topic: "orders", Offset: 1}})
+	broker.AdvanceClockKeepingSessions(t, time.Hour)
+	equal(t, broker.GroupEvents(t, "billing/eu")[0]["event"], "join")
+	equal(t, broker.Findings(t, "twin-topic"), []odradektest.Finding{})
+}
+
+func TestClusterSurvivesAKill(t *testing.T) {
+	cluster := start(t, odradektest.Brokers(3), odradektest.Topic("orders", 1), odradektest.Config("min.insync.replicas", 2))
+	client := connect(t, cluster)
+	cluster.MoveLeader(t, "orders", 0, 2)
+	send(t, client, "before")
+	cluster.KillNode(t, 2)
+	nodes := cluster.Nodes(t)
+	equal(t, []bool{nodes[0].IsRunning, nodes[1].IsRunning}, []bool{true, false})
+	send(t, client, "after")
+	cluster.StartNode(t, 2)
+	cluster.IsolateNode(t, 3)
+	cluster.HealNode(t, 3)
+	cluster.StopNode(t, 1)
+	equal(t, len(cluster.WaitForMessages(t, "orders", 2)), 2)
+}
+
+func TestChaosGivesAVerdict(t *testing.T) {
+	cluster := start(t, odradektest.Brokers(3), odradektest.Topic("orders", 1))
+	cluster.Chaos(t, odradektest.Chaos{Seed: 7, Duration: 3 * time.Second, Patience: 5 * time.Second})
+	send(t, connect(t, cluster), "paid")
+	cluster.Processed(t, "orders", "order-1")
+	verdict := cluster.Verdict(t)
+	equal(t, verdict.Seed, 7)
+	equal(t, verdict.Verdicts, []odradektest.Entry{})
+	equal(t, strings.Contains(verdict.Text, "seed"), true)
+}
+
+func TestLoadKeepsOffsets(t *testing.T) {
+	broker := start(t, odradektest.Load(os.Getenv("DUMP")), odradektest.SchemaRegistry())
+	equal(t, broker.Messages(t, "orders")[0].Offset, 7)
+}
+
+func TestSubtestsShareABroker(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 8))
+	for partition := range 8 {
+		t.Run(fmt.Sprint(partition), func(t *testing.T) {
+			t.Parallel()
+			written := broker.Produce(t, "orders", odradektest.Record{Value: []byte("paid"), Partition: &partition})
+			equal(t, written, []odradektest.Offset{{Topic: "orders", Partition: partition}})
+		})
+	}
+}
+
+func TestFailuresHaveTheBrokersMessage(t *testing.T) {
+	broker := start(t, odradektest.Topic("orders", 1))
+	failsWith(t, "num.partitions", func(t testing.TB) { odradektest.Start(t, odradektest.Config("num.partitions", "many")) })
+	failsWith(t, "nowhere", func(t testing.TB) { odradektest.Start(t, odradektest.Load("nowhere")) })
+	failsWith(t, "NO_SUCH_ERROR", func(t testing.TB) { broker.Inject(t, odradektest.Fault{API: "Produce", Error: "NO_SUCH_ERROR"}) })
+	failsWith(t, "orders", func(t testing.TB) { broker.WithTimeout(time.Millisecond).WaitForMessages(t, "orders", 1) })
+}
+
+// TestKilled ends its own process, after which run.sh checks that nothing is left.
+func TestKilled(t *testing.T) {
+	if os.Getenv("KILL_THE_TEST") == "" {
+		t.Skip("run.sh starts this test alone")
+	}
+	odradektest.Start(t, odradektest.Brokers(3))
+	equal(t, syscall.Kill(os.Getpid(), syscall.SIGKILL), nil)
+	select {}
+}

@@ -1,0 +1,114 @@
+import static org.junit.jupiter.api.Assertions.*;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import odradek.junit.*;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+@Odradek(topics = "orders", partitions = 2, schemas = "orders-value=src/test/resources/order.avsc")
+class ControlsTest {
+    private final Broker broker;
+
+    ControlsTest(Broker broker) {
+        this.broker = broker.withTimeout(Duration.ofMinutes(1));
+    }
+
+    @RepeatedTest(4)
+    @Execution(ExecutionMode.CONCURRENT)
+    void eachTestBeginsWithoutRecordsAndFaults() {
+        assertEquals(List.of(), broker.faults());
+        assertEquals(List.of(new Broker.Offset("orders", 0, 0)), broker.produce("orders", "paid"));
+        broker.inject(Fault.disconnect("Heartbeat"));
+    }
+
+    @Test
+    void aLostAnswerIsRetriedWithoutADuplicate() throws Exception {
+        var fault = broker.inject(Fault.disconnect("Produce").handled().clientId("shop").topic("orders").partition(1).times(1));
+        try (var producer = Clients.producer(broker)) {
+            producer.send(new ProducerRecord<>("orders", 1, "a", "paid")).get();
+            assertEquals("shop", broker.clients().get(0).get("clientId"));
+        }
+        assertEquals(1, fault.hits());
+        assertEquals(1, broker.messages("orders").size());
+        assertEquals(2, broker.requests("shop", "Produce").size());
+        assertEquals(1, broker.producers().size());
+        assertEquals(List.of(), broker.transactions());
+        broker.inject(Fault.delay("Fetch", Duration.ofSeconds(1)).probability(0.5, 1)).remove();
+        assertEquals(List.of(), broker.faults());
+    }
+
+    @Test
+    void recordsKeepEveryByte() {
+        var text = "é😀 \"quoted\" \\ \n\t\0 ]},";
+        var bytes = new byte[] {-1, 0, 7};
+        var at = Instant.ofEpochMilli(System.currentTimeMillis() - 5000);
+        broker.produce("orders", NewRecord.of(text).key(bytes).header("a", bytes).header("a", text).partition(1).timestamp(at),
+                NewRecord.tombstone("gone").partition(1));
+        var first = broker.waitForMessages("orders", 2).get(0);
+        assertEquals(List.of(text, at, 1), List.of(first.value(), first.timestamp(), first.partition()));
+        assertArrayEquals(bytes, first.keyBytes());
+        assertArrayEquals(bytes, first.headers().get(0).valueBytes());
+        assertEquals(text, first.headers().get(1).value());
+        assertEquals("gone", broker.waitForMessages("orders", 1, message -> message.value() == null).get(0).key());
+    }
+
+    @Test
+    void schemasEncodeAndDecode() {
+        broker.produce("orders", NewRecord.of("{\"id\":7}").valueSubject("orders-value"));
+        assertEquals(0, broker.messages("orders").get(0).valueBytes()[0]);
+        assertEquals(Map.of("id", 7L), broker.waitForDecodedMessages("orders", 1).get(0).get("value"));
+        assertTrue(broker.schemaRegistryUrl().isPresent());
+    }
+
+    @Test
+    void theClockExpiresRecordsAndASnapshotRestoresThem() {
+        broker.produce("orders", "paid");
+        broker.snapshot("one record");
+        broker.advanceClock(Duration.ofDays(8));
+        assertTrue(broker.now().isAfter(Instant.now().plus(Duration.ofDays(7))));
+        assertEquals(List.of(), broker.messages("orders"));
+        broker.restore("one record");
+        assertEquals("paid", broker.messages("orders").get(0).value());
+    }
+
+    @Test
+    void aGroupCatchesUp() {
+        broker.produce("orders", "paid");
+        try (var consumer = Clients.consumer(broker, "billing/eu $1")) {
+            consumer.subscribe(List.of("orders"));
+            assertEquals(1, consumer.poll(Duration.ofMinutes(1)).count());
+            consumer.commitSync();
+            assertEquals("Stable", broker.waitForGroup("billing/eu $1", 1).get("state"));
+            assertTrue(broker.waitForNoLag("billing/eu $1").contains(new Broker.Offset("orders", 0, 1)));
+            broker.advanceClockKeepingSessions(Duration.ofHours(1));
+            assertEquals("join", broker.groupEvents("billing/eu $1").get(0).get("event"));
+            assertEquals(List.of(), broker.findings("twin-topic"));
+        }
+    }
+
+    @Test
+    void failuresHaveTheMessageOfTheBroker() {
+        failsWith("num.partitions", () -> Broker.start("--set=num.partitions=many"));
+        failsWith("nowhere", () -> Broker.start("--load=nowhere"));
+        failsWith("NO_SUCH_ERROR", () -> broker.inject(Fault.error("Produce", "NO_SUCH_ERROR")));
+        failsWith("orders", () -> broker.withTimeout(Duration.ofMillis(1)).waitForMessages("orders", 1));
+    }
+
+    private static void failsWith(String text, Runnable action) {
+        var message = assertThrows(OdradekException.class, action::run).getMessage();
+        assertTrue(message.contains(text), message);
+    }
+
+    @Nested
+    class Inner {
+        @Test
+        void aNestedClassHasTheBrokerOfItsEnclosingClass(Broker inner) {
+            assertEquals(broker.bootstrapServers(), inner.bootstrapServers());
+        }
+    }
+}

@@ -1,0 +1,13 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.List;
+import odradek.junit.*;
+import org.junit.jupiter.api.Test;
+
+@Odradek(load = "dump", schemaRegistry = true)
+class LoadTest {
+    @Test
+    void theRecordsOfADumpKeepTheirOffsets(Broker broker) {
+        assertEquals(List.of(7L, 9L), broker.messages("orders").stream().map(Message::offset).toList());
+    }
+}
