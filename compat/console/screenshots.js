@@ -44,7 +44,6 @@ const { page } = tab
 async function savePages(suffix) {
   for (const [name, path, query] of PAGES.filter(([name]) => names.length === 0 || names.includes(name))) {
     await tab.open(cluster.url, path, query)
-    if (name === 'overview') await page.getByRole('article').first().waitFor()
     await sleep(SETTLE_MS)
     for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
       await page.emulateMedia({ colorScheme })

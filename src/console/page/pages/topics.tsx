@@ -37,7 +37,7 @@ const COLUMNS: readonly Column<Row>[] = [
     sortBy: ({ health }) => healthRank(health),
   },
   numbers('Partitions', ({ partitions }) => partitions, { style: 'minor' }),
-  numbers('Replication', ({ replicationFactor }) => replicationFactor, { style: 'minor extra' }),
+  numbers('Replication', ({ replicationFactor }) => replicationFactor, { style: 'rare' }),
   numbers('Offsets', ({ records }) => records),
   numbers('Per second', ({ perSecond }) => perSecond, { format: rate, style: 'minor' }),
   numbers('Last write', ({ lastWriteMs }) => lastWriteMs ?? null, { format: lastWriteText, style: 'minor' }),

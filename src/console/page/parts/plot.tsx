@@ -15,8 +15,17 @@ const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 /** The values that the pages have loaded in the last minutes, by plot. */
 const series = new Map<string, Sample[]>()
 
-function sampled(id: string, atMs: number | undefined, value: number | null): readonly Sample[] {
-  const samples = (series.get(id) ?? []).filter((sample) => sample.atMs > Date.now() - SPAN_MS)
+/** Adds the brokers' past and the newest value to a plot's samples. The past then stays, also if a broker goes down. */
+function sampled(
+  id: string,
+  past: readonly Sample[],
+  atMs: number | undefined,
+  value: number | null,
+): readonly Sample[] {
+  const known = series.get(id) ?? []
+  const [startMs = 0, endMs = 0] = [past[0]?.atMs, past.at(-1)?.atMs]
+  const joined = [...known.filter((one) => one.atMs < startMs), ...past, ...known.filter((one) => one.atMs > endMs)]
+  const samples = joined.filter((sample) => sample.atMs > Date.now() - SPAN_MS)
   const last = samples.at(-1)
   if (atMs !== undefined && atMs > (last?.atMs ?? 0)) {
     if (last && atMs - last.atMs > GAP_MS) samples.push({ atMs: atMs - 1, value: null })
@@ -50,9 +59,7 @@ interface PlotProps {
 
 export function Plot({ id, label, atMs, value, past, missing, isRate }: PlotProps) {
   const [pointer, setPointer] = useState<number | undefined>(undefined)
-  const own = sampled(id, value === undefined ? undefined : atMs, value ?? null)
-  const [pastStartMs = 0, pastEndMs = 0] = [past[0]?.atMs, past.at(-1)?.atMs]
-  const all = [...own.filter((one) => one.atMs < pastStartMs), ...past, ...own.filter((one) => one.atMs > pastEndMs)]
+  const all = sampled(id, past, value === undefined ? undefined : atMs, value ?? null)
   const endMs = all.at(-1)?.atMs ?? 0
   const samples = (isRate ? perSecond(all) : all).filter((sample) => sample.atMs >= endMs - SPAN_MS)
   const spanMs = Math.max(1, Math.ceil((endMs - (samples[0]?.atMs ?? endMs)) / MINUTE_MS)) * MINUTE_MS

@@ -79,7 +79,7 @@ function remarksOfState(loaded: Loaded<State>): Remark[] {
   if (others.length > SHOWN_TROUBLES || (others.length > 0 && remarks.length > 1))
     remarks.push({
       tone: toneOf(others),
-      text: `${counted(others.length, 'problem')} with partitions or disks.`,
+      text: `${counted(others.length, 'problem')} with ${others.some(({ kind }) => kind.startsWith('disk-')) ? 'disks or partitions' : 'partitions'}.`,
       page: '',
     })
   else remarks.push(...others.map(({ summary }): Remark => ({ tone: toneOf(others), text: summary, page: '' })))

@@ -12,8 +12,8 @@ export interface Column<Row> {
   readonly head?: ComponentChildren
   /**
    * CSS classes: `number` aligns right, `fill` takes the free width and cuts its text, `name` shows a long name on several
-   * lines, `wrap` breaks lines, `mono` uses a monospaced font, `minor` hides the column on a phone, and `unnamed` shows its name only
-   * to a screen reader.
+   * lines, `wrap` breaks lines, `mono` uses a monospaced font, and `unnamed` shows the column's name only to a screen
+   * reader. `minor` hides the column on a phone, `extra` also in a narrow window, and `rare` in all but a wide window.
    */
   readonly style?: string
   cell(row: Row): ComponentChildren
