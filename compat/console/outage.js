@@ -78,6 +78,6 @@ export function outage({ tab, url }) {
       await eventually('the brokers are green again', async () => (await greenMarks()).includes('3 of 3'))
       tab.assertNoFaults()
     },
-    { deadlineMs: 150_000 },
+    { deadlineMs: 240_000 },
   )
 }

@@ -49,7 +49,7 @@ export function ranges(numbers: readonly number[]): string {
 }
 
 /** Joins items as in a sentence: "1, 2 and 3". */
-export const listed = (items: readonly (string | number)[]): string =>
+const listed = (items: readonly (string | number)[]): string =>
   items.length < 2 ? items.join() : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 
 /** Returns "node 1" or "nodes 1 and 2". */
