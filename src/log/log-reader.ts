@@ -101,8 +101,9 @@ export class LogReader {
       if (!mayBeRange(this.#log, segment, options, acceptsRange)) return this.#readIntoBuffers(segment, options)
       const extent = await segment.readHeaders(findExtent(segment, options), slabs)
       if (extent === undefined || segment.isRemoved || segment.truncations !== truncations) return undefined
+      this.#log.ensureOnline()
       const { position, bytes } = extent
-      const isAllowed = !this.#log.isClosed && isCommitted(this.#log, segment, position + bytes, options.upTo)
+      const isAllowed = isCommitted(this.#log, segment, position + bytes, options.upTo)
       const range = isAllowed ? segment.range(position, bytes) : undefined
       if (range !== undefined) return { ...extent, segment, records: [range] }
       return this.#readIntoBuffers(segment, options)
@@ -128,6 +129,8 @@ export class LogReader {
 
   /** Runs a read, and returns undefined if the segment was removed meanwhile. */
   async #unlessRemoved<T>(segment: Segment, read: () => Promise<T>): Promise<T | undefined> {
+    // A read of a closed log would open the segment file again, and nothing would close that file.
+    this.#log.ensureOnline()
     try {
       return await read()
     } catch (error) {

@@ -102,7 +102,7 @@ export class OpenFiles {
     if (open.dropped && open.users === 0) open.file.close()
   }
 
-  /** Like `leave`, for a socket, which cannot report a failed close. The descriptor is freed in any case. */
+  /** Ends a use of the file and ignores a failed close, which frees the descriptor anyway and has nobody to report to. */
   #leaveQuietly(open: OpenFile): void {
     try {
       this.#leave(open)

@@ -38,6 +38,7 @@ export function mustRoll(active: Segment, batches: readonly BatchView[], config:
   return (
     (active.sizeBytes > 0 &&
       (active.sizeBytes > segmentBytes(config) - bytes || isOld(active, maxTimestamp, config, nowMs))) ||
+    active.endsInSentRange ||
     active.offsetIndex.isFull ||
     active.timeIndex.isFull ||
     !active.holdsOffset(batches.at(-1)!.lastOffset)

@@ -46,7 +46,7 @@ export interface SegmentOptions {
 /** Number of positions kept for sequential readers: the next offset of each, and where it is in the file. */
 const MAX_READ_MARKS = 16
 
-/** The number of bytes that are copied at a time when a file is replaced by its beginning. */
+/** The number of bytes that are copied at a time when a truncation replaces a segment file with a shorter copy. */
 const COPY_BYTES = 1024 * 1024
 
 /**
@@ -91,9 +91,9 @@ export class Segment {
   #indexesTrimmed = true
   /** True while the file is longer than its content. */
   #preallocated = false
-  /** The end of the furthest range that `range` has returned. The file's bytes below it must never change. */
+  /** The highest end position of all file ranges returned by `range`. The file is never overwritten below it. */
   #sharedBytes = 0
-  /** True after a range could not be sent. Later reads use buffers, and so report the cause. */
+  /** True after a range of this file could not be read. Later reads use buffers, which lets them report the error. */
   isUnreadable = false
 
   constructor(options: SegmentOptions) {
@@ -310,6 +310,11 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => runPreferringCache(file, reading, slabs))
   }
 
+  /** Whether an append would overwrite bytes that were sent as a range. That follows a truncation on a full disk. */
+  get endsInSentRange(): boolean {
+    return this.sizeBytes < this.#sharedBytes
+  }
+
   /** Returns written bytes as a range of the file, or undefined if too many files are held open by ranges. */
   range(position: number, length: number): FileRange | undefined {
     const lease = this.#files.lease(this.path)
@@ -451,12 +456,18 @@ export class Segment {
 
   /**
    * Truncates the file and syncs it. If bytes above `size` were sent as a range, a socket may still refer to their pages,
-   * which a truncation in place would fill with zeros and then with other records. So the file is replaced (ADR 21).
+   * which a truncation in place would fill with zeros and then with other records. So the file is replaced by a copy,
+   * unless the disk has no room for that copy (ADR 21).
    */
   #truncateFile(size: number): void {
     if (size < this.#sharedBytes) {
-      this.#replaceFile(size)
-      return
+      try {
+        this.#replaceFile(size)
+        return
+      } catch (error) {
+        this.#disk.remove(this.path + DELETED_SUFFIX)
+        if (size === 0 || !isDiskFull(error)) throw error
+      }
     }
     this.#files.use(this.path, (file) => {
       file.truncate(size)
@@ -464,7 +475,7 @@ export class Segment {
     })
   }
 
-  /** Replaces the file with a copy of its first bytes. After a crash, the next start removes an unfinished copy. */
+  /** Replaces the file with a copy of its first `size` bytes. After a crash, the next start removes an unfinished copy. */
   #replaceFile(size: number): void {
     const copyPath = this.path + DELETED_SUFFIX
     this.#disk.remove(copyPath)

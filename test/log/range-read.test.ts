@@ -37,7 +37,7 @@ function contentOf(chunk: Chunk): Buffer {
   return bytes.subarray(0, chunk.file.read(chunk.position, bytes))
 }
 
-t.test('a file range has the bytes of a read into buffers, and ends below the high watermark', async (t) => {
+t.test('a file range has the same bytes as a read into buffers, and ends below the high watermark', async (t) => {
   const sizes = fc.array(fc.integer({ min: 100, max: 30_000 }), { minLength: 1, maxLength: 30 })
   const read = fc.record({ at: fc.nat(), upTo: fc.nat(), maxBytes: fc.nat(80_000), minOneBatch: fc.boolean() })
   let ranges = 0
@@ -100,6 +100,30 @@ t.test('a crash at any point of a truncation by copy loses no record below the t
   }
 })
 
+t.test('on a disk without room for the copy, the segment is truncated in place and never written again', async (t) => {
+  const world = new World()
+  const before = world.file(SEGMENT)
+  const range = await world.range(2)
+  world.disk.hook = ({ kind, path }) =>
+    kind === 'write' && path.endsWith('.log.deleted') ? new DiskError('ENOSPC', 'the disk is full') : undefined
+  world.log.truncateTo(5)
+  t.notOk(world.disk.exists(`${DIR}/${SEGMENT}.deleted`))
+  world.append(batchOf(BATCH_BYTES, { key: 'new' }))
+  t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 5 * BATCH_BYTES), 'the range ends early')
+  world.log.truncateTo(5)
+  world.append(batchOf(BATCH_BYTES, { key: 'newer' }))
+  t.equal(world.file(SEGMENT).length, 5 * BATCH_BYTES, 'a second truncation does not reopen the segment for appends')
+  t.equal(world.reopenUnclean().logEndOffset, 6)
+})
+
+t.test('a read during which the log is closed does not open the segment file again', async (t) => {
+  const world = new World()
+  const reading = world.read(2)
+  world.log.abandon()
+  await t.rejects(reading, { code: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+  t.equal(world.environment.files.size, 0)
+})
+
 t.test('a range stays readable after its segment is deleted, and its file is closed by the release', async (t) => {
   const world = new World()
   const range = await world.range(0)
@@ -137,7 +161,7 @@ t.test('at most half of the open files are held open by ranges', async (t) => {
   const files = new OpenFiles(disk, 4)
   const [a, b, c] = paths.map((path) => files.lease(path))
   t.same([a, b, c].map(Boolean), [true, true, false])
-  t.ok(files.lease('/b'), 'a file that has a lease gets another lease')
+  t.ok(files.lease('/b'), 'a file that is already held open can be leased again')
   a!.release()
   t.ok(files.lease('/c'))
 })
