@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { API_KEY } from '../../protocol/api/index.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
 import { batches } from '../../protocol/records/batch.ts'
 import { buildBatch } from '../../protocol/records/build.ts'
 import { silentLogger } from '../../src/base/logger.ts'
@@ -20,7 +21,7 @@ const withSendfile = { skip: !hasSendfile() && 'sendfile is not available' }
 /** Starts a broker whose topic `t` has `count` batches of 100 kB, none of them in the broker's memory. */
 async function start(t: Test, count: number, flags: Record<string, string> = {}) {
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-sendfile-'))
-  const topics = [{ name: 't', partitions: 1, replicationFactor: 1, configs: {} }]
+  const topics = ['t', 'u'].map((name) => ({ name, partitions: 1, replicationFactor: 1, configs: {} }))
   const setup = setUp({ port: 0, host: '127.0.0.1', dataDir, flags, topics })
   const broker = new Node(createSystem(), setup, silentLogger, (error) => {
     throw error
@@ -34,19 +35,30 @@ async function start(t: Test, count: number, flags: Record<string, string> = {})
     rmSync(dataDir, { recursive: true, force: true })
   })
   const wire = await connect()
-  const records = buildBatch({ records: [{ timestamp: Date.now(), key: null, value: VALUE }] })
-  const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
-  for (let i = 0; i < count; i++) await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
+  for (let i = 0; i < count; i++) await produce(wire)
   const { logs, broker: part } = broker.components!
   logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-  return { wire, connect, dataDir, files: logs.environment.files, server: part!.server }
+  return { wire, connect, dataDir, logs, files: logs.environment.files, server: part!.server, replicas: part!.replicas }
+}
+
+async function produce(wire: Wire, topic = 't'): Promise<void> {
+  const records = buildBatch({ records: [{ timestamp: Date.now(), key: null, value: VALUE }] })
+  const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }]
+  await wire.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 10_000, topicData })
+}
+
+const WHOLE_LOG = { partition: 0, fetchOffset: 0, partitionMaxBytes: 2 ** 30 }
+const FETCH_ALL = {
+  maxWaitMs: 0,
+  minBytes: 0,
+  maxBytes: 2 ** 30,
+  topics: [{ topic: 't', partitions: [WHOLE_LOG] }],
+  forgottenTopicsData: [],
 }
 
 /** Fetches the whole log, and returns the number of batches that have a valid checksum. */
 async function fetchAll(wire: Wire, { version = 11, minBytes = 0, maxWaitMs = 0 } = {}): Promise<number> {
-  const topics = [{ topic: 't', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 2 ** 30 }] }]
-  const body = { maxWaitMs, minBytes, maxBytes: 2 ** 30, topics, forgottenTopicsData: [] }
-  const { responses } = await wire.send(API_KEY.FETCH, version, body)
+  const { responses } = await wire.send(API_KEY.FETCH, version, { ...FETCH_ALL, minBytes, maxWaitMs })
   return [...batches(responses[0]!.partitions[0]!.records as Buffer)].filter((batch) => batch.verifyCrc()).length
 }
 
@@ -81,6 +93,45 @@ t.test('a client that disconnects during a send releases the segment file', with
   await until(() => files.leasedFiles === 0 && server.unsentBytes === 0)
 })
 
+t.test('a Fetch whose session has moved on to a later epoch releases the segment file', withSendfile, async (t) => {
+  const { wire, connect, files, replicas } = await start(t, 5)
+  const { sessionId } = await wire.send(API_KEY.FETCH, 11, { ...FETCH_ALL, sessionEpoch: 0 })
+  const waiting = { ...FETCH_ALL, sessionId, sessionEpoch: 1, minBytes: 550_000, maxWaitMs: 60_000 }
+  const overtaken = wire.send(API_KEY.FETCH, 11, waiting)
+  await until(() => replicas.fetches.size > 0)
+  const other = await connect()
+  await other.send(API_KEY.FETCH, 11, { ...FETCH_ALL, sessionId, sessionEpoch: 2 })
+  await produce(other)
+  t.equal((await overtaken).errorCode, ErrorCode.INVALID_FETCH_SESSION_EPOCH)
+  t.equal(files.leasedFiles, 0)
+})
+
+t.test('a Fetch that fails unexpectedly releases the files of the partitions that it has read', async (t) => {
+  const { wire, files, logs } = await start(t, 5)
+  await produce(wire, 'u')
+  logs.get('u', 0)!.readToSend = () => {
+    throw new RangeError('a bug in the read of the second partition')
+  }
+  const topics = [
+    { topic: 't', partitions: [WHOLE_LOG] },
+    { topic: 'u', partitions: [WHOLE_LOG] },
+  ]
+  const { errorCode } = await wire.send(API_KEY.FETCH, 11, { ...FETCH_ALL, topics })
+  t.equal(errorCode, ErrorCode.UNKNOWN_SERVER_ERROR)
+  t.equal(files.leasedFiles, 0)
+})
+
+t.test('a Fetch above the quota of its client releases the segment file', withSendfile, async (t) => {
+  const { wire, files } = await start(t, 5)
+  const ops = [{ key: 'consumer_byte_rate', value: 30_000, remove: false }]
+  const entries = [{ entity: [{ entityType: 'client-id', entityName: null }], ops }]
+  await wire.send(API_KEY.ALTER_CLIENT_QUOTAS, 1, { entries, validateOnly: false })
+  let response = await wire.send(API_KEY.FETCH, 11, FETCH_ALL)
+  while (response.responses.length > 0) response = await wire.send(API_KEY.FETCH, 11, FETCH_ALL)
+  t.ok(response.throttleTimeMs > 0)
+  t.equal(files.leasedFiles, 0)
+})
+
 t.test('with odradek.sendfile.enable=false a response holds no file open', async (t) => {
   const { wire, files, server } = await start(t, 150, { 'odradek.sendfile.enable': 'false' })
   const { fetched } = await stalledFetch(wire, server)
@@ -89,15 +140,18 @@ t.test('with odradek.sendfile.enable=false a response holds no file open', async
   t.equal(await fetched, 150)
 })
 
-t.test('a Fetch that waits for min_bytes and a Fetch that is converted get their records from the disk', async (t) => {
-  const { wire, files } = await start(t, 5)
-  t.equal(await fetchAll(wire, { minBytes: 1_000_000, maxWaitMs: 1 }), 5)
-  t.equal(await fetchAll(wire, { version: 3 }), 5)
-  await until(() => files.leasedFiles === 0)
-})
+t.test(
+  'a Fetch that waits for min_bytes and a down-converted Fetch get all records, and leave no file held open',
+  async (t) => {
+    const { wire, files } = await start(t, 5)
+    t.equal(await fetchAll(wire, { minBytes: 1_000_000, maxWaitMs: 1 }), 5)
+    t.equal(await fetchAll(wire, { version: 3 }), 5)
+    await until(() => files.leasedFiles === 0)
+  },
+)
 
 t.test(
-  'a segment that another program has cut short closes one connection, and is then read',
+  'if another program has cut a segment short, the first Fetch loses its connection and the next Fetch gets the rest',
   withSendfile,
   async (t) => {
     const { wire, connect, dataDir } = await start(t, 5)

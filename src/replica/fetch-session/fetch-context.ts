@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { giveBack } from '../../base/slabs.ts'
 import {
   type FetchContext,
   hasRecords,
@@ -101,13 +102,18 @@ export class IncrementalContext implements FetchContext {
 
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result> {
     const session = this.#session
-    if (session.epoch !== this.#epoch) return answer(ErrorCode.INVALID_FETCH_SESSION_EPOCH, session.id, [])
+    if (session.epoch !== this.#epoch) {
+      for (const { records } of results) giveBack(records)
+      return answer(ErrorCode.INVALID_FETCH_SESSION_EPOCH, session.id, [])
+    }
     const changed: Result[] = []
     for (const result of results) {
       const key = keyOf(result)
       const partition = session.partitions.get(key)
-      if (partition === undefined) continue
-      if (!note(partition, result)) continue
+      if (partition === undefined || !note(partition, result)) {
+        giveBack(result.records)
+        continue
+      }
       changed.push(result)
       if (!hasRecords(result)) continue
       session.partitions.delete(key)

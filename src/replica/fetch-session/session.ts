@@ -58,7 +58,10 @@ export interface FetchContext {
   readonly errorCode: number
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
-  /** Builds the response from results in the order of `partitions`, followed by those of refused partitions. */
+  /**
+   * Builds the response from results in the order of `partitions`, followed by the results of refused partitions. It
+   * releases the records of each result that the response leaves out.
+   */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
   /** Builds the response for a throttled client: no partitions, and the session's state stays as it was. */
   throttled(): SessionAnswer<never>

@@ -142,7 +142,11 @@ class ReadPass {
   run(): ReadOutcome | Promise<ReadOutcome> {
     const outcome = this.#from(0)
     if (!(outcome instanceof Promise)) return outcome
-    return outcome.finally(() => this.#manager.fetchMemory.release(this.#takenBytes))
+    const releaseRecords = (error: unknown): never => {
+      for (const { records } of this.#outcome.results) giveBack(records)
+      throw error
+    }
+    return outcome.catch(releaseRecords).finally(() => this.#manager.fetchMemory.release(this.#takenBytes))
   }
 
   #from(first: number): ReadOutcome | Promise<ReadOutcome> {
