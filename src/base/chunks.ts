@@ -23,7 +23,7 @@ export const isFileRange = (chunk: Chunk): chunk is FileRange => !ArrayBuffer.is
 
 export const areInMemory = (chunks: readonly Chunk[]): chunks is readonly Uint8Array[] => !chunks.some(isFileRange)
 
-/** Returns the chunks as buffers. It is for callers that have not asked for file ranges. */
+/** Returns the chunks as buffers, and fails an assertion if any chunk is a file range. */
 export function buffersOf<Bytes extends Uint8Array>(chunks: readonly (Bytes | FileRange)[]): readonly Bytes[] {
   assert(!chunks.some(isFileRange), 'expected buffers, but got a range of a file')
   return chunks as readonly Bytes[]

@@ -72,7 +72,7 @@ export class Outbox {
     })
   }
 
-  /** Releases all that was not sent. The socket must be closed. */
+  /** Releases the buffers and files of all unsent responses. Call it only after the socket has closed. */
   clear(): void {
     // The buffers of an unfinished write are not reused, because the operating system may still read them.
     for (const chunks of this.#writesWithFiles) giveBack(chunks.filter(isFileRange))

@@ -44,7 +44,7 @@ export class CachedPages {
     return end <= this.#to
   }
 
-  /** Finds the cached pages that follow each other from `position` on. The mapping is never read. */
+  /** Finds how far the file is cached from `position` on. It maps the file only because mincore needs an address. */
   #check(position: number): void {
     pageStates ??= Buffer.alloc(CHECKED_BYTES / callLibc(GETPAGESIZE))
     const pageBytes = CHECKED_BYTES / pageStates.length

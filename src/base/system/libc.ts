@@ -61,7 +61,7 @@ export const usesMusl = (): boolean =>
  * it looks up the host name of each socket's peer. That relies on internals, so package.json pins exact versions.
  */
 function loadBinding(): Binding | null {
-  // The binary has one unlocked table of libraries for all threads of the process.
+  // Worker threads must not load ffi-rs, because all threads would share its table of libraries without a lock.
   if (process.platform !== 'linux' || !isMainThread) return null
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {

@@ -30,7 +30,7 @@ export async function sendRange(
     position += bytes
     onSent(bytes)
   }
-  // The range is released when the socket closes, so this check precedes each use of a descriptor.
+  // A closed socket releases the range's file, so `hasMore` is called before each use of either descriptor.
   const hasMore = () => position < end && !socket.destroyed
   if (socket.writableLength > 0) await write(socket, NOTHING)
   try {
@@ -62,7 +62,7 @@ async function sendDirectly(fd: number | undefined, { file }: FileRange, positio
   const isQuick = !isShared() && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
-    // A call that has failed is repeated on a thread, which learns the reason.
+    // A failed call is repeated on the thread pool, because only that form of the call returns the error code.
     return quickly < 0 ? sendfile(fd, fileFd, position, length) : quickly
   })
   await new Promise<void>((resolve) => (isQuick ? setImmediate(resolve) : afterRead(sent, resolve)))

@@ -10,7 +10,7 @@ import { MIN_STEP_BYTES } from './steps.ts'
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 
-/** A file range below this size costs more than its copy, because it takes more system calls. */
+/** Records below this size are sent in buffers, because copying them costs less than the system calls of sendfile. */
 const MIN_RANGE_BYTES = 128 * 1024
 
 /** A part of the backlog: bytes to send, or the callback of the write whose bytes precede it. */
@@ -79,7 +79,11 @@ export class SocketWriter {
   /** Sends all queued bytes, then closes. */
   end(): void {
     this.#isEnding ||= this.#backlog.some(isRange)
-    if (this.#isEnding) return
+    if (this.#isEnding) {
+      // Without this setting, Node ends the socket as soon as the peer has closed its side, in the middle of a range.
+      this.#socket.allowHalfOpen = true
+      return
+    }
     this.#step(Number.POSITIVE_INFINITY)
     this.#socket.destroySoon()
   }
@@ -110,7 +114,7 @@ export class SocketWriter {
     )
   }
 
-  /** Sends the range at the head of the backlog. It stays there meanwhile, so that later writes queue behind it. */
+  /** Sends the first item of the backlog, a file range. The range stays queued meanwhile, so later writes wait for it. */
   async #sendRange(range: FileRange): Promise<void> {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes

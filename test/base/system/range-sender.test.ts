@@ -81,6 +81,15 @@ t.test('a range that is larger than the socket buffers is sent whole, and little
   t.equal(copiedBytes < 3 * CONTENT.length, hasSendfile())
 })
 
+t.test('a peer that closes its sending side during a range still receives the whole range', async (t) => {
+  const { socket, writer, peer } = await connected()
+  writer.write(Array(12).fill(rangeOf(0, CONTENT.length)))
+  socket.on('end', () => writer.end()).resume()
+  peer.end()
+  await once(socket, 'end')
+  t.equal((await buffer(peer)).length, 12 * CONTENT.length)
+})
+
 t.test('a file that is closed during a read on the thread pool keeps its descriptor until the read ends', async (t) => {
   const closing = createSystemDisk().open(path) as SystemFile
   const descriptor = await closing.whileOpen(async (fd) => {
