@@ -38,7 +38,9 @@ export function nodeFor(target) {
   }
   const folder = join(DOWNLOADS, `${NODE_VERSION}-${target.name}`)
   if (!existsSync(folder)) download(target, folder)
-  return { program: join(folder, `bin/node${target.extension}`), license: join(folder, 'LICENSE') }
+  // npm's copy for Windows lacks the licence, which is the same for all platforms.
+  const license = target.platform === 'win32' ? nodeFor(TARGETS[0]).license : join(folder, 'LICENSE')
+  return { program: join(folder, `bin/node${target.extension}`), license }
 }
 
 function download({ name, platform, arch }, folder) {
