@@ -25,7 +25,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - id: node
-        run: sed -n "s/^export const NODE_VERSION = '\(.*\)'/version=\1/p" scripts/executable/targets.js >>"$GITHUB_OUTPUT"
+        run: sed -n "s/^const NODE_VERSION = '\(.*\)'/version=\1/p" scripts/executable/targets.js >>"$GITHUB_OUTPUT"
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ steps.node.outputs.version }}

@@ -30,6 +30,26 @@ test('kcat writes and reads five codecs, and no native package is missing', asyn
   assert.equal(await broker.stop(), '')
 })
 
+test('ten rounds of writes, compaction, retention and reset give the right records', async (t) => {
+  const broker = await start(t, [
+    ...FREE_PORTS,
+    '--topic=state:1',
+    '--set=log.cleanup.policy=compact,delete',
+    '--set=log.retention.hours=500',
+  ])
+  const records = Array.from({ length: 20 }, (_, at) => ({ key: `key-${at % 2}`, value: String(at) }))
+  const values = async () => (await broker.control('/topics/state/messages')).map(({ value }) => value)
+  for (let round = 1; round <= 10; round++) {
+    assert.deepEqual((await broker.control('/topics/state/messages', { records }))[0], { partition: 0, offset: 0 })
+    await broker.control('/clock', { advance: '9d' })
+    assert.deepEqual(await values(), ['18', '19'])
+    await broker.control('/clock', { advance: '30d' })
+    assert.deepEqual(await values(), [])
+    await broker.control('/reset', {})
+  }
+  assert.equal(await broker.stop(), '')
+})
+
 test('the registry handles three formats of schemas, and the console shows and searches their records', async (t) => {
   const flags = Object.entries(SCHEMAS).flatMap(([format, schema]) => {
     writeFileSync(join(PROJECT, `order.${format}`), schema)
@@ -64,7 +84,7 @@ test('three nodes keep their records when the leader is killed, and a dump of th
   assert.equal(kcat(loaded.bootstrap, ['-C', '-t', 'orders', '-e', '-q']), 'before\nafter\n')
 })
 
-test('--processes starts the executable again for each node', { skip: UNDER_WINE && 'wine has no IPC' }, async (t) => {
+test('--processes starts the executable again for each node', async (t) => {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const controller = `127.0.0.1:${server.address().port}`
