@@ -1,7 +1,17 @@
-import { closeSync, existsSync, mkdirSync, openSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { crc32c } from '../../protocol/checksum.ts'
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import type { BatchView } from '../../protocol/records/batch.ts'
+import { checksumOfBatches } from './file-checksum.ts'
 import {
   checksumText,
   type DumpContent,
@@ -25,6 +35,9 @@ export class DumpWriter {
   readonly #dir: string
   /** The files and directories that this dump has created, which `discard` removes. */
   readonly #created: string[] = []
+  readonly #segmentFiles: string[] = []
+  /** The directories in which this dump has created a file or another directory. */
+  readonly #changedDirs = new Set<string>()
 
   /** The directory must be new or empty, so that a dump never replaces files or mixes with them. */
   constructor(dir: string) {
@@ -38,6 +51,7 @@ export class DumpWriter {
     return new PartitionWriter((baseOffset) => {
       const file = segmentPath(this.#dir, topic, partition, baseOffset)
       this.#makeDirectory(dirname(file))
+      this.#segmentFiles.push(file)
       return file
     })
   }
@@ -49,11 +63,18 @@ export class DumpWriter {
     const bytes = Buffer.from(encodeManifest(content))
     if (bytes.length > MAX_MANIFEST_BYTES)
       throw new DumpError(`${file} would be larger than ${MAX_MANIFEST_BYTES / 2 ** 20} MiB: dump fewer topics.`)
-    this.#created.push(unfinished)
+    this.#created.push(unfinished, file)
     writing(file, () => {
       writeFileSync(unfinished, bytes, { mode: FILE_MODE, flag: 'wx' })
       renameSync(unfinished, file)
     })
+  }
+
+  /** Waits until the files of the finished dump and their directories are on the disk, and survive a power failure. */
+  sync(): void {
+    // Windows syncs only files that are open for writing, and it cannot sync directories.
+    for (const file of [...this.#segmentFiles, join(this.#dir, MANIFEST_FILE)]) syncPath(file, 'r+')
+    if (process.platform !== 'win32') for (const dir of this.#changedDirs) syncPath(dir, 'r')
   }
 
   /** Removes what a failed dump has written, which also frees a disk that the dump has filled. */
@@ -62,9 +83,28 @@ export class DumpWriter {
   }
 
   #makeDirectory(dir: string): void {
-    const isNew = writing(dir, () => mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE })) !== undefined
-    if (isNew) this.#created.push(dir)
+    const firstNew = writing(dir, () => mkdirSync(dir, { recursive: true, mode: DIRECTORY_MODE }))
+    this.#changedDirs.add(resolve(dir))
+    if (firstNew === undefined) return
+    this.#created.push(dir)
+    for (
+      let made = resolve(dir);
+      made.length >= resolve(firstNew).length && made !== dirname(made);
+      made = dirname(made)
+    )
+      this.#changedDirs.add(dirname(made))
   }
+}
+
+function syncPath(path: string, flags: string): void {
+  writing(path, () => {
+    const descriptor = openSync(path, flags)
+    try {
+      fsyncSync(descriptor)
+    } finally {
+      closeSync(descriptor)
+    }
+  })
 }
 
 interface OpenSegment {
@@ -87,18 +127,19 @@ export class PartitionWriter {
     return this.#segments.map(({ baseOffset, bytes, crc }) => ({ baseOffset, bytes, crc32c: checksumText(crc) }))
   }
 
-  /** Appends batches. Batches that follow each other in one buffer are written with one system call. */
+  /**
+   * Appends batches whose checksums have been verified. Batches that follow each other in one buffer are written with
+   * one system call.
+   */
   append(batches: readonly BatchView[]): void {
-    for (let from = 0; from < batches.length; ) {
+    for (let from = 0, to = 0; from < batches.length; from = to) {
       const first = batches[from]!
       const segment = this.#segmentFor(first)
-      let last = first
-      while (++from < batches.length) {
-        const batch = batches[from]!
-        if (batch.buffer !== first.buffer || batch.start !== last.end || !reaches(segment, batch)) break
-        last = batch
+      while (++to < batches.length) {
+        const batch = batches[to]!
+        if (batch.buffer !== first.buffer || batch.start !== batches[to - 1]!.end || !reaches(segment, batch)) break
       }
-      appendTo(segment, first.buffer.subarray(first.start, last.end))
+      appendTo(segment, batches.slice(from, to))
     }
   }
 
@@ -115,7 +156,9 @@ export class PartitionWriter {
 const reaches = ({ baseOffset }: OpenSegment, { lastOffset }: BatchView): boolean =>
   lastOffset - baseOffset <= MAX_RELATIVE_OFFSET
 
-function appendTo(segment: OpenSegment, bytes: Buffer): void {
+function appendTo(segment: OpenSegment, batches: readonly BatchView[]): void {
+  const { buffer, start } = batches[0]!
+  const bytes = buffer.subarray(start, batches.at(-1)!.end)
   writing(segment.file, () => {
     // A new file must not exist yet: on a disk that ignores case, the topics `Orders` and `orders` share their paths.
     const descriptor = openSync(segment.file, segment.bytes === 0 ? 'wx' : 'a', FILE_MODE)
@@ -126,7 +169,7 @@ function appendTo(segment: OpenSegment, bytes: Buffer): void {
     }
   })
   segment.bytes += bytes.length
-  segment.crc = crc32c(bytes, 0, bytes.length, segment.crc)
+  segment.crc = checksumOfBatches(batches, segment.crc)
 }
 
 function writing<T>(path: string, operation: () => T): T {

@@ -1,6 +1,8 @@
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { ErrorCode, ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { groupBy } from '../../base/group-by.ts'
+import { hold, release } from '../../base/slabs.ts'
 import { type Client, check } from '../../client/client.ts'
 import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { type CommittedBatches, fetchCommitted } from '../../client/read-batches.ts'
@@ -21,7 +23,7 @@ export interface CopyOptions {
   readonly topics: readonly PlannedTopic[]
   readonly copies: readonly PartitionCopy[]
   readonly bytesPerSecond: number
-  /** Called after each step forward in a partition, with the batches that were written. */
+  /** Called after each write to a partition's files, with the batches that were written. */
   onProgress(written: readonly BatchView[]): void
 }
 
@@ -48,6 +50,18 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
   if (fetcher.failure !== undefined) throw fetcher.failure
 }
 
+/** The part of a Fetch response that concerns one partition, together with the copy of that partition. */
+type Answer = CommittedBatches & { readonly copy: PartitionCopy }
+
+/** Moves the fetch offset of a partition behind the fetched batches. Returns false if the response has no batches. */
+function advance({ copy, errorCode, next }: Answer): boolean {
+  if (errorCode !== ErrorCode.NONE || next === undefined) return false
+  if (next <= copy.offset)
+    throw new CommandError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
+  copy.offset = Math.min(next, copy.end)
+  return true
+}
+
 /** Fetches partitions from their leaders, within one limit for the rate, until a fetch or a write fails. */
 class Fetcher {
   failure: Error | undefined
@@ -61,31 +75,44 @@ class Fetcher {
     this.#options = options
   }
 
+  /** Stops all fetching, and keeps the first error as the reason. */
   fail(error: Error): void {
     this.failure ??= error
   }
 
+  /** Copies the given partitions from the broker that leads them, until all are done or any worker has failed. */
   async copyFrom(leaderId: number, copies: PartitionCopy[]): Promise<void> {
     if (leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(copies[0]!))
     const leader = await this.#client.broker(leaderId)
     const maxBytes = Math.min(FETCH_BYTES, Math.ceil(this.#options.bytesPerSecond * FETCH_SECONDS))
     let active: PartitionCopy[] = []
-    while (this.failure === undefined) {
-      active = active.filter(({ isDone }) => !isDone)
-      active.push(...copies.splice(0, PARTITIONS_PER_FETCH - active.length))
-      if (active.length === 0) return
-      const sentMs = this.#client.system.clock.monotonicMs()
-      const { partitions, throttleTimeMs } = await fetchCommitted(leader, active, maxBytes)
-      const byKey = new Map(active.map((copy) => [partitionKey(copy), copy]))
-      // All batches are written before the next request, which reuses their memory.
-      for (const answer of partitions) this.#write(byKey.get(partitionKey(answer))!, answer)
-      for (const answer of partitions)
-        await this.#checkError(byKey.get(partitionKey(answer))!, leaderId, answer.errorCode)
-      // A leader that has sent nothing is behind the end offset, as a new leader is until its followers have fetched.
-      const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
-      if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
-      await this.#pause(partitions, sentMs, throttleTimeMs)
+    let writing: Promise<void> | undefined
+    try {
+      while (this.failure === undefined) {
+        active = active.filter(({ isDone }) => !isDone)
+        active.push(...copies.splice(0, PARTITIONS_PER_FETCH - active.length))
+        if (active.length === 0) return
+        const sentMs = this.#client.system.clock.monotonicMs()
+        const { partitions, throttleTimeMs } = await fetchCommitted(leader, active, maxBytes)
+        await writing
+        const byKey = new Map(active.map((copy) => [partitionKey(copy), copy]))
+        const answers = partitions.map((answer) => ({ ...answer, copy: byKey.get(partitionKey(answer))! }))
+        // A Fetch for the following offsets is sent before the write, so that the broker works while the dump writes.
+        writing = this.#writeSoon(answers).catch((error) => this.#failForGood(error))
+        for (const { copy, errorCode } of answers) await this.#checkError(copy, leaderId, errorCode)
+        // A leader that has sent nothing is behind the end offset, as a new leader is until its followers have fetched.
+        const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
+        if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
+        await this.#pause(partitions, sentMs, throttleTimeMs)
+      }
+    } finally {
+      await writing
     }
+  }
+
+  /** Records the failure of a write. It replaces any earlier failure, after which the dump could otherwise continue. */
+  #failForGood(error: Error): void {
+    this.failure = error
   }
 
   async #checkError(copy: PartitionCopy, leaderId: number, errorCode: number): Promise<void> {
@@ -93,14 +120,24 @@ class Fetcher {
     check(errorCode, partitionText(copy))
   }
 
-  #write(copy: PartitionCopy, { errorCode, batches, next }: CommittedBatches): void {
-    if (errorCode !== ErrorCode.NONE || next === undefined) return
-    if (next <= copy.offset)
-      throw new CommandError(`${partitionText(copy)}: the broker sends no records from offset ${copy.offset}.`)
+  /**
+   * Advances the fetch offsets at once, and writes the fetched batches after the next Fetch has been sent. The memory of
+   * the batches is kept from reuse until then.
+   */
+  async #writeSoon(answers: readonly Answer[]): Promise<void> {
+    const advanced = answers.filter(advance)
+    const held = advanced.flatMap(({ batches }) => batches[0]?.buffer ?? [])
+    for (const buffer of held) hold(buffer)
+    // The client sends its requests at the end of the current iteration of the event loop, after the first wait ends.
+    await nextIteration()
+    await nextIteration()
+    for (const answer of advanced) this.#write(answer)
+    for (const buffer of held) release(buffer)
+  }
+
+  #write({ copy, batches }: Answer): void {
     try {
-      const written = copy.write(batches)
-      copy.offset = Math.min(next, copy.end)
-      this.#options.onProgress(written)
+      this.#options.onProgress(copy.write(batches))
     } catch (error) {
       throw error instanceof ProtocolError ? new CommandError(`${partitionText(copy)}: ${error.message}.`) : error
     }

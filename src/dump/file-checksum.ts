@@ -1,0 +1,45 @@
+// Computes the CRC-32C of a segment file from the checksums that its batches already have, without reading the
+// records again. A CRC is the remainder of a division of polynomials, so crc(A + B) = crc(A) * x^(bits of B) + crc(B).
+import { crc32c } from '../../protocol/checksum.ts'
+import { BatchField, type BatchView } from '../../protocol/records/batch.ts'
+
+/** For a batch below this size, reading its bytes is faster than the multiplication. */
+const COMBINE_FROM_BYTES = 8 * 1024
+/** The polynomial of CRC-32C. In all polynomials of this file, the highest bit is the coefficient of x^0. */
+const POLYNOMIAL = 0x82f63b78
+const X_TO_THE_8 = 0x00800000
+
+/** Multiplies two polynomials modulo the polynomial of CRC-32C. */
+function multiply(left: number, right: number): number {
+  let product = 0
+  for (let bits = left | 0, term = right | 0; bits !== 0; bits <<= 1) {
+    product ^= term & (bits >> 31)
+    term = (term >>> 1) ^ (POLYNOMIAL & -(term & 1))
+  }
+  return product
+}
+
+/** Returns the checksum of two pieces of data together, given the checksum of each and the size of the second piece. */
+function combine(first: number, second: number, secondBytes: number): number {
+  let shifted = first
+  for (let bytes = secondBytes, power = X_TO_THE_8; bytes > 0; bytes >>>= 1, power = multiply(power, power))
+    if (bytes & 1) shifted = multiply(shifted, power)
+  return (shifted ^ second) >>> 0
+}
+
+/**
+ * Continues the CRC-32C `sofar` over batches that follow each other in one buffer. The batches must have record format
+ * 2, and the caller must have verified their own checksums.
+ */
+export function checksumOfBatches(batches: readonly BatchView[], sofar: number): number {
+  const { buffer, start } = batches[0]!
+  let [crc, readTo] = [sofar, start]
+  for (const batch of batches) {
+    if (batch.sizeInBytes < COMBINE_FROM_BYTES) continue
+    // The checksum of a batch covers its bytes from the attributes on.
+    const coveredFrom = batch.start + BatchField.ATTRIBUTES
+    crc = combine(crc32c(buffer, readTo, coveredFrom, crc), batch.crc, batch.end - coveredFrom)
+    readTo = batch.end
+  }
+  return crc32c(buffer, readTo, batches.at(-1)!.end, crc)
+}
