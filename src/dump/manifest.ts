@@ -8,9 +8,10 @@ import { decodeTextFile } from '../base/text-file.ts'
 import { isInternal } from '../client/internal-topics.ts'
 import { LOG_SUFFIX, partitionDirName, segmentFile } from '../log/file-names.ts'
 import { problemOfTopicName } from '../metadata/topic-names.ts'
+import { COMPATIBILITY_LEVELS } from '../registry/config.ts'
 import { sortedJson } from '../registry/content.ts'
 import { SCHEMA_TYPES } from '../registry/formats/schema.ts'
-import type { ImportedVersion } from '../registry/import.ts'
+import type { ImportedLevel, ImportedVersion } from '../registry/import.ts'
 import { isReference } from '../registry/topic-records.ts'
 
 export const MANIFEST_FILE = 'manifest.json'
@@ -58,6 +59,8 @@ export interface DumpContent {
   readonly topics: readonly DumpedTopic[]
   readonly groups: readonly DumpedGroup[]
   readonly schemas: readonly ImportedVersion[]
+  /** The compatibility levels of the schema registry. A manifest may lack this field. */
+  readonly compatibility?: readonly ImportedLevel[]
 }
 
 export interface Manifest extends DumpContent {
@@ -102,6 +105,11 @@ const count = (value: unknown) => Number.isSafeInteger(value) && (value as numbe
 const positiveInt32 = (value: unknown) => count(value) && value !== 0 && (value as number) < 2 ** 31
 const optional = (fits: (value: unknown) => boolean) => (value: unknown) => value === undefined || fits(value)
 
+const isLevel = (value: unknown) =>
+  isObject(value) &&
+  (value.subject === null || text(value.subject)) &&
+  COMPATIBILITY_LEVELS.some((level) => level === value.level)
+
 const MANIFEST_SHAPE: Shape = {
   createdAt: text,
   topics: [
@@ -128,6 +136,7 @@ const MANIFEST_SHAPE: Shape = {
       ruleSet: optional(isObject),
     },
   ],
+  compatibility: optional((value) => Array.isArray(value) && value.every(isLevel)),
 }
 
 function checkShape(value: unknown, shape: Shape, place: string): void {

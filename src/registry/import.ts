@@ -1,14 +1,15 @@
 // Adds versions that were copied from another registry, with their ids. Their schemas are not parsed or checked for
 // compatibility, just as the records that another registry has left in `_schemas` are not.
+import type { CompatibilityLevel } from './config.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
 import { contextOf, memoryOfVersion, type RegistryState } from './state.ts'
 import type { Store } from './store.ts'
-import { newVersionRecord, type TopicRecord } from './topic-records.ts'
+import { configRecord, newVersionRecord, type TopicRecord } from './topic-records.ts'
 
 /** One write to `_schemas` takes versions until their schemas have this many characters together. */
 const CHARACTERS_PER_WRITE = 256 * 1024
-const VERSIONS_PER_WRITE = 500
+const RECORDS_PER_WRITE = 500
 
 export interface ImportedVersion extends Content {
   readonly subject: string
@@ -20,12 +21,31 @@ export interface ImportedVersion extends Content {
   readonly deleted: boolean
 }
 
+export interface ImportedLevel {
+  /** The subject that has this compatibility level, or null for the whole registry. */
+  readonly subject: string | null
+  readonly level: CompatibilityLevel
+}
+
+/** Sets compatibility levels. A subject or a registry that already has its own level keeps that level. */
+export async function importLevels(store: Store, levels: readonly ImportedLevel[]): Promise<void> {
+  for (let from = 0; from < levels.length; from += RECORDS_PER_WRITE) {
+    await store.write(({ configs }) => {
+      const records = levels
+        .slice(from, from + RECORDS_PER_WRITE)
+        .filter(({ subject }) => configs.get(subject)?.compatibilityLevel === undefined)
+        .map(({ subject, level }) => configRecord(subject, { ...configs.get(subject), compatibilityLevel: level }))
+      return { records, result: undefined }
+    })
+  }
+}
+
 /** Adds the versions that the registry lacks. Throws a RegistryError, before any write, if an id or version is taken. */
 export async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
   await store.read((state) => void missingOf(state, versions))
   for (let from = 0; from < versions.length; ) {
     const part: ImportedVersion[] = []
-    for (let size = 0; from < versions.length && size < CHARACTERS_PER_WRITE && part.length < VERSIONS_PER_WRITE; ) {
+    for (let size = 0; from < versions.length && size < CHARACTERS_PER_WRITE && part.length < RECORDS_PER_WRITE; ) {
       size += versions[from]!.schema.length
       part.push(versions[from++]!)
     }

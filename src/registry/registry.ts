@@ -3,7 +3,7 @@ import type { System } from '../base/ports.ts'
 import type { Guard, RouteTable } from '../http/routes.ts'
 import type { RegistryConfig } from './config.ts'
 import { RegistryError, schemaNotFound } from './errors.ts'
-import { type ImportedVersion, importVersions } from './import.ts'
+import { type ImportedLevel, type ImportedVersion, importLevels, importVersions } from './import.ts'
 import { JobRunner } from './jobs/runner.ts'
 import type { JobThread, SchemasTopic } from './ports.ts'
 import type { SchemaLookup } from './records/lookup.ts'
@@ -67,9 +67,10 @@ export class Registry {
     }
   }
 
-  /** Adds versions of another registry with their ids. @throws RegistryError */
-  import(versions: readonly ImportedVersion[]): Promise<void> {
-    return importVersions(this.#store, versions)
+  /** Adds versions of another registry with their ids, and its compatibility levels. @throws RegistryError */
+  async import(versions: readonly ImportedVersion[], levels: readonly ImportedLevel[]): Promise<void> {
+    await importVersions(this.#store, versions)
+    await importLevels(this.#store, levels)
   }
 
   /**

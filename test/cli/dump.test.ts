@@ -1,4 +1,5 @@
-import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import fs, { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { Codec } from '../../protocol/compression/index.ts'
@@ -6,8 +7,9 @@ import { BatchView } from '../../protocol/records/batch.ts'
 import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import { readRecords } from '../../protocol/records/record.ts'
 import { PartitionCopy } from '../../src/cli/dump/partition-copy.ts'
+import { DumpError } from '../../src/dump/manifest.ts'
 import { Dump } from '../../src/dump/reader.ts'
-import { DumpWriter } from '../../src/dump/writer.ts'
+import { DumpWriter, PartitionWriter } from '../../src/dump/writer.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { frame } from '../../src/registry/records/framing.ts'
 import { batchAt, groupAt, makeDump, offsetsIn, pathsOf, positionsOf, rangesOf } from '../dump/setup.ts'
@@ -52,17 +54,20 @@ t.test('dump copies topics and groups', async (t) => {
     return [...topics.map(({ name }) => name), ...groups.map(({ groupId }) => groupId)].sort()
   }
 
-  t.test('without names the dump takes all that is not internal, and a load gives the same records', async (t) => {
-    t.same(await dump(source, path('all')), { code: 0, stdout: '7 records, 2 groups, 0 schemas\n', stderr: '' })
-    t.same(await contentOf(path('all')), ['audit', 'billing', 'orders', 'other'])
-    const { configs } = (await Dump.open(path('all'))).manifest.topics[0]!
-    t.same(configs, { 'cleanup.policy': 'compact', 'max.message.bytes': '2000000' })
-    const { broker } = await start(t, {}, { load: path('all') })
-    t.same(await broker.messages('orders'), await source.messages('orders'))
-    t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['7..23', '4..4'])
-    t.same(await positionsOf(broker.bootstrapServers, 'billing'), ['orders-0@9 note'])
-    t.match(await runCommand(['dump-log', '--records', path('all')]), { code: 0, stdout: /v21/ })
-  })
+  t.test(
+    'without --topic and --group the dump takes all groups and all topics that are not internal, and a load gives the same records',
+    async (t) => {
+      t.same(await dump(source, path('all')), { code: 0, stdout: '7 records, 2 groups, 0 schemas\n', stderr: '' })
+      t.same(await contentOf(path('all')), ['audit', 'billing', 'orders', 'other'])
+      const { configs } = (await Dump.open(path('all'))).manifest.topics[0]!
+      t.same(configs, { 'cleanup.policy': 'compact', 'max.message.bytes': '2000000' })
+      const { broker } = await start(t, {}, { load: path('all') })
+      t.same(await broker.messages('orders'), await source.messages('orders'))
+      t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['7..23', '4..4'])
+      t.same(await positionsOf(broker.bootstrapServers, 'billing'), ['orders-0@9 note'])
+      t.match(await runCommand(['dump-log', '--records', path('all')]), { code: 0, stdout: /v21/ })
+    },
+  )
 
   t.test('only the owner may read the files', { skip: withoutFileModes }, async (t) => {
     const files = ['', ...readdirSync(path('all'), { recursive: true, encoding: 'utf8' })]
@@ -119,19 +124,61 @@ t.test('dump copies topics and groups', async (t) => {
     t.same(await contentOf(path('all')), ['audit', 'billing', 'orders', 'other'])
   })
 
-  t.test('a topic that may not be read ends the dump, and its files are removed', async (t) => {
-    mkdirSync(path('denied'))
-    source.faults.error('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: 'other' })
-    t.match(await dump(source, path('denied')), { code: 1, stderr: /Topic other, .*TOPIC_AUTHORIZATION_FAILED/ })
-    t.same(readdirSync(path('denied')), [])
-    source.faults.clear()
-  })
+  t.test(
+    '--sync syncs every file and directory of the dump, and the directory above the dump',
+    { skip: withoutFileModes },
+    async (t) => {
+      const synced = new Set<number>()
+      const fsync = t.capture(fs, 'fsyncSync', (descriptor: number) => void synced.add(fs.fstatSync(descriptor).ino))
+      syncBuiltinESMExports()
+      const result = await dump(source, path('synced'), '--sync')
+      fsync.restore()
+      syncBuiltinESMExports()
+      t.match(result, { code: 0 })
+      const files = ['..', '', ...readdirSync(path('synced'), { recursive: true, encoding: 'utf8' })]
+      t.same(
+        files.filter((file) => !synced.has(statSync(path('synced', file)).ino)),
+        [],
+      )
+    },
+  )
 
   t.test('lost connections and leader errors do not end the dump', async (t) => {
     source.faults.disconnect('Fetch', { times: 1 })
     source.faults.error('ListOffsets', 'NOT_LEADER_OR_FOLLOWER', { times: 1 })
     t.match(await dump(source, path('retried'), '--topic', 'orders'), { code: 0, stdout: /^6 records/ })
   })
+})
+
+t.test('dump needs only the documented ACLs, and fails without files if a topic is denied', async (t) => {
+  const path = pathsOf(t)
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:admin;User:ANONYMOUS',
+  }
+  const topics = ['open', 'unreadable', 'hidden'].map((name) => ({ name, partitions: [[batchAt([3])]] }))
+  const load = makeDump(path('made'), topics, { groups: [groupAt('billing', 'open', 3), groupAt('audit', 'open', 4)] })
+  const { broker } = await start(t, {}, { load, config, sasl: { users: { admin: 'secret', ann: 'secret' } } })
+  const loginOf = (user: string) => {
+    const login = `org.apache.kafka.common.security.plain.PlainLoginModule required username="${user}" password="secret";`
+    writeFileSync(path(user), `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${login}`)
+    return ['--command-config', path(user)]
+  }
+  for (const acl of [
+    '--topic open --operation Read --operation DescribeConfigs',
+    '--topic unreadable --operation Describe',
+    '--group billing --operation Describe',
+  ]) {
+    const add = ['acls', 'add', '--allow-principal', 'User:ann', ...acl.split(' '), '-b', broker.bootstrapServers]
+    t.match(await runCommand([...add, ...loginOf('admin')]), { code: 0 })
+  }
+  const dumpAsAnn = (dir: string, ...args: string[]) => dump(broker, path(dir), ...args, ...loginOf('ann'))
+  t.same(await dumpAsAnn('open', '--topic', 'open'), { code: 0, stdout: '1 record, 1 group, 0 schemas\n', stderr: '' })
+  mkdirSync(path('denied'))
+  t.match(await dumpAsAnn('denied'), { code: 1, stderr: /Topic unreadable, .*TOPIC_AUTHORIZATION_FAILED/ })
+  t.match(await dumpAsAnn('denied', '--topic', 'hidden'), { code: 1, stderr: /hidden.*TOPIC_AUTHORIZATION_FAILED/ })
+  t.match(await dumpAsAnn('denied', '--group', 'audit'), { code: 1, stderr: /audit .*may not describe it/ })
+  t.same(readdirSync(path('denied')), [])
 })
 
 t.test('dump leaves out aborted records and open transactions, and changes nothing in the source', async (t) => {
@@ -165,7 +212,7 @@ t.test('dump leaves out aborted records and open transactions, and changes nothi
   t.same(await rangesOf(broker.bootstrapServers, 'a'), ['0..6'])
 })
 
-t.test('dump takes the schemas that records name, with their references', async (t) => {
+t.test('dump takes the schemas that records name, with their references and compatibility levels', async (t) => {
   const path = pathsOf(t)
   const money = { type: 'record', name: 'Money', fields: [] }
   const order = { type: 'record', name: 'Order', fields: [{ name: 'total', type: 'Money' }] }
@@ -183,6 +230,10 @@ t.test('dump takes the schemas that records name, with their references', async 
     { key: Buffer.of(0), value: id(99) },
   ])
   await fetch(`${url}/subjects/key`, { method: 'DELETE' })
+  for (const [config, compatibility] of Object.entries({ config: 'FULL', 'config/order': 'NONE' })) {
+    const headers = { 'content-type': 'application/json' }
+    await fetch(`${url}/${config}`, { method: 'PUT', headers, body: JSON.stringify({ compatibility }) })
+  }
   const result = await dump(source, path('named'), '--topic', 'a', '--schema-registry', url)
   t.match(result, { stdout: '4 records, 0 groups, 5 schemas', stderr: /the registry does not have: 99\n/ })
   const { broker } = await start(t, {}, { load: path('named'), schemaRegistry: true })
@@ -190,9 +241,12 @@ t.test('dump takes the schemas that records name, with their references', async 
   const expected = ((await jsonAt(url + all)) as unknown as { id: number }[]).filter((schema) => schema.id !== 1)
   t.same(await jsonAt(broker.schemaRegistryUrl + all), expected)
   t.match(await dump(source, path('all'), '--schema-registry', url), { stdout: /6 schemas/ })
+  t.match(await jsonAt(`${broker.schemaRegistryUrl}/config/order`), { compatibilityLevel: 'NONE' })
+  const { broker: whole } = await start(t, {}, { load: path('all'), schemaRegistry: true })
+  t.match(await jsonAt(`${whole.schemaRegistryUrl}/config`), { compatibilityLevel: 'FULL' })
 })
 
-t.test('a dump meets failures of its source while it reads', async (t) => {
+t.test('dump handles failures of its source while it reads', async (t) => {
   const path = pathsOf(t)
   const offsets = Array.from({ length: 8 }, (_, i) => 10 * i)
   const load = makeDump(path('made'), [
@@ -229,6 +283,29 @@ t.test('a dump meets failures of its source while it reads', async (t) => {
     t.match(await dumping, { code: 0, stderr: /the offsets \d+ to 70 of a-0 were deleted before they were read/ })
     t.match((await Dump.open(path('late'))).manifest.topics[0]!.partitions, [{ startOffset: 0, endOffset: 71 }])
   })
+})
+
+t.test('a dump of many Fetch responses with small and large batches has the same records as its source', async (t) => {
+  const path = pathsOf(t)
+  const paddings = [0, 8000, 8200, 700_000, 1, 65_536]
+  const batches = Array.from({ length: 48 }, (_, at) => batchAt([at], { padding: paddings[at % paddings.length]! }))
+  const { broker } = await start(t, {}, { load: makeDump(path('made'), [{ name: 'a', partitions: [batches] }]) })
+  t.match(await dump(broker, path('dump')), { code: 0, stderr: '' })
+  t.same(await offsetsInFiles(path('dump')), [...batches.keys()])
+})
+
+t.test('a failed write ends the dump, even if a Fetch has failed before with an error that passes', async (t) => {
+  const path = pathsOf(t)
+  const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([0])], [batchAt([0])]] }])
+  const { broker } = await start(t, {}, { load })
+  broker.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'a', partition: 1, times: 1 })
+  let failures = 1
+  const { append } = PartitionWriter.prototype
+  t.capture(PartitionWriter.prototype, 'append', function (this: PartitionWriter, batches: readonly BatchView[]) {
+    if (failures-- > 0) throw new DumpError('the disk is full')
+    append.call(this, batches)
+  })
+  t.match(await dump(broker, path('dump')), { code: 1, stderr: /the disk is full/ })
 })
 
 t.test('dump reads the groups of a source that has the APIs of Kafka 2.8', async (t) => {

@@ -7,6 +7,7 @@ import { silentLogger } from '../../src/base/logger.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { Dump } from '../../src/dump/reader.ts'
 import { instrumentedNode } from '../../src/instruments/instrumented-node.ts'
+import { unfinishedLoadFile } from '../../src/instruments/load/start-load.ts'
 import { type BrokerOptions, startBroker } from '../../src/library/start-broker.ts'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { setUp } from '../../src/node/config/options.ts'
@@ -40,7 +41,7 @@ function nodeWith(t: Test, dump: Dump, dataDir: string) {
   return { warned, ...instrumentedNode(createSystem(), setup, { logger: silentLogger, warnings, onFatal: t.threw }) }
 }
 
-t.test('a load puts records, groups and schemas at their places, and a reset returns to them', async (t) => {
+t.test('a load restores record offsets, group offsets and schema ids, and a reset returns to that state', async (t) => {
   const more = {
     groups: [groupAt('billing', 'orders', 9)],
     schemas: [schemaAt(1, 'orders-value'), schemaAt(40, 'b', '"int"')],
@@ -156,23 +157,68 @@ t.test('the settings of a topic in the options override those of the dump', asyn
   t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['7..41208', '5..5', '0..0'])
 })
 
-t.test('an interrupted load is refused without its dump, and begins again with its dump', async (t) => {
-  const path = pathsOf(t)
-  const dataDir = path('data')
-  const load = makeDump(path('dump'), [ORDERS, { name: 'late', partitions: [[batchAt([3])]] }])
-  const { node } = nodeWith(t, await Dump.open(load), dataDir)
-  renameSync(path('dump', 'late-0'), path('away'))
-  await t.rejects(node.start(), /03\.log cannot be loaded/)
-  renameSync(path('away'), path('dump', 'late-0'))
-  await t.rejects(startBroker({ dataDir }), /interrupted while it loaded a dump.*same --load again/)
-  await t.rejects(startBroker({ dataDir, load: makeDump(path('other'), []) }), /while it loaded another dump/)
-  await withBroker({ dataDir, load, logLevel: 'error' }, async (broker) => {
-    t.same([await offsetsIn(broker, 'orders'), await offsetsIn(broker, 'late')], [[7, 9, 41_207], [3]])
+t.test(
+  'after an interrupted load, a start without the dump is refused, and a start with the dump loads it again',
+  async (t) => {
+    const path = pathsOf(t)
+    const dataDir = path('data')
+    const load = makeDump(path('dump'), [ORDERS, { name: 'late', partitions: [[batchAt([3])]] }])
+    const { node } = nodeWith(t, await Dump.open(load), dataDir)
+    renameSync(path('dump', 'late-0'), path('away'))
+    await t.rejects(node.start(), /03\.log cannot be loaded/)
+    renameSync(path('away'), path('dump', 'late-0'))
+    await t.rejects(startBroker({ dataDir }), /interrupted while it loaded a dump.*same --load again/)
+    await t.rejects(startBroker({ dataDir, load: makeDump(path('other'), []) }), /while it loaded another dump/)
+    await withBroker({ dataDir, load, logLevel: 'error' }, async (broker) => {
+      t.same([await offsetsIn(broker, 'orders'), await offsetsIn(broker, 'late')], [[7, 9, 41_207], [3]])
+    })
+    await withBroker({ dataDir }, async (broker) => t.same(await offsetsIn(broker, 'late'), [3]))
+  },
+)
+
+for (const [where, topic, partition] of [
+  ['behind loaded records', 'orders', 0],
+  ['at an offset that the dump also has', 'late', 0],
+  ['in a partition that is empty in the dump', 'orders', 2],
+] as const) {
+  t.test(`an interrupted load does not begin again if a client has written a record ${where}`, async (t) => {
+    const path = pathsOf(t)
+    const dataDir = path('data')
+    const load = makeDump(path('dump'), [ORDERS, { name: 'late', partitions: [[batchAt([0]), batchAt([1])]] }])
+    const { node } = nodeWith(t, await Dump.open(load), dataDir)
+    renameSync(path('dump', 'late-0'), path('away'))
+    await t.rejects(node.start(), /cannot be loaded/)
+    renameSync(path('away'), path('dump', 'late-0'))
+    // Without the file of the unfinished load, this broker serves clients as the other nodes of a cluster would.
+    const unfinished = unfinishedLoadFile(dataDir)
+    renameSync(unfinished, path('aside'))
+    await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))
+    renameSync(path('aside'), unfinished)
+    await t.rejects(
+      withBroker({ dataDir, load }, async () => {}),
+      new RegExp(`${topic}-${partition} has records that are not from the dump.*unfinished-load\\.json`),
+    )
+    renameSync(unfinished, path('aside'))
+    const kept = await withBroker({ dataDir }, (broker) => broker.messages(topic))
+    t.ok(kept.some(({ value }) => value === 'mine'))
   })
-  await withBroker({ dataDir }, async (broker) => t.same(await offsetsIn(broker, 'late'), [3]))
+}
+
+t.test('the first start with a schema registry adds the schemas that an earlier load has left out', async (t) => {
+  const path = pathsOf(t)
+  const load = makeDump(path('dump'), [ORDERS], { schemas: [schemaAt(21, 'a')] })
+  const options = { load, dataDir: path('data'), logLevel: 'error' } as const
+  await withBroker(options, async () => {})
+  await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
+    t.match(await jsonAt(`${url}/subjects/a/versions/latest`), { id: 21 })
+    for (const query of ['', '?permanent=true']) await fetch(`${url}/subjects/a${query}`, { method: 'DELETE' })
+  })
+  await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
+    t.same(await jsonAt(`${url}/subjects`), [], 'a later start does not bring back a deleted subject')
+  })
 })
 
-t.test('old records stay, unusable configs are left out, and the log says both', async (t) => {
+t.test('a load keeps expired records and leaves out unusable configs, and warns about both', async (t) => {
   const path = pathsOf(t)
   const old = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS }), batchAt([8])]]
   const foreign = {

@@ -13,6 +13,7 @@ interface DumpArguments extends BootstrapArguments, RegistryArguments {
   since: string | undefined
   until: string | undefined
   rate: string | undefined
+  sync: boolean
 }
 
 const repeated = { type: 'string', array: true, nargs: 1, default: [] } as const
@@ -37,6 +38,7 @@ export const dumpCommand: CommandModule = {
       since: { type: 'string', describe: 'begin at the first record of this time, such as -2h or 2026-01-31T18:30' },
       until: { type: 'string', describe: 'end before the first record of this time' },
       rate: { type: 'string', describe: 'read at most this many bytes per second, such as 500K or 20M' },
+      sync: { type: 'boolean', default: false, describe: 'wait until the files are on the disk, as a backup needs' },
       ...registryOptions,
       'schema-registry': {
         ...registryOptions['schema-registry'],
@@ -57,6 +59,7 @@ async function dump(args: DumpArguments): Promise<void> {
   const options = {
     selection: { topics, groups, sinceMs, untilMs },
     bytesPerSecond: rate === undefined ? Number.POSITIVE_INFINITY : parseRate(rate),
+    sync: args.sync,
     registry: hasRegistry ? registryClient(args) : undefined,
   }
   const { takeDump } = await import('./take-dump.ts')

@@ -2,8 +2,9 @@
 import { ProtocolError } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { readRecords } from '../../../protocol/records/record.ts'
+import { COMPATIBILITY_LEVELS } from '../../registry/config.ts'
 import { ValueError } from '../../registry/formats/schema.ts'
-import type { ImportedVersion } from '../../registry/import.ts'
+import type { ImportedLevel, ImportedVersion } from '../../registry/import.ts'
 import { type SchemaName, unframe } from '../../registry/records/framing.ts'
 import { type RegistryClient, subjectPath } from '../../registry/records/registry-client.ts'
 import { warn } from '../progress.ts'
@@ -29,7 +30,7 @@ export class NamedSchemas {
         if (record.value !== null) this.#add(() => unframe(record.value!, record.headers, 'value')?.name)
       }
     } catch (error) {
-      // A batch that cannot be decoded may be the very incident, so it stays in the dump.
+      // A batch that cannot be decoded may be the cause of the incident. It stays in the dump, which takes all schemas.
       if (!(error instanceof ProtocolError)) throw error
       this.names = undefined
     }
@@ -64,6 +65,27 @@ export async function readSchemas(registry: RegistryClient, names: NamedSchemas[
     wanted = found.flatMap(({ references }) => references).filter((reference) => !versions.has(keyOf(reference)))
   }
   return [...versions.values()].sort((one, other) => one.id - other.id || one.version - other.version)
+}
+
+/** Returns the compatibility levels that are set for the subjects of the schemas, and the global level if it is wanted. */
+export async function readLevels(
+  registry: RegistryClient,
+  schemas: readonly ImportedVersion[],
+  withGlobal: boolean,
+): Promise<ImportedLevel[]> {
+  const subjects = [...(withGlobal ? [null] : []), ...new Set(schemas.map(({ subject }) => subject))]
+  let isDenied = false
+  const levels = await fewAtOnce(subjects, async (subject) => {
+    const path = subject === null ? '/config' : `/config/${encodeURIComponent(subject)}`
+    const config = await registry.get<{ compatibilityLevel?: string }>(path).catch((error) => {
+      if (!String(error.errorCode).startsWith('403')) throw error
+      isDenied = true
+    })
+    const level = COMPATIBILITY_LEVELS.find((known) => config && known === config.compatibilityLevel)
+    return level === undefined ? [] : [{ subject, level }]
+  })
+  if (isDenied) warn('compatibility levels are left out: this user may not read them from the registry')
+  return levels
 }
 
 async function allVersions(registry: RegistryClient): Promise<VersionName[]> {

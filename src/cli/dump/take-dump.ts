@@ -7,7 +7,7 @@ import { progress, warn } from '../progress.ts'
 import { copyRecords } from './copy.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import { planDump, type Selection } from './plan.ts'
-import { NamedSchemas, readSchemas } from './schemas.ts'
+import { NamedSchemas, readLevels, readSchemas } from './schemas.ts'
 import { Source } from './source.ts'
 
 const PROGRESS_MS = 200
@@ -15,11 +15,13 @@ const PROGRESS_MS = 200
 export interface DumpOptions {
   readonly selection: Selection
   readonly bytesPerSecond: number
+  /** If true, the dump ends only when its files are synced to the disk. */
+  readonly sync: boolean
   /** The registry from which schemas are taken. Without it, the dump has no schemas. */
   readonly registry: RegistryClient | undefined
 }
 
-/** Writes a dump into a directory, and returns a line that says what it has. A dump that fails removes its files. */
+/** Writes a dump into a directory, and returns a line that counts its records, groups and schemas. A dump that fails removes its files. */
 export async function takeDump(bootstrap: Bootstrap, dir: string, options: DumpOptions): Promise<string> {
   const writer = new DumpWriter(dir)
   try {
@@ -54,10 +56,15 @@ async function writeDump(source: Source, writer: DumpWriter, options: DumpOption
   await source.run((client) => copyRecords(client, { topics, copies, bytesPerSecond, onProgress }))
   if (registry !== undefined) progress('reading schemas')
   const schemas = registry === undefined ? [] : await readSchemas(registry, named?.names)
+  const compatibility = registry === undefined ? [] : await readLevels(registry, schemas, takesAll)
   const dumped = topics.map(({ name, configs }, at) => {
     return { name, configs, partitions: copiesByTopic[at]!.map((copy) => copy.finish()) }
   })
-  writer.finish({ createdAt, topics: dumped, groups, schemas })
+  writer.finish({ createdAt, topics: dumped, groups, schemas, compatibility })
+  if (options.sync) {
+    progress('syncing files')
+    writer.sync()
+  }
   return contentText(tally.records, groups.length, schemas.length)
 }
 

@@ -16,22 +16,35 @@ interface LoadNote {
  * or finished.
  */
 export class LoadRecord {
+  readonly unfinishedFile: string
   readonly #disk: Disk
   readonly #dataDir: string
   readonly #dump: Dump
-  readonly #unfinished: string
   readonly #finished: string
+  /** This file exists while the schemas of the dump are missing, because no schema registry ran during the load. */
+  readonly #withoutSchemas: string
 
   constructor(disk: Disk, dataDir: string, dump: Dump) {
     this.#disk = disk
     this.#dataDir = dataDir
     this.#dump = dump
-    this.#unfinished = unfinishedLoadFile(dataDir)
+    this.unfinishedFile = unfinishedLoadFile(dataDir)
     this.#finished = join(dataDir, `loaded-dump-${dump.manifest.crc32c}.json`)
+    this.#withoutSchemas = join(dataDir, `loaded-dump-${dump.manifest.crc32c}.without-schemas`)
   }
 
   get isFinished(): boolean {
     return this.#disk.exists(this.#finished)
+  }
+
+  get lacksSchemas(): boolean {
+    return this.#disk.exists(this.#withoutSchemas)
+  }
+
+  /** Records whether the schemas of the dump are loaded, so that a later start with a registry can add missing schemas. */
+  noteSchemas(areLoaded: boolean): void {
+    if (areLoaded) this.#disk.remove(this.#withoutSchemas)
+    else this.#disk.replaceFile(this.#withoutSchemas, '', { sync: true })
   }
 
   /**
@@ -39,22 +52,22 @@ export class LoadRecord {
    * interrupted. Throws a ConfigError if the interrupted load was that of another dump.
    */
   unfinishedTopics(): readonly TopicToCreate[] | undefined {
-    if (!this.#disk.exists(this.#unfinished)) return undefined
-    const { dir, crc32c, topics } = JSON.parse(this.#disk.readFile(this.#unfinished).toString()) as LoadNote
+    if (!this.#disk.exists(this.unfinishedFile)) return undefined
+    const { dir, crc32c, topics } = JSON.parse(this.#disk.readFile(this.unfinishedFile).toString()) as LoadNote
     if (crc32c === this.#dump.manifest.crc32c) return topics
     throw new ConfigError(
       `An earlier start was interrupted while it loaded another dump, ${dir}: ` +
-        `load that dump again, or remove ${this.#unfinished} to keep its topics as they are.`,
+        `load that dump again, or remove ${this.unfinishedFile} to keep its topics as they are.`,
     )
   }
 
   begin(topics: readonly TopicToCreate[]): void {
     const note: LoadNote = { dir: this.#dump.dir, crc32c: this.#dump.manifest.crc32c, topics }
-    this.#disk.replaceFile(this.#unfinished, JSON.stringify(note), { sync: true })
+    this.#disk.replaceFile(this.unfinishedFile, JSON.stringify(note), { sync: true })
   }
 
   finish(): void {
-    this.#disk.rename(this.#unfinished, this.#finished)
+    this.#disk.rename(this.unfinishedFile, this.#finished)
     this.#disk.syncDir(this.#dataDir)
   }
 }

@@ -5,13 +5,12 @@ import type { System } from '../../base/ports.ts'
 import { Client } from '../../client/client.ts'
 import { alterConfigs, topicResource } from '../../client/configs.ts'
 import { alterOffsets } from '../../client/group-offsets.ts'
-import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { checkAll } from '../../client/outcomes.ts'
-import { ledPartitions } from '../../client/topic-partitions.ts'
+import { partitionKey } from '../../client/topic-partitions.ts'
 import { deleteTopics } from '../../client/topics.ts'
 import { contentText } from '../../dump/manifest.ts'
 import type { Dump } from '../../dump/reader.ts'
-import { type MetadataImage, RESOURCE } from '../../metadata/image.ts'
+import { RESOURCE } from '../../metadata/image.ts'
 import { ConfigError, type TopicToCreate } from '../../node/config/config-sources.ts'
 import { VERSION } from '../../node/version.ts'
 import { applied } from '../cluster-admin.ts'
@@ -22,6 +21,7 @@ import { creationOf } from '../snapshots.ts'
 import { WaitTimeout } from '../waits.ts'
 import { LoadRecord } from './load-record.ts'
 import { withLocalLeaders } from './local-leaders.ts'
+import { hasOnlyDumpedRecords, usedPartitions } from './other-records.ts'
 import { retentionToLift, topicSettings } from './topic-settings.ts'
 
 const PARTITIONS_AT_ONCE = 8
@@ -39,15 +39,23 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
   const { system, dump, dataDir, logger } = options
   const record = dataDir === undefined ? undefined : new LoadRecord(system.disk, dataDir, dump)
   const unfinished = record?.unfinishedTopics()
-  if (record?.isFinished && unfinished === undefined) {
-    logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
-    return
-  }
-  if (unfinished !== undefined) logger.warn(`the last load of ${dump.dir} was interrupted, and begins again`)
   const load = new Load(view, options)
   try {
+    if (record?.isFinished && unfinished === undefined) {
+      logger.info(`the dump ${dump.dir} is not loaded again: this data directory has loaded it before`)
+      if (record.lacksSchemas && (await load.importSchemas())) {
+        record.noteSchemas(true)
+        logger.info(`loaded the schemas of ${dump.dir}, which the earlier load had left out`)
+      }
+      return
+    }
+    if (unfinished !== undefined) {
+      await load.refuseRecordsOfClients(record!.unfinishedFile)
+      logger.warn(`the last load of ${dump.dir} was interrupted, and begins again`)
+    }
     const topics = unfinished ?? (await load.planTopics())
-    await load.importSchemas()
+    const hasSchemas = await load.importSchemas()
+    record?.noteSchemas(hasSchemas)
     record?.begin(topics)
     await load.createTopics(topics)
     await load.fillTopics()
@@ -92,37 +100,52 @@ class Load {
     return this.#view.nodes()[0]!.registry
   }
 
+  /** The topics of the dump that exist in the cluster. */
+  get #existing(): string[] {
+    return this.#names.filter((name) => this.#view.findTopic(name) !== undefined)
+  }
+
+  /** Throws a ConfigError if clients have written to a topic of the dump since its interrupted load began. */
+  async refuseRecordsOfClients(unfinishedFile: string): Promise<void> {
+    for (const used of await usedPartitions(this.#view, this.#client, this.#existing)) {
+      if (await hasOnlyDumpedRecords(this.#client, this.#options.dump, used)) continue
+      throw new ConfigError(
+        `an earlier load was interrupted, and partition ${partitionKey(used)} has records that are not from the dump. ` +
+          `To keep the topics as they are, remove ${unfinishedFile} and start without --load.`,
+      )
+    }
+  }
+
   /** Returns the settings of the dump's topics. Throws a ConfigError if one of these topics has ever had records. */
   async planTopics(): Promise<TopicToCreate[]> {
     const view = this.#view
     const { dump, logger } = this.#options
-    const existing = this.#names.filter((name) => view.findTopic(name) !== undefined)
-    const isLed = ({ topics }: MetadataImage) =>
-      existing.every((name) => [...topics.byName.get(name)!.partitions.values()].every(({ leader }) => leader >= 0))
-    await applied(view, isLed)
-    const ends = await offsetsAt(this.#client, ledPartitions(await this.#client.topics(existing)), OFFSET_OF.LATEST)
-    const [used] = [...ends].find(([, { offset }]) => offset > 0) ?? []
+    const [used] = await usedPartitions(view, this.#client, this.#existing)
     if (used !== undefined)
-      throw new ConfigError(`partition ${used} has records already. Delete its topic, or use a new data directory.`)
+      throw new ConfigError(
+        `partition ${partitionKey(used)} has records already. Delete its topic, or use a new data directory.`,
+      )
     return dump.manifest.topics.map((topic) => {
       const found = view.findTopic(topic.name)
       return topicSettings(topic, found && creationOf(found, view.image), logger)
     })
   }
 
-  async importSchemas(): Promise<void> {
-    const { schemas } = this.#options.dump.manifest
-    if (schemas.length === 0) return
-    if (this.#registry !== undefined) return this.#registry.import(schemas)
+  /** Imports the schemas and their compatibility levels. Returns false if the dump has schemas but no registry runs. */
+  async importSchemas(): Promise<boolean> {
+    const { schemas, compatibility = [] } = this.#options.dump.manifest
+    if (schemas.length + compatibility.length > 0) await this.#registry?.import(schemas, compatibility)
+    if (schemas.length === 0 || this.#registry !== undefined) return true
     this.#options.logger.warn(
       'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',
     )
+    return false
   }
 
-  /** Creates the topics. An existing topic is deleted first: it is empty, or an interrupted load has left it. */
+  /** Creates the topics. An existing topic is deleted first: it is empty, or has only records of this dump. */
   async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
     const view = this.#view
-    const existing = this.#names.filter((name) => view.findTopic(name) !== undefined)
+    const existing = this.#existing
     if (existing.length > 0) checkAll(await deleteTopics(this.#client, existing))
     await applied(view, (image) => !existing.some((name) => image.topics.byName.has(name)))
     await view.brokers[0]!.createTopics(topics)

@@ -76,7 +76,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
         throw cause instanceof RegistryError ? new ConfigError(cause.message, { cause }) : cause
       }
     },
-    import: (versions) => registry.import(versions),
+    import: (versions, levels) => registry.import(versions, levels),
     load: () => void registry.load().catch(() => {}),
     expectDeletion: () => registry.expectDeletion(),
     close() {

@@ -1,0 +1,62 @@
+// A load deletes the existing topics of its dump before it creates them. These checks keep it from deleting records.
+
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { BatchView } from '../../../protocol/records/batch.ts'
+import type { Client } from '../../client/client.ts'
+import { ClientError } from '../../client/client-error.ts'
+import { OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
+import { readBatches } from '../../client/read-batches.ts'
+import { type LedPartition, ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { LEADER_CHANGED } from '../../client/topic-reader.ts'
+import type { Dump } from '../../dump/reader.ts'
+import type { ClusterView } from '../cluster-view.ts'
+
+const LED_WITHIN_MS = 60_000
+/** After a restart, a leader refuses to name its end offset until its followers have fetched all its records. */
+const NOT_READY: ReadonlySet<number | undefined> = new Set([...LEADER_CHANGED, ErrorCode.OFFSET_NOT_AVAILABLE])
+
+export interface UsedPartition extends LedPartition {
+  readonly endOffset: number
+}
+
+/** Returns the partitions of the topics whose end offset is above 0. It waits until every partition has a leader. */
+export function usedPartitions(view: ClusterView, client: Client, topics: readonly string[]): Promise<UsedPartition[]> {
+  let problem = ''
+  const look = async () => {
+    try {
+      const partitions = ledPartitions(await client.topics(topics))
+      const ends = await offsetsAt(client, partitions, OFFSET_OF.LATEST)
+      return partitions
+        .map((partition) => ({ ...partition, endOffset: ends.get(partitionKey(partition))!.offset }))
+        .filter(({ endOffset }) => endOffset > 0)
+    } catch (error) {
+      if (!(error instanceof ClientError && NOT_READY.has(error.errorCode))) throw error
+      problem = error.message
+      return undefined
+    }
+  }
+  return view.waits.until(look, () => problem, { timeoutMs: LED_WITHIN_MS })
+}
+
+/**
+ * Returns whether a partition has only records that an interrupted load of the dump has put there. The last batch
+ * decides, because a load appends nothing to a partition after a client has written to it.
+ */
+export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: UsedPartition): Promise<boolean> {
+  const [start] = (await offsetsAt(client, [used], OFFSET_OF.EARLIEST)).values()
+  if (start!.offset === used.endOffset) return true
+  const [last] = await readBatches(client, used, used.endOffset - 1, 1)
+  const topic = dump.manifest.topics.find(({ name }) => name === used.topic)!
+  if (last === undefined || used.partition >= topic.partitions.length) return false
+  for await (const chunk of dump.batches(topic, used.partition)) {
+    const dumped = chunk.find(({ nextOffset }) => nextOffset >= used.endOffset)
+    if (dumped !== undefined) return isLoadedFrom(dumped, last.batch)
+  }
+  return false
+}
+
+function isLoadedFrom(dumped: BatchView, stored: BatchView): boolean {
+  // A load removes the producer id from each batch, which changes the checksum of the batch.
+  dumped.clearProducer()
+  return dumped.baseOffset === stored.baseOffset && dumped.crc === stored.crc
+}
