@@ -10,10 +10,10 @@ import { buildBatch } from '../../protocol/records/build.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { createSystem } from '../../src/base/system/create-system.ts'
 import { hasSendfile } from '../../src/base/system/sendfile.ts'
-import { loopTurn } from '../../src/base/system/time.ts'
 import { setUp } from '../../src/node/config/options.ts'
 import { Node } from '../../src/node/node.ts'
 import { Wire } from '../api/harness.ts'
+import { until } from '../until.ts'
 
 const VALUE = randomBytes(100_000)
 const withSendfile = { skip: !hasSendfile() && 'sendfile is not available' }
@@ -60,10 +60,6 @@ const FETCH_ALL = {
 async function fetchAll(wire: Wire, { version = 11, minBytes = 0, maxWaitMs = 0 } = {}): Promise<number> {
   const { responses } = await wire.send(API_KEY.FETCH, version, { ...FETCH_ALL, minBytes, maxWaitMs })
   return [...batches(responses[0]!.partitions[0]!.records as Buffer)].filter((batch) => batch.verifyCrc()).length
-}
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await loopTurn()
 }
 
 /** Starts a Fetch whose client does not read, and resolves when a part of the response waits for that client. */
