@@ -87,22 +87,25 @@ t.ok(RELEASES.size > 0, 'there are data directories of a release')
 
 for (const [release, folder] of RELEASES) {
   for (const archive of readdirSync(folder).filter((name) => name.endsWith('.tar.gz'))) {
-    t.test(`all data of ${archive} of release ${release} is served`, async (t) => {
-      const expected = JSON.parse(readReleaseFile(folder, 'expected.json')) as Expected
-      const state = releasedLines('state.txt', [folder]).sort()
-      const home = mkdtempSync(join(tmpdir(), 'odradek-released-'))
-      t.teardown(() => rmSync(home, { recursive: true, force: true }))
-      execFileSync('tar', ['-xzf', join(folder, archive), '-C', home])
-      const dataDir = join(home, archive.replace('.tar.gz', ''))
-      for (const run of ['first start', 'second start']) {
-        const { port, schemaRegistryUrl, stop } = await start(dataDir, state.length > 0)
-        t.teardown(stop)
-        await checkContents(t, new Reader(port), expected, run)
-        if (schemaRegistryUrl !== undefined)
-          t.strictSame((await stateOf(new Reader(port), schemaRegistryUrl)).sort(), state, `state.txt, ${run}`)
-        if (run === 'first start') await switchConsumerProtocolOn(t, port, release, Object.keys(expected.groups)[0]!)
-        await stop()
-      }
-    })
+    t.test(
+      `the current broker serves all data in a data directory written by release ${release} (${archive})`,
+      async (t) => {
+        const expected = JSON.parse(readReleaseFile(folder, 'expected.json')) as Expected
+        const state = releasedLines('state.txt', [folder]).sort()
+        const home = mkdtempSync(join(tmpdir(), 'odradek-released-'))
+        t.teardown(() => rmSync(home, { recursive: true, force: true }))
+        execFileSync('tar', ['-xzf', join(folder, archive), '-C', home])
+        const dataDir = join(home, archive.replace('.tar.gz', ''))
+        for (const run of ['first start', 'second start']) {
+          const { port, schemaRegistryUrl, stop } = await start(dataDir, state.length > 0)
+          t.teardown(stop)
+          await checkContents(t, new Reader(port), expected, run)
+          if (schemaRegistryUrl !== undefined)
+            t.strictSame((await stateOf(new Reader(port), schemaRegistryUrl)).sort(), state, `state.txt, ${run}`)
+          if (run === 'first start') await switchConsumerProtocolOn(t, port, release, Object.keys(expected.groups)[0]!)
+          await stop()
+        }
+      },
+    )
   }
 }

@@ -153,7 +153,7 @@ function same(log: Log, model: Model): void {
   }
 }
 
-t.test('a log behaves like a list of batches', async (t) => {
+t.test('after random operations, a log holds the same batches as a reference model that is a plain list', async (t) => {
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { minLength: 5, maxLength: 60 }), async (run) => {
       const world = new LogWorld({

@@ -71,7 +71,7 @@ t.test('an append larger than a segment is rejected', async (t) => {
 })
 
 t.test(
-  'an append returns the append time, and for a duplicate batch it returns the timestamp of the original',
+  "with LogAppendTime an append returns the broker's time, and a duplicate append returns the timestamp of the original batch",
   async (t) => {
     const w = new LogWorld({ 'message.timestamp.type': 'LogAppendTime' })
     t.equal(w.append(batch({ timestamp: 1 })).logAppendTimeMs, NOW_MS)
@@ -83,7 +83,7 @@ t.test(
   },
 )
 
-t.test('an incomplete message set appends nothing', async (t) => {
+t.test('appending an incomplete legacy message set adds no records to the log', async (t) => {
   const w = new LogWorld()
   t.match(w.append(Buffer.alloc(5), { version: 1 }), { firstOffset: -1 })
 })
@@ -121,7 +121,7 @@ t.test('index entries are added per batch, also within one append', async (t) =>
   t.equal(w.log.latestEpoch, 2)
 })
 
-t.test('a full segment is rolled, with a producer snapshot and a flush', async (t) => {
+t.test('rolling a full segment writes a producer snapshot and flushes the old segment', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 1000 })
   w.append(batchOf(600))
   w.append(batchOf(400))
@@ -194,7 +194,7 @@ t.test('segment.jitter.ms shortens the time until a roll', async (t) => {
   t.equal(w.log.segments.length, 2)
 })
 
-t.test('the first batch of a transaction must be verified', async (t) => {
+t.test('the first batch of a transaction is appended only after the transaction has been verified', async (t) => {
   const w = new LogWorld()
   const begin = () => batch({ producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true })
   t.throws(() => w.append(begin(), { verification: null }), { code: 48 })
@@ -248,22 +248,25 @@ t.test('a read returns at most maxBytes, but at least one batch if requested', a
   }
 })
 
-t.test('a read outside the log fails, and batches at the upper bound are left out', async (t) => {
-  for (const cold of [false, true]) {
-    const w = new LogWorld()
-    for (let i = 0; i < 4; i++) w.append(batch({ count: 2 }))
-    if (cold) w.forgetTail()
-    t.throws(() => w.log.read(all(w.log, 9)), { code: 1 })
-    t.throws(() => w.log.read(all(w.log, -1)), { code: 1 })
-    t.match(w.log.read(all(w.log, 8)), { bytes: 0 })
-    t.same(offsets(await w.log.read({ ...all(w.log, 0), upTo: 4 })), [0, 2])
-    t.same(offsets(await w.log.read({ ...all(w.log, 0), upTo: 5 })), [0, 2], 'bound within a batch')
-    t.match(await w.log.read({ ...all(w.log, 4), upTo: 4 }), { bytes: 0 })
-    w.log.advanceLogStart(3)
-    t.throws(() => w.log.read(all(w.log, 2)), { code: 1 })
-    t.same(offsets(await w.log.read(all(w.log, 3))), [2, 4, 6])
-  }
-})
+t.test(
+  'a read outside the log fails with OFFSET_OUT_OF_RANGE, and a read returns no batch that reaches its upper offset limit',
+  async (t) => {
+    for (const cold of [false, true]) {
+      const w = new LogWorld()
+      for (let i = 0; i < 4; i++) w.append(batch({ count: 2 }))
+      if (cold) w.forgetTail()
+      t.throws(() => w.log.read(all(w.log, 9)), { code: 1 })
+      t.throws(() => w.log.read(all(w.log, -1)), { code: 1 })
+      t.match(w.log.read(all(w.log, 8)), { bytes: 0 })
+      t.same(offsets(await w.log.read({ ...all(w.log, 0), upTo: 4 })), [0, 2])
+      t.same(offsets(await w.log.read({ ...all(w.log, 0), upTo: 5 })), [0, 2], 'bound within a batch')
+      t.match(await w.log.read({ ...all(w.log, 4), upTo: 4 }), { bytes: 0 })
+      w.log.advanceLogStart(3)
+      t.throws(() => w.log.read(all(w.log, 2)), { code: 1 })
+      t.same(offsets(await w.log.read(all(w.log, 3))), [2, 4, 6])
+    }
+  },
+)
 
 t.test('a sequential reader gets every batch once', async (t) => {
   const w = new LogWorld()
@@ -398,7 +401,7 @@ t.test('with flush.messages, write returns a promise for the flush', async (t) =
   w.disk.crash('synced')
 })
 
-t.test('a flush is due after flush.ms', async (t) => {
+t.test('a log with unflushed records needs a flush once flush.ms has passed', async (t) => {
   const w = new LogWorld({ 'flush.ms': 100 })
   t.notOk(w.log.isFlushDue(NOW_MS + 1000), 'nothing to flush')
   w.append(batch())
@@ -408,36 +411,39 @@ t.test('a flush is due after flush.ms', async (t) => {
   t.notOk(w.log.isFlushDue(NOW_MS + 1000))
 })
 
-t.test('truncation updates offsets, epochs, producers and timestamps', async (t) => {
-  const w = new LogWorld({ 'internal.segment.bytes': 1000, 'index.interval.bytes': 0 })
-  for (let i = 0; i < 9; i++)
-    w.append(batchOf(300, { count: 1, timestamp: NOW_MS + i, producerId: 1, producerEpoch: 0, baseSequence: i }), {
-      leaderEpoch: i < 4 ? 0 : 1,
-    })
-  t.equal(w.log.segments.length, 3)
-  w.log.highWatermark = 8
-  t.notOk(w.log.truncateTo(9))
-  t.ok(w.log.truncateTo(4))
-  t.equal(w.log.logEndOffset, 4)
-  t.equal(w.log.writtenEndOffset, 4)
-  t.equal(w.log.highWatermark, 4)
-  t.equal(w.log.latestEpoch, 0)
-  t.equal(w.log.segments.length, 2)
-  t.same(offsets(await w.log.read(all(w.log, 3))), [3])
-  t.equal(w.log.producers.producers.get(1)?.lastSequence, 3)
-  w.append(batch({ producerId: 1, producerEpoch: 0, baseSequence: 4 }), { leaderEpoch: 2 })
-  t.same(
-    [...w.log.epochs.entries],
-    [
-      { epoch: 0, startOffset: 0 },
-      { epoch: 2, startOffset: 4 },
-    ],
-  )
-  t.same(await w.log.maxTimestamp(), { offset: 3, timestamp: NOW_MS + 3, leaderEpoch: 0 })
-  w.log.truncateFullyAndStartAt(100)
-  t.same([w.log.logStartOffset, w.log.logEndOffset, w.log.highWatermark], [100, 100, 100])
-  t.same(w.append(batch()).firstOffset, 100)
-})
+t.test(
+  'truncating a log also rolls back its high watermark, leader epochs, producer state and largest timestamp',
+  async (t) => {
+    const w = new LogWorld({ 'internal.segment.bytes': 1000, 'index.interval.bytes': 0 })
+    for (let i = 0; i < 9; i++)
+      w.append(batchOf(300, { count: 1, timestamp: NOW_MS + i, producerId: 1, producerEpoch: 0, baseSequence: i }), {
+        leaderEpoch: i < 4 ? 0 : 1,
+      })
+    t.equal(w.log.segments.length, 3)
+    w.log.highWatermark = 8
+    t.notOk(w.log.truncateTo(9))
+    t.ok(w.log.truncateTo(4))
+    t.equal(w.log.logEndOffset, 4)
+    t.equal(w.log.writtenEndOffset, 4)
+    t.equal(w.log.highWatermark, 4)
+    t.equal(w.log.latestEpoch, 0)
+    t.equal(w.log.segments.length, 2)
+    t.same(offsets(await w.log.read(all(w.log, 3))), [3])
+    t.equal(w.log.producers.producers.get(1)?.lastSequence, 3)
+    w.append(batch({ producerId: 1, producerEpoch: 0, baseSequence: 4 }), { leaderEpoch: 2 })
+    t.same(
+      [...w.log.epochs.entries],
+      [
+        { epoch: 0, startOffset: 0 },
+        { epoch: 2, startOffset: 4 },
+      ],
+    )
+    t.same(await w.log.maxTimestamp(), { offset: 3, timestamp: NOW_MS + 3, leaderEpoch: 0 })
+    w.log.truncateFullyAndStartAt(100)
+    t.same([w.log.logStartOffset, w.log.logEndOffset, w.log.highWatermark], [100, 100, 100])
+    t.same(w.append(batch()).firstOffset, 100)
+  },
+)
 
 t.test('truncated records do not return after a power failure', async (t) => {
   const w = new LogWorld({ 'internal.segment.bytes': 1000 })
@@ -528,12 +534,15 @@ t.test('removing the oldest segments raises the log start, and deletes the files
   t.equal(w.log.segments.length, 1)
 })
 
-t.test('isInOlderSegment compares the segments of two offsets', async (t) => {
-  const w = new LogWorld({ 'internal.segment.bytes': 500 })
-  for (let i = 0; i < 3; i++) w.append(batchOf(400))
-  t.ok(w.log.isInOlderSegment(0, 2))
-  t.notOk(w.log.isInOlderSegment(2, 3))
-})
+t.test(
+  'isInOlderSegment is true only if the first offset lies in an earlier segment than the second offset',
+  async (t) => {
+    const w = new LogWorld({ 'internal.segment.bytes': 500 })
+    for (let i = 0; i < 3; i++) w.append(batchOf(400))
+    t.ok(w.log.isInOlderSegment(0, 2))
+    t.notOk(w.log.isInOlderSegment(2, 3))
+  },
+)
 
 t.test('an old message set is stored as one batch', async (t) => {
   const w = new LogWorld()
@@ -543,7 +552,7 @@ t.test('an old message set is stored as one batch', async (t) => {
 })
 
 t.test(
-  'a follower drops a leader epoch in which it led without writing, when it replicates records of older epochs',
+  'a former leader forgets a leader epoch in which it wrote nothing when it replicates records of an older epoch',
   async (t) => {
     const w = new LogWorld()
     w.log.assignEpoch(6, 0)

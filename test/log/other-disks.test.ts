@@ -109,31 +109,34 @@ t.test('on Windows a deleted topic is recreated once the pending reads of its ol
   t.equal(disk.list('/data').filter(({ name }) => name.endsWith('-delete')).length, 3)
 })
 
-t.test('a directory that another program holds is reported, and renamed and removed when it is free', async (t) => {
-  const w = await World.start({ disk: diskThat('locksOpenFiles') })
-  const error = t.capture(w.logs.environment.logger, 'error')
-  w.createTopic('t')
-  await w.produce(batch(['old']))
-  const scanner = w.disk.open(`/data/t-0/${FIRST_SEGMENT}`)
-  deleteTopic(w, 't')
-  w.createTopic('t')
-  await w.time.run(15_000)
-  t.ok(error.calls.some(({ args }) => /cannot rename the directory of a deleted log/.test(String(args[0]))))
-  t.equal(w.replicas.partition('t', 0), undefined)
-  scanner.close()
-  await w.time.run(10_000)
-  // Any metadata change, such as this new topic, makes the broker retry the failed rename.
-  w.createTopic('other')
-  t.match(await w.produce(batch(['new'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
-  const deleted = `/data/${w.disk.list('/data').find(({ name }) => name.endsWith('-delete'))!.name}`
-  const again = w.disk.open(`${deleted}/${FIRST_SEGMENT}`)
-  await w.time.run(80_000)
-  t.ok(error.calls.some(({ args }) => /cannot remove the directory of a deleted log/.test(String(args[0]))))
-  again.close()
-  await w.time.run(10_000)
-  t.notOk(w.disk.exists(deleted))
-  t.ok(w.logs.dirs[0]!.isOnline)
-})
+t.test(
+  'if another program holds the directory of a deleted log, the broker reports this and removes the directory once it is free',
+  async (t) => {
+    const w = await World.start({ disk: diskThat('locksOpenFiles') })
+    const error = t.capture(w.logs.environment.logger, 'error')
+    w.createTopic('t')
+    await w.produce(batch(['old']))
+    const scanner = w.disk.open(`/data/t-0/${FIRST_SEGMENT}`)
+    deleteTopic(w, 't')
+    w.createTopic('t')
+    await w.time.run(15_000)
+    t.ok(error.calls.some(({ args }) => /cannot rename the directory of a deleted log/.test(String(args[0]))))
+    t.equal(w.replicas.partition('t', 0), undefined)
+    scanner.close()
+    await w.time.run(10_000)
+    // Any metadata change, such as this new topic, makes the broker retry the failed rename.
+    w.createTopic('other')
+    t.match(await w.produce(batch(['new'])), { errorCode: ErrorCode.NONE, baseOffset: 0 })
+    const deleted = `/data/${w.disk.list('/data').find(({ name }) => name.endsWith('-delete'))!.name}`
+    const again = w.disk.open(`${deleted}/${FIRST_SEGMENT}`)
+    await w.time.run(80_000)
+    t.ok(error.calls.some(({ args }) => /cannot remove the directory of a deleted log/.test(String(args[0]))))
+    again.close()
+    await w.time.run(10_000)
+    t.notOk(w.disk.exists(deleted))
+    t.ok(w.logs.dirs[0]!.isOnline)
+  },
+)
 
 t.test('on Windows a replica moves to another log directory when its files are closed', async (t) => {
   const w = await World.start({ disk: diskThat('locksOpenFiles'), dirs: ['/a', '/b'] })

@@ -69,7 +69,7 @@ t.test('an older producer epoch is rejected, and a new producer epoch must begin
   w.append({ baseSequence: 0, producerEpoch: 4 })
 })
 
-t.test('sequences must be consecutive', async (t) => {
+t.test('a batch is rejected unless its sequence number follows the last sequence number of its producer', async (t) => {
   const w = new World()
   w.append({ baseSequence: 0, count: 3 })
   fails(t, 45, () => w.append({ baseSequence: 4 }))
@@ -170,7 +170,7 @@ t.test('a transaction must be verified before its first batch', async (t) => {
 })
 
 t.test(
-  'the first batch of a new producer epoch completes its verification, even if the old transaction is still open',
+  'the first batch of a new producer epoch ends the pending transaction verification, even if the old transaction is still open',
   async () => {
     const w = new World()
     w.append({ baseSequence: 0, isTransactional: true })

@@ -87,7 +87,7 @@ t.test('damage above the recovery point truncates the segment and removes all la
 })
 
 t.test(
-  'records that a power failure has lost between two segments are reported until the log is truncated there',
+  'recovery reports the offset of a gap that a power failure left between two segments, until the log is truncated to that offset',
   async (t) => {
     for (const bytes of [0, 300]) {
       const w = await filled()
@@ -389,7 +389,7 @@ t.test('after a clean shutdown, bytes after the last batch are truncated', async
   }
 })
 
-t.test('a reader continues after a closed segment that was cut short', async (t) => {
+t.test('a read that reaches the truncated end of a closed segment continues in the next segment', async (t) => {
   for (const left of [20, 250]) {
     const w = await filled()
     await w.log.close()
@@ -432,18 +432,21 @@ function listening(w: LogWorld, messages: string[]): LogWorld['environment'] {
   return { ...w.environment, logger: { ...logger, child: () => logger } }
 }
 
-t.test('a damaged compacted segment does not replace the segments that are still there', async (t) => {
-  const w = await filled()
-  await w.log.close()
-  const before = w.files()
-  w.disk.replaceFile(`${DIR}/${SECOND}.swap`, w.file(SECOND).subarray(0, 400))
-  w.disk.replaceFile(`${DIR}/00000000000000000003.index.swap`, '')
-  const messages: string[] = []
-  const log = w.open({ clean: true, environment: listening(w, messages) })
-  t.same(w.files(), before)
-  t.equal([...log.batches()].length, 10)
-  t.match(messages, [/^a compacted segment is damaged; keeping/])
-})
+t.test(
+  'recovery keeps the original segments if the compacted segment that should replace them is damaged',
+  async (t) => {
+    const w = await filled()
+    await w.log.close()
+    const before = w.files()
+    w.disk.replaceFile(`${DIR}/${SECOND}.swap`, w.file(SECOND).subarray(0, 400))
+    w.disk.replaceFile(`${DIR}/00000000000000000003.index.swap`, '')
+    const messages: string[] = []
+    const log = w.open({ clean: true, environment: listening(w, messages) })
+    t.same(w.files(), before)
+    t.equal([...log.batches()].length, 10)
+    t.match(messages, [/^a compacted segment is damaged; keeping/])
+  },
+)
 
 t.test('a start reports which records were lost because a segment is damaged or missing', async (t) => {
   const w = await filled()

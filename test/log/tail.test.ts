@@ -70,20 +70,23 @@ t.test('a log caches its newest batches up to its memory limit', async (t) => {
   t.equal(feed.tail.read(10, KIB, 11, true), undefined, 'larger than the limit')
 })
 
-t.test('a log caches 256 KiB or one batch, and caches more after a lagging read, until it becomes idle', async (t) => {
-  const feed = new Feed()
-  const keptAfter = (...sizes: number[]) => {
-    for (const kib of sizes) feed.add(own(kib * KIB))
-    return feed.memory.pinnedBytes / KIB
-  }
-  t.equal(keptAfter(100, 100, 100), 200)
-  t.ok(feed.tail.read(1, KIB, 3, true))
-  t.equal(keptAfter(500), 500)
-  t.equal(feed.tail.read(2, KIB, 4, true), undefined)
-  t.equal(keptAfter(100, 100, 100), 800)
-  feed.memory.evictIdle(Number.POSITIVE_INFINITY)
-  t.equal(keptAfter(100, 100, 100), 200)
-})
+t.test(
+  "a log's cache grows beyond 256 KiB after a read misses the cache, and shrinks again once the log is idle",
+  async (t) => {
+    const feed = new Feed()
+    const keptAfter = (...sizes: number[]) => {
+      for (const kib of sizes) feed.add(own(kib * KIB))
+      return feed.memory.pinnedBytes / KIB
+    }
+    t.equal(keptAfter(100, 100, 100), 200)
+    t.ok(feed.tail.read(1, KIB, 3, true))
+    t.equal(keptAfter(500), 500)
+    t.equal(feed.tail.read(2, KIB, 4, true), undefined)
+    t.equal(keptAfter(100, 100, 100), 800)
+    feed.memory.evictIdle(Number.POSITIVE_INFINITY)
+    t.equal(keptAfter(100, 100, 100), 200)
+  },
+)
 
 t.test(
   'when all logs together exceed the cache limit, the oldest cached batches of any log are released',
@@ -144,7 +147,7 @@ t.test('a read from the cache ends at the end of its segment', async (t) => {
   t.equal(feed.tail.read(2, KIB, 3, true)?.bytes, 100)
 })
 
-t.test('the memory count stays correct over many appends and evictions', async (t) => {
+t.test('the cache counts its memory use correctly over many appends and evictions', async (t) => {
   const feed = new Feed(50 * KIB, 64 * KIB)
   for (let i = 0; i < 5000; i++) {
     feed.add(own(100 + ((i * 37) % 30000)))

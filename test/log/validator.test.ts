@@ -206,7 +206,7 @@ t.test('clients may not set the timestamp type LogAppendTime', async (t) => {
 })
 
 t.test(
-  'a single invalid timestamp determines the error code of a batch, and the error message lists three errors',
+  'a batch with several invalid records fails with INVALID_TIMESTAMP if any timestamp is invalid, and its message lists at most three errors',
   async (t) => {
     const records = [null, Buffer.from('k')].map((key) => ({ timestamp: 0, key, value: null }))
     const config = { 'cleanup.policy': ['compact'], 'message.timestamp.before.max.ms': HOUR }
@@ -325,7 +325,7 @@ t.test('message sets of old producers are converted to one batch', async (t) => 
 })
 
 t.test(
-  'messages with several codecs become one batch with the last codec; a damaged message is rejected',
+  'a legacy message set with mixed codecs becomes one batch in the last codec, and is rejected if a message is damaged',
   async (t) => {
     const set = Buffer.concat([golden('v0_none'), golden('v0_snappy'), golden('v0_lz4'), Buffer.alloc(9)])
     const [stored] = validate(set, {}, { version: 1 })
@@ -390,7 +390,7 @@ t.test('batches appended by Raft keep their order, and are assigned offsets and 
 })
 
 t.test(
-  'a follower keeps offsets and epochs, rejects damaged or out-of-order batches, and ignores an incomplete batch',
+  'a follower accepts only complete, intact and ordered batches, and keeps the offsets that the leader assigned',
   async (t) => {
     const at = (baseOffset: number, leaderEpoch = 3) => batch({ count: 2, baseOffset, leaderEpoch })
     const accepted = validateForFollower(Buffer.concat([at(10), at(20), at(30).subarray(0, 50)]), 10, 3)

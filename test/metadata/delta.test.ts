@@ -62,21 +62,24 @@ t.test(
   },
 )
 
-t.test('a controller registers and is unregistered', async (t) => {
-  const registration = record('RegisterControllerRecord', 0, {
-    controllerId: 3,
-    incarnationId: OTHER,
-    zkMigrationReady: false,
-    endPoints: [],
-    features: [],
-  })
-  const gone = record('UnregisterControllerRecord', 0, { controllerId: 3 })
-  const { image } = replay(base, registration)
-  t.strictSame([...image.cluster.controllers.keys()], [3])
-  t.equal(replay(image, gone).image.cluster.controllers.size, 0)
-  t.equal(replay(base, registration, gone).image.cluster.controllers.size, 0)
-  t.throws(() => replay(base, gone), { message: /controller 3, which is not registered/ })
-})
+t.test(
+  'RegisterControllerRecord adds a controller to the metadata, and UnregisterControllerRecord removes it',
+  async (t) => {
+    const registration = record('RegisterControllerRecord', 0, {
+      controllerId: 3,
+      incarnationId: OTHER,
+      zkMigrationReady: false,
+      endPoints: [],
+      features: [],
+    })
+    const gone = record('UnregisterControllerRecord', 0, { controllerId: 3 })
+    const { image } = replay(base, registration)
+    t.strictSame([...image.cluster.controllers.keys()], [3])
+    t.equal(replay(image, gone).image.cluster.controllers.size, 0)
+    t.equal(replay(base, registration, gone).image.cluster.controllers.size, 0)
+    t.throws(() => replay(base, gone), { message: /controller 3, which is not registered/ })
+  },
+)
 
 t.test('a PartitionChange keeps omitted fields, and raises the leader epoch if it names a leader', async (t) => {
   const isr = first(replay(base, change(0, { isr: [1] })).image)
@@ -96,23 +99,29 @@ t.test('partition records without directories get the directory MIGRATING', asyn
   t.strictSame(first(replay(EMPTY_IMAGE, topic(), old).image).directories, [DIRECTORY.MIGRATING, DIRECTORY.MIGRATING])
 })
 
-t.test('a new replica gets the only log directory of its broker, or else a reserved directory id', async (t) => {
-  const { image } = replay(
-    EMPTY_IMAGE,
-    broker(1, 1n, { logDirs: [ID] }),
-    broker(2, 1n, { logDirs: [ID, OTHER] }),
-    broker(3),
-  )
-  const on = (id: number) => directoryForNewReplica(image.cluster.brokers.get(id))
-  t.strictSame([1, 2, 3, 4].map(on), [ID, DIRECTORY.UNASSIGNED, DIRECTORY.MIGRATING, DIRECTORY.UNASSIGNED])
-  const one = image.cluster.brokers.get(1)!
-  t.strictSame(
-    [ID, OTHER, DIRECTORY.LOST, DIRECTORY.UNASSIGNED].map((id) => isOnlineDirectory(one, id)),
-    [true, false, false, true],
-  )
-  t.ok([...Object.values(DIRECTORY), 'AAAAAAAAAAAAAAAAAAAAYw'].every(isReservedDirectory), 'ids up to 99 are reserved')
-  t.notOk(['AAAAAAAAAAAAAAAAAAAAZA', ID].some(isReservedDirectory))
-})
+t.test(
+  "a new replica is assigned its broker's log directory if there is exactly one, and a reserved directory id otherwise",
+  async (t) => {
+    const { image } = replay(
+      EMPTY_IMAGE,
+      broker(1, 1n, { logDirs: [ID] }),
+      broker(2, 1n, { logDirs: [ID, OTHER] }),
+      broker(3),
+    )
+    const on = (id: number) => directoryForNewReplica(image.cluster.brokers.get(id))
+    t.strictSame([1, 2, 3, 4].map(on), [ID, DIRECTORY.UNASSIGNED, DIRECTORY.MIGRATING, DIRECTORY.UNASSIGNED])
+    const one = image.cluster.brokers.get(1)!
+    t.strictSame(
+      [ID, OTHER, DIRECTORY.LOST, DIRECTORY.UNASSIGNED].map((id) => isOnlineDirectory(one, id)),
+      [true, false, false, true],
+    )
+    t.ok(
+      [...Object.values(DIRECTORY), 'AAAAAAAAAAAAAAAAAAAAYw'].every(isReservedDirectory),
+      'ids up to 99 are reserved',
+    )
+    t.notOk(['AAAAAAAAAAAAAAAAAAAAZA', ID].some(isReservedDirectory))
+  },
+)
 
 t.test('ClearElr raises the partition epoch only of partitions that had eligible leaders', async (t) => {
   const { image } = replay(base, change(0, { eligibleLeaderReplicas: [2], lastKnownElr: [2] }))
@@ -130,28 +139,25 @@ t.test('ClearElr has no effect on a deleted topic, and applies to the new topic 
   t.strictSame(image.topics.byName.get('t')!.partitions.get(0)!.elr, [])
 })
 
-t.test(
-  'a delta sorts the changed partitions of a broker into those that it leads, follows or must delete',
-  async (t) => {
-    const { delta } = replay(
-      base,
-      change(0, { isr: [1] }),
-      change(1, { replicas: [2, 3], isr: [2] }),
-      topic('u', OTHER),
-      partition(0, { replicas: [1], isr: [1] }, OTHER),
-    )
-    const one = delta.topics.localChanges(1)
-    const names = (list: readonly { topic: string; partition: { index: number } }[]) =>
-      list.map(({ topic, partition }) => `${topic}-${partition.index}`)
-    t.strictSame(names(one.leaders), ['t-0', 'u-0'])
-    t.strictSame(names(one.electedLeaders), ['u-0'], 'the epoch of t-0 did not change')
-    t.strictSame(one.deletes, [{ topicId: ID, topic: 't', index: 1, topicDeleted: false }])
-    const two = delta.topics.localChanges(2)
-    t.strictSame([names(two.leaders), names(two.followers)], [['t-1'], ['t-0']])
-    t.strictSame(delta.topics.localChanges(3).followers.length, 1)
-    t.strictSame(delta.topics.localChanges(9), { deletes: [], leaders: [], electedLeaders: [], followers: [] })
-  },
-)
+t.test('a metadata delta tells a broker which changed partitions to lead, to follow and to delete', async (t) => {
+  const { delta } = replay(
+    base,
+    change(0, { isr: [1] }),
+    change(1, { replicas: [2, 3], isr: [2] }),
+    topic('u', OTHER),
+    partition(0, { replicas: [1], isr: [1] }, OTHER),
+  )
+  const one = delta.topics.localChanges(1)
+  const names = (list: readonly { topic: string; partition: { index: number } }[]) =>
+    list.map(({ topic, partition }) => `${topic}-${partition.index}`)
+  t.strictSame(names(one.leaders), ['t-0', 'u-0'])
+  t.strictSame(names(one.electedLeaders), ['u-0'], 'the epoch of t-0 did not change')
+  t.strictSame(one.deletes, [{ topicId: ID, topic: 't', index: 1, topicDeleted: false }])
+  const two = delta.topics.localChanges(2)
+  t.strictSame([names(two.leaders), names(two.followers)], [['t-1'], ['t-0']])
+  t.strictSame(delta.topics.localChanges(3).followers.length, 1)
+  t.strictSame(delta.topics.localChanges(9), { deletes: [], leaders: [], electedLeaders: [], followers: [] })
+})
 
 t.test('a topic that is deleted and created again in one delta appears as a deletion and a creation', async (t) => {
   const { delta, image } = replay(

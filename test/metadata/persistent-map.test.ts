@@ -63,7 +63,7 @@ t.test('a change without effect returns the same map', async (t) => {
   t.equal(map.without('b'), map)
 })
 
-t.test('keys, values, entries and forEach of a large map agree', async (t) => {
+t.test('keys(), values(), entries() and forEach() of a large map visit the same entries', async (t) => {
   const entries = Array.from({ length: 20_000 }, (_, i) => [`topic-${i}`, i] as const)
   const map = PersistentMap.from(entries)
   t.equal(map.size, entries.length)

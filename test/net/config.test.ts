@@ -18,7 +18,7 @@ interface Fact {
   validator?: { kind: string; min?: number; max?: number }
 }
 
-t.test('keys have the types and defaults of Apache Kafka', async (t) => {
+t.test('the network config keys have the same types and defaults as in Apache Kafka', async (t) => {
   const facts = new Map(kafkaFacts<Fact>('broker-configs').map((fact) => [fact.name, fact]))
   for (const [name, key] of Object.entries(netConfig)) {
     const fact = facts.get(name)

@@ -115,17 +115,20 @@ t.test('requests in flight are limited in number and in bytes', async (t) => {
   t.equal(answered, megabytes)
 })
 
-t.test('a connection buffers only a few further bytes while a slow request runs', async (t) => {
-  const { held, connect, settle, server } = await memoryServer()
-  const client = await connect()
-  client.send(smallRequest(API_KEY.FETCH, 1), smallRequest(API_KEY.PRODUCE, 2, 50 << 20))
-  await settle()
-  const [connection] = server.connections
-  t.ok(connection!.bufferedBytes < MAX_BYTES_READ_AHEAD + 65536, `${connection!.bufferedBytes} bytes`)
-  held[0]!.answer()
-  await settle()
-  t.equal(held[1]?.request.frame.length, 10 + (50 << 20), 'the next request is read')
-})
+t.test(
+  'while a slow request is being handled, its connection buffers only a limited amount of the next request',
+  async (t) => {
+    const { held, connect, settle, server } = await memoryServer()
+    const client = await connect()
+    client.send(smallRequest(API_KEY.FETCH, 1), smallRequest(API_KEY.PRODUCE, 2, 50 << 20))
+    await settle()
+    const [connection] = server.connections
+    t.ok(connection!.bufferedBytes < MAX_BYTES_READ_AHEAD + 65536, `${connection!.bufferedBytes} bytes`)
+    held[0]!.answer()
+    await settle()
+    t.equal(held[1]?.request.frame.length, 10 + (50 << 20), 'the next request is read')
+  },
+)
 
 t.test('the broker stops reading from a client that does not read its responses', async (t) => {
   let served = 0
@@ -352,7 +355,7 @@ t.test('clients that announce large requests and send nothing use none of queued
 })
 
 t.test(
-  'a half-received request that fills the memory limit delays large requests, not small ones, until it disconnects',
+  'a half-sent request that exhausts queued.max.request.bytes delays only large requests, until its client disconnects',
   async (t) => {
     const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
     const [half, waits, small] = [await connect(), await connect(), await connect()]
@@ -455,21 +458,24 @@ t.test('a pooled buffer in a response is released when the client has read all o
   t.ok(slabs.freeBytes >= 2 * bytes)
 })
 
-t.test('the buffer of a response that the client never reads is not released', async (t) => {
-  const slabs = new SlabPool()
-  const { server, connect, settle } = await memoryServer({
-    dispatch: () => {
-      const lentPart = slabs.take(2_000_000)
-      lend(lentPart)
-      release(lentPart)
-      return { kind: 'reply', chunks: [lentPart] }
-    },
-  })
-  const client = await connect()
-  client.socket.pause()
-  client.send(smallRequest(API_KEY.FETCH, 7))
-  await settle()
-  server.destroyConnections()
-  await settle()
-  t.equal(slabs.freeBytes, 0)
-})
+t.test(
+  'a pooled response buffer does not return to the pool if the connection is destroyed before the client has read the response',
+  async (t) => {
+    const slabs = new SlabPool()
+    const { server, connect, settle } = await memoryServer({
+      dispatch: () => {
+        const lentPart = slabs.take(2_000_000)
+        lend(lentPart)
+        release(lentPart)
+        return { kind: 'reply', chunks: [lentPart] }
+      },
+    })
+    const client = await connect()
+    client.socket.pause()
+    client.send(smallRequest(API_KEY.FETCH, 7))
+    await settle()
+    server.destroyConnections()
+    await settle()
+    t.equal(slabs.freeBytes, 0)
+  },
+)

@@ -100,29 +100,32 @@ t.test('ApiVersions is repeated in a version that the server supports', async (t
   t.same(asked, [5, 2])
 })
 
-t.test('a request times out, and its late response is not taken for that of the next request', async (t) => {
-  const answers: (() => void)[] = []
-  const { open, time } = await world(
-    (request) =>
-      new Promise((resolve) =>
-        answers.push(() => resolve(metadataReply(request, String(request.header.correlationId)))),
-      ),
-  )
-  const peer = await open({ requestTimeoutMs: 1000 })
-  const slow = peer.send(API_KEY.METADATA, { topics: [] })
-  slow.catch(() => {})
-  await time.run(1000)
-  await t.rejects(slow, { code: 'ETIMEDOUT', message: /localhost:9092 did not answer Metadata within 1000 ms/ })
-  const next = peer.send(API_KEY.METADATA, { topics: [] })
-  await time.run(0)
-  answers[0]!()
-  await time.run(0)
-  answers[1]!()
-  await time.run(0)
-  t.equal((await next).clusterId, '2')
-  peer.close()
-  await time.run(0)
-})
+t.test(
+  'a late response to a request that timed out is not mistaken for the response to the next request',
+  async (t) => {
+    const answers: (() => void)[] = []
+    const { open, time } = await world(
+      (request) =>
+        new Promise((resolve) =>
+          answers.push(() => resolve(metadataReply(request, String(request.header.correlationId)))),
+        ),
+    )
+    const peer = await open({ requestTimeoutMs: 1000 })
+    const slow = peer.send(API_KEY.METADATA, { topics: [] })
+    slow.catch(() => {})
+    await time.run(1000)
+    await t.rejects(slow, { code: 'ETIMEDOUT', message: /localhost:9092 did not answer Metadata within 1000 ms/ })
+    const next = peer.send(API_KEY.METADATA, { topics: [] })
+    await time.run(0)
+    answers[0]!()
+    await time.run(0)
+    answers[1]!()
+    await time.run(0)
+    t.equal((await next).clusterId, '2')
+    peer.close()
+    await time.run(0)
+  },
+)
 
 t.test('requests fail when the connection is closed', async (t) => {
   const { open, settle, server } = await world(() => new Promise(() => {}))

@@ -138,7 +138,7 @@ t.test('bind errors other than a port in use come with an explanation', async (t
   await t.rejects(realServer([{ ...spec, securityProtocol: 'SSL' }]), { message: /lacks its TLS settings/ })
 })
 
-t.test('another port is tried if the chosen one is in use on ::1', async (t) => {
+t.test('the server tries another port if the port that it picked is already in use on ::1', async (t) => {
   const { system: memory } = await memoryServer()
   const taken = await memory.network.listen({ host: '::1', port: 49152 }, () => {})
   const server = new NetServer({
@@ -298,21 +298,24 @@ t.test('connections above max.connections.per.ip are closed, with overrides by a
   t.ok((await connect()).closed)
 })
 
-t.test('connections above max.connections wait, up to socket.listen.backlog.size', async (t) => {
-  const { server, connect, settle, held } = await memoryServer({
-    config: { 'max.connections': 2, 'socket.listen.backlog.size': 1 },
-  })
-  const [first, , third, fourth] = [await connect(), await connect(), await connect(), await connect()]
-  await settle()
-  t.equal(server.connections.size, 2)
-  t.ok(fourth.closed)
-  third.send(smallRequest(API_KEY.METADATA, 3))
-  await settle()
-  t.equal(held.length, 0)
-  first.socket.destroy()
-  await settle()
-  t.equal(held.length, 1, 'the third connection is accepted')
-})
+t.test(
+  'connections above max.connections are queued, and are closed if socket.listen.backlog.size connections are already queued',
+  async (t) => {
+    const { server, connect, settle, held } = await memoryServer({
+      config: { 'max.connections': 2, 'socket.listen.backlog.size': 1 },
+    })
+    const [first, , third, fourth] = [await connect(), await connect(), await connect(), await connect()]
+    await settle()
+    t.equal(server.connections.size, 2)
+    t.ok(fourth.closed)
+    third.send(smallRequest(API_KEY.METADATA, 3))
+    await settle()
+    t.equal(held.length, 0)
+    first.socket.destroy()
+    await settle()
+    t.equal(held.length, 1, 'the third connection is accepted')
+  },
+)
 
 t.test('a flood of invalid connections does not fill the log', async (t) => {
   const { connect, settle, warnings, time } = await memoryServer()

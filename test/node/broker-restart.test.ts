@@ -10,18 +10,21 @@ for (const [what, controllers] of [
   ['a broker', 1],
   ['a node with both roles', undefined],
 ] as const) {
-  t.test(`${what} that was killed registers again without waiting for its old session`, async (t) => {
-    const config = { 'odradek.fast.failover.enable': 'false' }
-    const c = await scenario(t, controllers === undefined ? { config } : { config, controllers })
-    const { epoch } = c.image.cluster.brokers.get(2)!
-    c.node(2).kill('written')
-    await c.run(500)
-    c.node(2).boot()
-    const ms = await c.until(() => c.node(2).state === 'up', 'node 2 is up')
-    t.ok(ms < RESTART_MS, `${ms} ms`)
-    await c.waitForController()
-    t.ok(c.image.cluster.brokers.get(2)!.epoch > epoch)
-  })
+  t.test(
+    `after being killed and restarted, ${what} registers without waiting for its old broker session to expire`,
+    async (t) => {
+      const config = { 'odradek.fast.failover.enable': 'false' }
+      const c = await scenario(t, controllers === undefined ? { config } : { config, controllers })
+      const { epoch } = c.image.cluster.brokers.get(2)!
+      c.node(2).kill('written')
+      await c.run(500)
+      c.node(2).boot()
+      const ms = await c.until(() => c.node(2).state === 'up', 'node 2 is up')
+      t.ok(ms < RESTART_MS, `${ms} ms`)
+      await c.waitForController()
+      t.ok(c.image.cluster.brokers.get(2)!.epoch > epoch)
+    },
+  )
 }
 
 t.test('a copy of a live broker with the same log directory ids cannot register', async (t) => {

@@ -115,21 +115,26 @@ t.test('only the active controller logs events of the cluster', async (t) => {
   t.strictSame(written(), [])
 })
 
-t.test('a new controller is logged, and so is a cluster that has had no controller for 5 s', async (t) => {
-  const { events, time, lines } = world(cluster(1))
-  events.leaderChanged({ id: 1, epoch: 1 })
-  t.strictSame(lines, [], 'not at the start')
-  events.leaderChanged({ id: -1, epoch: 2 })
-  time.advance(200)
-  events.leaderChanged({ id: 2, epoch: 2 })
-  t.strictSame(lines.splice(0), ['info controller 2 has taken over from controller 1'])
-  events.leaderChanged({ id: -1, epoch: 3 })
-  events.leaderChanged({ id: -1, epoch: 4 })
-  time.advance(60_000)
-  t.match(lines.splice(0), [/^warn the cluster has had no controller for 5 s: a majority of the controllers must run/])
-  events.leaderChanged({ id: 2, epoch: 5 })
-  t.strictSame(lines.splice(0), ['info controller 2 leads the cluster again'])
-  events.leaderChanged({ id: -1, epoch: 6 })
-  events.close()
-  t.equal(time.pending, 0)
-})
+t.test(
+  'a log message reports a new active controller, or that the cluster has had no controller for 5 s',
+  async (t) => {
+    const { events, time, lines } = world(cluster(1))
+    events.leaderChanged({ id: 1, epoch: 1 })
+    t.strictSame(lines, [], 'not at the start')
+    events.leaderChanged({ id: -1, epoch: 2 })
+    time.advance(200)
+    events.leaderChanged({ id: 2, epoch: 2 })
+    t.strictSame(lines.splice(0), ['info controller 2 has taken over from controller 1'])
+    events.leaderChanged({ id: -1, epoch: 3 })
+    events.leaderChanged({ id: -1, epoch: 4 })
+    time.advance(60_000)
+    t.match(lines.splice(0), [
+      /^warn the cluster has had no controller for 5 s: a majority of the controllers must run/,
+    ])
+    events.leaderChanged({ id: 2, epoch: 5 })
+    t.strictSame(lines.splice(0), ['info controller 2 leads the cluster again'])
+    events.leaderChanged({ id: -1, epoch: 6 })
+    events.close()
+    t.equal(time.pending, 0)
+  },
+)

@@ -18,7 +18,7 @@ const skip = process.platform === 'win32' && 'Windows has no limit of open files
 
 for (const [system, command] of Object.entries(COMMANDS))
   t.test(
-    `with a low limit on open files, leaked client connections leave file descriptors for the logs, ${system}`,
+    `with a low limit on open files, leaked client connections cannot use up the file descriptors that the logs need (${system})`,
     { skip },
     async (t) => {
       const { program, port, bootstrap } = await startBrokerProcess({

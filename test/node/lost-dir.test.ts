@@ -112,7 +112,7 @@ for (const [what, hide, restore] of [
 }
 
 for (const kind of ['clean stop', 'crash'] as const) {
-  t.test(`a log directory on a full disk is served after a ${kind}`, async (t) => {
+  t.test(`a broker that restarts on a full disk after a ${kind} still serves the records on that disk`, async (t) => {
     const disk = new MemoryDisk({ wallMs: () => Date.now() })
     const { there } = await filled(t, disk)
     if (kind === 'crash') {
@@ -168,7 +168,7 @@ t.test('an empty log directory is refused until it is formatted, if another log 
 
 for (const when of ['before the start', 'while running'] as const) {
   t.test(
-    `a topic recreated while a directory is offline (failed ${when}) is complete when the directory returns`,
+    `a topic that is recreated while a log directory is offline has only its new records when the directory returns (disk failed ${when})`,
     async (t) => {
       const disk = new MemoryDisk({ wallMs: () => Date.now() })
       const { there } = await filled(t, disk)

@@ -187,7 +187,7 @@ t.test('a new certificate that is not valid yet is loaded as soon as it becomes 
   own.close()
 })
 
-t.test("cipher suites have Java's names, and HTTP can use TLS", async (t) => {
+t.test("ssl.cipher.suites accepts Java's cipher suite names, and the admin listener can serve HTTPS", async (t) => {
   const suite = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256'
   const config = { 'ssl.cipher.suites': suite, 'odradek.admin.listener': 'https://127.0.0.1:0' }
   const { node, ca, shown } = await secureNode(t, config)

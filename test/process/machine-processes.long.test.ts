@@ -80,7 +80,7 @@ t.test('if a child process cannot start, all processes exit', async (t) => {
 })
 
 t.test(
-  'storage --processes formats the first node, and storage without that flag then refuses the directory',
+  'storage format --processes formats the first node, and a later storage format without --processes refuses that directory',
   async (t) => {
     const dir = t.testdir()
     const config = join(dir, 'server.properties')

@@ -31,7 +31,7 @@ function reencode({ apiKey, apiVersion, direction }: GoldenFrame, frame: Buffer)
 }
 
 for (const file of files) {
-  t.test(`frames of ${file} are encoded again to the same bytes`, (t) => {
+  t.test(`decoding and re-encoding the recorded Kafka frames in ${file} gives the same bytes`, (t) => {
     const frames = JSON.parse(readFileSync(resolve(GOLDEN, file), 'utf8')) as GoldenFrame[]
     t.ok(frames.length > 0, 'has frames')
     for (const [index, frame] of frames.entries()) {

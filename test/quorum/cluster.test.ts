@@ -170,7 +170,7 @@ t.test('acknowledged records survive a power failure of all nodes', async (t) =>
   }
 })
 
-t.test('damaged records are fetched again after increasing pauses', async (t) => {
+t.test('a node that receives damaged records from the leader fetches them again with increasing backoff', async (t) => {
   for (const dynamic of [false, true]) {
     const cluster = new QuorumCluster({ observers: [4], dynamic })
     cluster.startAll()

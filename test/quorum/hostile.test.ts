@@ -91,7 +91,7 @@ const request = fc.oneof(
   ...Object.entries(BODIES).map(([apiKey, body]) => fc.record({ apiKey: fc.constant(Number(apiKey)), body })),
 )
 
-t.test('every request of another node gets a valid response, and none stops a node', async () => {
+t.test('randomly generated Raft requests all get a valid response and never crash a node', async () => {
   await fc.assert(
     fc.asyncProperty(fc.integer(), fc.array(request, { minLength: 1, maxLength: 20 }), async (seed, requests) => {
       const cluster = new QuorumCluster({ seed, dynamic: seed % 2 === 0 })

@@ -425,35 +425,38 @@ for (const [errorCode, what] of [
   [ErrorCode.INCONSISTENT_CLUSTER_ID, /because it belongs to another cluster/],
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, /is not in its super.users/],
 ] as const) {
-  t.test(`a rejected node (error ${errorCode}) logs the reason once for each controller`, async (t) => {
-    const system = world()
-    const warnings: unknown[] = []
-    const warn = (message: string, fields: unknown) => {
-      t.match(message, what)
-      warnings.push(fields)
-    }
-    let asked = 0
-    const send = async () => {
-      asked++
-      return { errorCode, topics: [], responses: [], nodeEndpoints: [] } as never
-    }
-    const voters = ['1@localhost:9093', '2@b:9093', '3@c:9093']
-    const quorum = open(system, {
-      environment: createLogEnvironment(system, { ...silentLogger, warn }),
-      config: { ...defaultsOf(quorumConfig), 'controller.quorum.voters': voters },
-      peers: { send, close: () => {} },
-    })
-    await system.time.run(10_000)
-    t.ok(asked > 4)
-    t.strictSame(
-      warnings.toSorted((one, other) => JSON.stringify(one).localeCompare(JSON.stringify(other))),
-      [
-        { node: 2, address: 'b:9093', clusterId: CLUSTER_ID },
-        { node: 3, address: 'c:9093', clusterId: CLUSTER_ID },
-      ],
-    )
-    await quorum.close()
-  })
+  t.test(
+    `a node whose requests are rejected with error ${errorCode} logs the reason once for each controller`,
+    async (t) => {
+      const system = world()
+      const warnings: unknown[] = []
+      const warn = (message: string, fields: unknown) => {
+        t.match(message, what)
+        warnings.push(fields)
+      }
+      let asked = 0
+      const send = async () => {
+        asked++
+        return { errorCode, topics: [], responses: [], nodeEndpoints: [] } as never
+      }
+      const voters = ['1@localhost:9093', '2@b:9093', '3@c:9093']
+      const quorum = open(system, {
+        environment: createLogEnvironment(system, { ...silentLogger, warn }),
+        config: { ...defaultsOf(quorumConfig), 'controller.quorum.voters': voters },
+        peers: { send, close: () => {} },
+      })
+      await system.time.run(10_000)
+      t.ok(asked > 4)
+      t.strictSame(
+        warnings.toSorted((one, other) => JSON.stringify(one).localeCompare(JSON.stringify(other))),
+        [
+          { node: 2, address: 'b:9093', clusterId: CLUSTER_ID },
+          { node: 3, address: 'c:9093', clusterId: CLUSTER_ID },
+        ],
+      )
+      await quorum.close()
+    },
+  )
 }
 
 t.test('a leader writes the voters again when its endpoints have changed', async (t) => {

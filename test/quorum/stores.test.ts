@@ -82,7 +82,7 @@ t.test(
   },
 )
 
-t.test('addresses of voters and bootstrap servers are parsed, and invalid ones refused', async (t) => {
+t.test('addresses of voters and bootstrap servers are parsed, and invalid addresses are refused', async (t) => {
   t.match(parseStaticVoters(['1@a:9093', '2@[::1]:9094'], 'C'), [
     { id: 1, directoryId: ZERO, endpoints: [{ name: 'C', host: 'a', port: 9093 }] },
     { id: 2, endpoints: [{ name: 'C', host: '::1', port: 9094 }] },

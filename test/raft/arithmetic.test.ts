@@ -17,7 +17,7 @@ t.test('the majority offset is the largest offset that a majority of the voters 
   fc.assert(property)
 })
 
-t.test('an election is won or lost once all votes are in', async (t) => {
+t.test('an election is never both won and lost, and is always decided once every voter has answered', async (t) => {
   t.equal(isWon({ granted: 1, rejected: 0, voters: 1 }), true)
   t.equal(isWon({ granted: 0, rejected: 0, voters: 0 }), false)
   t.equal(isWon({ granted: 2, rejected: 0, voters: 4 }), false)

@@ -12,7 +12,7 @@ function emptyVoter() {
   return { node, grants }
 }
 
-t.test('a voter that may have lost its log grants no vote to a candidate with records', async (t) => {
+t.test('an empty voter that may have lost its log refuses to vote for a candidate whose log has records', async (t) => {
   const { node, grants } = emptyVoter()
   t.equal(grants({ id: 2, epoch: 4, last: { epoch: 3, offset: 100 } }), false)
   t.equal(node.raft.leadership.epoch, 4, 'the higher epoch is taken over')
@@ -28,7 +28,7 @@ t.test('voters of a new cluster elect the first leader and then vote as usual', 
 
 for (const count of [2, 4]) {
   t.test(
-    `${count / 2} of ${count} voters can elect a leader together with one more voter that has lost its log`,
+    `a voter that has lost its log can still complete a majority, so that ${count / 2} intact voters of ${count} elect a leader`,
     async (t) => {
       const sim = Simulation.of(7, { count, kraftVersion: 0 })
       sim.until('a leader', () => sim.leader !== undefined)

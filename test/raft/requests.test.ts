@@ -55,24 +55,27 @@ t.test(
   },
 )
 
-t.test('a fetch gets records or the diverging epoch', async (t) => {
-  const { sim, leader, epoch } = quorum()
-  const answer = request(sim, leader, 1, fetch({ epoch, offset: 0, lastEpoch: 0 }))
-  t.match(answer, { errorCode: 0, nodeEndpoints: [{ nodeId: leader.id, port: leader.id, rack: null }] })
-  t.match(partitionOf(answer), {
-    errorCode: 0,
-    highWatermark: leader.highWatermark,
-    logStartOffset: 0,
-    currentLeader: { leaderId: leader.id, leaderEpoch: epoch },
-    divergingEpoch: { epoch: -1, endOffset: -1 },
-    snapshotId: { epoch: -1, endOffset: -1 },
-  })
-  t.equal(JSON.parse(String(partitionOf(answer).records)).length, leader.log.endOffset)
-  t.match(requestVersion(sim, leader, 1, 16, fetch({ epoch, offset: 0, lastEpoch: 0 })), { nodeEndpoints: [] })
-  const ahead = fetches(sim, leader, { epoch, offset: 99, lastEpoch: epoch })
-  t.match(ahead, { errorCode: 0, divergingEpoch: { epoch, endOffset: leader.log.endOffset } })
-  t.equal((ahead.records as Buffer).length, 0)
-})
+t.test(
+  "the leader answers a fetch with records, or with the diverging epoch if the follower's log has diverged",
+  async (t) => {
+    const { sim, leader, epoch } = quorum()
+    const answer = request(sim, leader, 1, fetch({ epoch, offset: 0, lastEpoch: 0 }))
+    t.match(answer, { errorCode: 0, nodeEndpoints: [{ nodeId: leader.id, port: leader.id, rack: null }] })
+    t.match(partitionOf(answer), {
+      errorCode: 0,
+      highWatermark: leader.highWatermark,
+      logStartOffset: 0,
+      currentLeader: { leaderId: leader.id, leaderEpoch: epoch },
+      divergingEpoch: { epoch: -1, endOffset: -1 },
+      snapshotId: { epoch: -1, endOffset: -1 },
+    })
+    t.equal(JSON.parse(String(partitionOf(answer).records)).length, leader.log.endOffset)
+    t.match(requestVersion(sim, leader, 1, 16, fetch({ epoch, offset: 0, lastEpoch: 0 })), { nodeEndpoints: [] })
+    const ahead = fetches(sim, leader, { epoch, offset: 99, lastEpoch: epoch })
+    t.match(ahead, { errorCode: 0, divergingEpoch: { epoch, endOffset: leader.log.endOffset } })
+    t.equal((ahead.records as Buffer).length, 0)
+  },
+)
 
 t.test('a fetch at the end of the log waits for new records or its timeout', async (t) => {
   const { sim, leader, epoch } = quorum()
@@ -132,7 +135,7 @@ t.test('a fetch waits at the leader for at most 5 seconds', async (t) => {
 })
 
 t.test(
-  'each replica can have one waiting fetch, and the limit on all waiting fetches does not apply to voters',
+  'a new fetch replaces the waiting fetch of the same replica, and voters are exempt from the limit on waiting fetches',
   async (t) => {
     const { sim, leader, epoch, follower } = quorum()
     const end = { epoch, offset: leader.log.endOffset, lastEpoch: epoch, maxWaitMs: 500 }

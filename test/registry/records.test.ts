@@ -28,35 +28,38 @@ function fileWriter(t: Test) {
   }
 }
 
-t.test('a test writes and reads Avro, Protobuf and JSON Schema records as JSON', async (t) => {
-  const { broker, ask } = await start(t)
-  await broker.produce(
-    'orders',
-    [
-      { key: '12', keySubject: 'orders-key', value: { id: 'a' }, valueSubject },
-      { value: { cents: 5 }, valueSubject: 'proto-value', valueMessage: 'Refund' },
-      { value: '{"id":12345678901234567890}', valueSubject: 'json-value' },
-      { key: hex('00 00 00 00 00 00 00 07'), value: 'plain' },
-      { value: null, valueSubject },
-    ].map((each) => ({ ...each, partition: 0 })),
-  )
-  const [first, second] = await broker.messages('orders')
-  t.same([first!.bytes.key, first!.bytes.value], [hex('00 00000002 04 3132'), hex('00 00000001 02 61 00')])
-  t.same(second!.bytes.value, hex('00 00000003 02 02 08 05'))
-  const decoded = await broker.messages('orders', { decode: true })
-  t.strictSame(values(decoded), [{ id: 'a', note: '' }, { cents: 5 }, { id: 12345678901234567890n }, 'plain', null])
-  t.equal(decoded[0]!.key, '12')
-  const found = await broker.waitForMessages<{ cents?: number } | null>('orders', ({ value }) => value?.cents, {
-    decode: true,
-  })
-  t.same(values(found), [{ cents: 5 }])
+t.test(
+  "the embedded broker's API produces and reads Avro, Protobuf and JSON Schema records as JSON values",
+  async (t) => {
+    const { broker, ask } = await start(t)
+    await broker.produce(
+      'orders',
+      [
+        { key: '12', keySubject: 'orders-key', value: { id: 'a' }, valueSubject },
+        { value: { cents: 5 }, valueSubject: 'proto-value', valueMessage: 'Refund' },
+        { value: '{"id":12345678901234567890}', valueSubject: 'json-value' },
+        { key: hex('00 00 00 00 00 00 00 07'), value: 'plain' },
+        { value: null, valueSubject },
+      ].map((each) => ({ ...each, partition: 0 })),
+    )
+    const [first, second] = await broker.messages('orders')
+    t.same([first!.bytes.key, first!.bytes.value], [hex('00 00000002 04 3132'), hex('00 00000001 02 61 00')])
+    t.same(second!.bytes.value, hex('00 00000003 02 02 08 05'))
+    const decoded = await broker.messages('orders', { decode: true })
+    t.strictSame(values(decoded), [{ id: 'a', note: '' }, { cents: 5 }, { id: 12345678901234567890n }, 'plain', null])
+    t.equal(decoded[0]!.key, '12')
+    const found = await broker.waitForMessages<{ cents?: number } | null>('orders', ({ value }) => value?.cents, {
+      decode: true,
+    })
+    t.same(values(found), [{ cents: 5 }])
 
-  const { guid } = await ask('GET /subjects/proto-value/versions/1')
-  await broker.produce('by-header', [
-    { value: hex('08 05'), headers: { __value_schema_id: hex(`01 ${guid.replaceAll('-', '')} 02 02`) } },
-  ])
-  t.same(values(await broker.messages('by-header', { decode: true })), [{ cents: 5 }])
-})
+    const { guid } = await ask('GET /subjects/proto-value/versions/1')
+    await broker.produce('by-header', [
+      { value: hex('08 05'), headers: { __value_schema_id: hex(`01 ${guid.replaceAll('-', '')} 02 02`) } },
+    ])
+    t.same(values(await broker.messages('by-header', { decode: true })), [{ cents: 5 }])
+  },
+)
 
 t.test('the error for a value that cannot be encoded or decoded gives the location and the cause', async (t) => {
   const { broker } = await start(t)
@@ -78,40 +81,43 @@ t.test('the error for a value that cannot be encoded or decoded gives the locati
   }
 })
 
-t.test('initial records are encoded with the schemas of the start options, also after a reset', async (t) => {
+t.test("a topic's seed records are encoded with the schemas given at startup, also after broker.reset()", async (t) => {
   const seed = fileWriter(t)('orders.jsonl', '\uFEFF{"value":{"id":"a"},"valueSubject":"orders-value"}\r\n')
   const { broker } = await start(t, { topics: { orders: { seed } } })
   await broker.reset()
   t.same(values(await broker.messages('orders', { decode: true })), [{ id: 'a', note: '' }])
 })
 
-t.test('the commands encode and decode, and what consume --json prints can be produced again', async (t) => {
-  const { broker, url } = await start(t)
-  const run = (command: string, input?: string) =>
-    runCommand([...command.split(' '), '-b', broker.bootstrapServers, '--schema-registry', url], input)
-  t.match(
-    await run(
-      'produce a --value-subject proto-value --value-message Refund -K : --key-subject orders-key',
-      'k:{"cents":5}\n',
-    ),
-    { code: 0 },
-  )
-  t.match(await run('consume a -e -K :'), { code: 0, stdout: '"k":{"cents":5}\n' })
-  t.match(await run('produce b --json', (await run('consume a -e --json')).stdout), { code: 0 })
-  t.same((await broker.messages('b'))[0]!.bytes, (await broker.messages('a'))[0]!.bytes)
-  t.match(await run('produce c --value-subject json-value', '{"id":1}\n{}\n'), {
-    code: 1,
-    stderr: /line 2: .*\$\.id: the required property is missing/,
-  })
-  await broker.produce('d', [hex('00 00000063'), { value: { id: 'a' }, valueSubject }])
-  t.match(await run('consume d -e'), {
-    code: 1,
-    stdout: /\{"id":"a","note":""\}\n$/,
-    stderr: /offset 0 of d-0 .* id 99/,
-  })
-})
+t.test(
+  'the produce and consume commands apply registry schemas, and the output of consume --json can be produced again',
+  async (t) => {
+    const { broker, url } = await start(t)
+    const run = (command: string, input?: string) =>
+      runCommand([...command.split(' '), '-b', broker.bootstrapServers, '--schema-registry', url], input)
+    t.match(
+      await run(
+        'produce a --value-subject proto-value --value-message Refund -K : --key-subject orders-key',
+        'k:{"cents":5}\n',
+      ),
+      { code: 0 },
+    )
+    t.match(await run('consume a -e -K :'), { code: 0, stdout: '"k":{"cents":5}\n' })
+    t.match(await run('produce b --json', (await run('consume a -e --json')).stdout), { code: 0 })
+    t.same((await broker.messages('b'))[0]!.bytes, (await broker.messages('a'))[0]!.bytes)
+    t.match(await run('produce c --value-subject json-value', '{"id":1}\n{}\n'), {
+      code: 1,
+      stderr: /line 2: .*\$\.id: the required property is missing/,
+    })
+    await broker.produce('d', [hex('00 00000063'), { value: { id: 'a' }, valueSubject }])
+    t.match(await run('consume d -e'), {
+      code: 1,
+      stdout: /\{"id":"a","note":""\}\n$/,
+      stderr: /offset 0 of d-0 .* id 99/,
+    })
+  },
+)
 
-t.test('odradek schemas registers, lists, shows, checks and deletes', async (t) => {
+t.test('the command odradek schemas can register, list, show, check and delete schemas', async (t) => {
   const { url } = await startRegistry(t)
   const file = fileWriter(t)
   const schemas = (...args: string[]) => runCommand(['schemas', ...args, '--schema-registry', url])
@@ -201,17 +207,20 @@ t.test('a decimal amount keeps all its digits when it is written and read back, 
   )
 })
 
-t.test('produce refuses a line that is not UTF-8, and writes an empty line only as a string', async (t) => {
-  const day = { schema: { type: 'int', logicalType: 'date' } }
-  const { broker, url } = await start(t, { schemaRegistry: { schemas: { ...SCHEMAS, day } } })
-  const run = (command: string, input?: string | Buffer) =>
-    runCommand([...command.split(' '), '-b', broker.bootstrapServers, '--schema-registry', url], input)
-  t.match(await run('produce a --value-subject orders-value', Buffer.from('\n{"id":"Jörg"}\n', 'latin1')), {
-    code: 1,
-    stderr: /line 2: .* it is not UTF-8; save the input as UTF-8/,
-  })
-  await run('produce b --value-subject orders-key', 'a\n\nb\n')
-  await run('produce b --value-subject day', '2024-02-29\n')
-  t.same(values(await broker.messages('b', { decode: true })), ['a', '', 'b', 19782])
-  t.match((await run('consume b -e --times-as-text')).stdout, /"2024-02-29"\n$/)
-})
+t.test(
+  'the produce command refuses input that is not UTF-8, and turns an empty line into a record only for a string schema',
+  async (t) => {
+    const day = { schema: { type: 'int', logicalType: 'date' } }
+    const { broker, url } = await start(t, { schemaRegistry: { schemas: { ...SCHEMAS, day } } })
+    const run = (command: string, input?: string | Buffer) =>
+      runCommand([...command.split(' '), '-b', broker.bootstrapServers, '--schema-registry', url], input)
+    t.match(await run('produce a --value-subject orders-value', Buffer.from('\n{"id":"Jörg"}\n', 'latin1')), {
+      code: 1,
+      stderr: /line 2: .* it is not UTF-8; save the input as UTF-8/,
+    })
+    await run('produce b --value-subject orders-key', 'a\n\nb\n')
+    await run('produce b --value-subject day', '2024-02-29\n')
+    t.same(values(await broker.messages('b', { decode: true })), ['a', '', 'b', 19782])
+    t.match((await run('consume b -e --times-as-text')).stdout, /"2024-02-29"\n$/)
+  },
+)

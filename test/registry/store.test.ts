@@ -157,7 +157,7 @@ t.test('a slow compatibility check does not delay other changes, and is not run 
 })
 
 t.test(
-  'after an unexpected deletion of _schemas a node warns and reuses no id; after an expected deletion ids restart at 1',
+  'schema ids restart at 1 after a planned deletion of _schemas, but an unplanned deletion causes a warning and no id is reused',
   async (t) => {
     const topic = new MemoryTopic()
     const node = nodeOf(topic)

@@ -73,7 +73,7 @@ function withoutFormat(...args: Parameters<typeof foreign>) {
   return { key, value: { ...value, guid: fingerprintOf({ ...value, references: [] }) } }
 }
 
-t.test('an empty value is a deletion, as Karapace writes it', async (t) => {
+t.test('a _schemas record with an empty value, as Karapace writes it, is read as a deletion', async (t) => {
   const deleted = [
     foreign('s', 1, 'AVRO', '"int"'),
     { key: '{"keytype":"CONFIG","subject":"s","magic":0}', value: { compatibilityLevel: 'NONE' } },
@@ -141,7 +141,7 @@ t.test('a schema that an earlier release has stored with rounded numbers keeps i
 })
 
 t.test(
-  'an Avro schema is still found if an earlier release stored it with a numerically named attribute first',
+  'an Avro schema keeps its id even if an earlier release stored it with a numeric key such as 7 moved to the front',
   async (t) => {
     await broker.produce('_schemas', [withoutFormat('a', 1, 'AVRO', '{"7":"x","type":"int"}')])
     for (const subject of ['a', 'a', 'b', 'b'])

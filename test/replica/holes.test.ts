@@ -47,7 +47,7 @@ t.test(
 )
 
 t.test(
-  'a restarted former leader that has lost records does not treat the loss as final based on outdated metadata',
+  'a restarted former leader fetches its lost records from the new leader, even if stale metadata first named it as leader',
   async (t) => {
     const c = await filled()
     await loseSegment(c, 1, 2)

@@ -102,19 +102,22 @@ t.test('a leader asks the coordinator to add a partition only before the first b
   t.match(w.coordinators.questions, [{ kind: 'add' }], 'the next transaction')
 })
 
-t.test('a partition that an older client has not added is refused, and nothing is appended', async (t) => {
-  for (const [apiVersion, errorCode] of [
-    [VERIFIES_OLD, ErrorCode.INVALID_TXN_STATE],
-    [VERIFIES, ErrorCode.TRANSACTION_ABORTABLE],
-  ] as const) {
-    const w = await TransactionWorld.start()
-    const sent = w.send(0, { partitions: [0, 1], apiVersion })
-    const { kind } = await w.answer(ErrorCode.TRANSACTION_ABORTABLE, ErrorCode.NONE)
-    t.equal(kind, 'verify')
-    t.match(await sent, [{ errorCode, baseOffset: -1 }, OK], `v${apiVersion}`)
-    t.strictSame([w.partition('t').log.logEndOffset, w.partition('t', 1).log.logEndOffset], [0, 1])
-  }
-})
+t.test(
+  'a transactional batch of an older client is refused if the client has not added the partition to its transaction',
+  async (t) => {
+    for (const [apiVersion, errorCode] of [
+      [VERIFIES_OLD, ErrorCode.INVALID_TXN_STATE],
+      [VERIFIES, ErrorCode.TRANSACTION_ABORTABLE],
+    ] as const) {
+      const w = await TransactionWorld.start()
+      const sent = w.send(0, { partitions: [0, 1], apiVersion })
+      const { kind } = await w.answer(ErrorCode.TRANSACTION_ABORTABLE, ErrorCode.NONE)
+      t.equal(kind, 'verify')
+      t.match(await sent, [{ errorCode, baseOffset: -1 }, OK], `v${apiVersion}`)
+      t.strictSame([w.partition('t').log.logEndOffset, w.partition('t', 1).log.logEndOffset], [0, 1])
+    }
+  },
+)
 
 t.test(
   'transaction coordinator errors are mapped to errors that a producer of that request version can handle',
@@ -149,28 +152,31 @@ t.test(
   },
 )
 
-t.test('while the previous transaction is ending, a leader retries to add partitions for 100 ms', async (t) => {
-  const w = await TransactionWorld.start()
-  const sent = w.send(0)
-  await w.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
-  t.equal(w.coordinators.questions.length, 0)
-  await w.time.run(20)
-  await w.answer(ErrorCode.NONE)
-  t.match(await sent, [OK])
+t.test(
+  'on CONCURRENT_TRANSACTIONS, a leader keeps trying for 100 ms to add its partition to the transaction',
+  async (t) => {
+    const w = await TransactionWorld.start()
+    const sent = w.send(0)
+    await w.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
+    t.equal(w.coordinators.questions.length, 0)
+    await w.time.run(20)
+    await w.answer(ErrorCode.NONE)
+    t.match(await sent, [OK])
 
-  const late = await TransactionWorld.start()
-  const refused = late.send(0)
-  for (let attempt = 0; attempt < 6; attempt++) {
+    const late = await TransactionWorld.start()
+    const refused = late.send(0)
+    for (let attempt = 0; attempt < 6; attempt++) {
+      await late.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
+      await late.time.run(20)
+    }
+    t.match(await refused, [{ errorCode: ErrorCode.CONCURRENT_TRANSACTIONS }])
+    t.equal(late.coordinators.questions.length, 0)
+
+    const older = late.send(0, { apiVersion: VERIFIES })
     await late.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
-    await late.time.run(20)
-  }
-  t.match(await refused, [{ errorCode: ErrorCode.CONCURRENT_TRANSACTIONS }])
-  t.equal(late.coordinators.questions.length, 0)
-
-  const older = late.send(0, { apiVersion: VERIFIES })
-  await late.answer(ErrorCode.CONCURRENT_TRANSACTIONS)
-  t.match(await older, [{ errorCode: ErrorCode.NOT_ENOUGH_REPLICAS }], 'an older client is told at once')
-})
+    t.match(await older, [{ errorCode: ErrorCode.NOT_ENOUGH_REPLICAS }], 'an older client is told at once')
+  },
+)
 
 t.test('requests of a producer keep their order while the coordinator is asked', async (t) => {
   const w = await TransactionWorld.start()

@@ -103,50 +103,53 @@ t.test(
   },
 )
 
-t.test('without its last in-sync replica a partition is offline, or gets an unclean leader (F25)', async (t) => {
-  const topics = { t: { replicas: [[1, 2, 3]], configs: { 'min.insync.replicas': '1' } } }
-  const c = await scenario(t, { controllers: 1, isChecked: false, topics })
-  // Turns off eligible leader replicas. With them the ISR could become empty.
-  const feature = { feature: 'eligible.leader.replicas.version', maxVersionLevel: 0, upgradeType: 2 }
-  t.equal((await c.ask(1, API_KEY.UPDATE_FEATURES, { featureUpdates: [feature] })).errorCode, ErrorCode.NONE)
-  t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-  const leaveOnly1 = async () => {
-    for (const id of [2, 3]) c.node(id).kill('written')
-    await c.until(() => c.partition().isr.length === 1, 'only b1 is in the ISR')
-    await c.metadataApplied()
-    t.equal((await c.outcome(c.produce(1, ['of b1 alone']))).errorCode, ErrorCode.NONE)
-    c.node(1).kill('written')
-    await c.until(() => c.partition().leader < 0, 'offline')
-    for (const id of [2, 3]) await c.boot(id)
-    await c.run(5_000)
-  }
-  await leaveOnly1()
-  t.match(c.partition(), { leader: -1, isr: [1] }, 'no other leader, and the ISR keeps b1')
-  t.equal(offlinePartitions(c), 1)
-  t.match(await c.describePartition(2), { leaderId: -1, errorCode: ErrorCode.LEADER_NOT_AVAILABLE })
-  await c.boot(1)
-  await c.until(() => c.partition().leader === 1, 'b1 leads again')
-  t.equal(offlinePartitions(c), 0)
-  await c.allInSync()
-  t.same(await c.read(1), ['a', 'of b1 alone'])
-  await leaveOnly1()
-  t.equal(c.partition().leader, -1)
-  t.equal(await c.configure(2, 't', { 'unclean.leader.election.enable': 'true' }, 2), ErrorCode.NONE)
-  await c.until(() => c.partition().leader > 1, 'an unclean leader', 310_000)
-  const elected = c.partitionChanges.filter(({ leaderRecoveryState }) => leaderRecoveryState === 1)
-  t.match(
-    elected,
-    [{ isr: [c.partition().leader] }],
-    'one unclean election, with the leader as the only in-sync replica',
-  )
-  t.equal(c.active.components!.measurements.controller.uncleanElections, 1)
-  await c.until(() => c.partition().leaderRecoveryState === 0, 'recovered')
-  await c.boot(1)
-  await c.allInSync()
-  const { leader } = c.partition()
-  t.same(await c.read(leader), ['a', 'of b1 alone'], 'the second record that only b1 had is lost')
-  t.equal(c.bytes(1), c.bytes(leader))
-})
+t.test(
+  'a partition that loses its last in-sync replica stays offline unless an unclean leader is elected (F25)',
+  async (t) => {
+    const topics = { t: { replicas: [[1, 2, 3]], configs: { 'min.insync.replicas': '1' } } }
+    const c = await scenario(t, { controllers: 1, isChecked: false, topics })
+    // Turns off eligible leader replicas. With them the ISR could become empty.
+    const feature = { feature: 'eligible.leader.replicas.version', maxVersionLevel: 0, upgradeType: 2 }
+    t.equal((await c.ask(1, API_KEY.UPDATE_FEATURES, { featureUpdates: [feature] })).errorCode, ErrorCode.NONE)
+    t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
+    const leaveOnly1 = async () => {
+      for (const id of [2, 3]) c.node(id).kill('written')
+      await c.until(() => c.partition().isr.length === 1, 'only b1 is in the ISR')
+      await c.metadataApplied()
+      t.equal((await c.outcome(c.produce(1, ['of b1 alone']))).errorCode, ErrorCode.NONE)
+      c.node(1).kill('written')
+      await c.until(() => c.partition().leader < 0, 'offline')
+      for (const id of [2, 3]) await c.boot(id)
+      await c.run(5_000)
+    }
+    await leaveOnly1()
+    t.match(c.partition(), { leader: -1, isr: [1] }, 'no other leader, and the ISR keeps b1')
+    t.equal(offlinePartitions(c), 1)
+    t.match(await c.describePartition(2), { leaderId: -1, errorCode: ErrorCode.LEADER_NOT_AVAILABLE })
+    await c.boot(1)
+    await c.until(() => c.partition().leader === 1, 'b1 leads again')
+    t.equal(offlinePartitions(c), 0)
+    await c.allInSync()
+    t.same(await c.read(1), ['a', 'of b1 alone'])
+    await leaveOnly1()
+    t.equal(c.partition().leader, -1)
+    t.equal(await c.configure(2, 't', { 'unclean.leader.election.enable': 'true' }, 2), ErrorCode.NONE)
+    await c.until(() => c.partition().leader > 1, 'an unclean leader', 310_000)
+    const elected = c.partitionChanges.filter(({ leaderRecoveryState }) => leaderRecoveryState === 1)
+    t.match(
+      elected,
+      [{ isr: [c.partition().leader] }],
+      'one unclean election, with the leader as the only in-sync replica',
+    )
+    t.equal(c.active.components!.measurements.controller.uncleanElections, 1)
+    await c.until(() => c.partition().leaderRecoveryState === 0, 'recovered')
+    await c.boot(1)
+    await c.allInSync()
+    const { leader } = c.partition()
+    t.same(await c.read(leader), ['a', 'of b1 alone'], 'the second record that only b1 had is lost')
+    t.equal(c.bytes(1), c.bytes(leader))
+  },
+)
 
 t.test('replicas that leave an ISR below min.insync.replicas stay eligible to lead (F26)', async (t) => {
   const c = await scenario(t, { controllers: 3 })
@@ -181,7 +184,7 @@ t.test('replicas that leave an ISR below min.insync.replicas stay eligible to le
   t.same(await c.read(2), ['a'])
 })
 
-t.test('the preferred leader leads again after at most 300 s (F30)', async (t) => {
+t.test('a restarted preferred leader gets its leadership back automatically within about 300 s (F30)', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   await c.stop(1)
   t.equal(c.partition().leader, 2)

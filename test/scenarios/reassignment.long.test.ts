@@ -24,24 +24,27 @@ async function produceMany(c: ScenarioCluster, count: number, value: string): Pr
   for (const { errorCode } of answers) if (errorCode !== ErrorCode.NONE) throw new Error(`refused with ${errorCode}`)
 }
 
-t.test('a reassignment from [1,2] to [3,1] completes when b3 is in sync, and b2 deletes its log (F27)', async (t) => {
-  const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
-  await produceMany(c, 20, 'kept')
-  const before = c.partition()
-  const underWay = c.produce(1, ['during'])
-  t.equal(await reassign(c, [3, 1]), ErrorCode.NONE)
-  await c.until(() => !isReassigning(c), 'the reassignment is complete')
-  t.match(c.partition(), { replicas: [3, 1], leader: 1, leaderEpoch: before.leaderEpoch + 1 })
-  t.same([...c.partition().isr].sort(), [1, 3])
-  t.equal((await c.outcome(underWay)).errorCode, ErrorCode.NONE)
-  await c.until(() => !hasFolder(c, 2), 'b2 has deleted its log', 120_000)
-  t.equal(c.replica(2), undefined)
-  t.equal((await c.outcome(c.produce(1, ['after']))).errorCode, ErrorCode.NONE)
-  await c.run(1_000)
-  t.same((await c.read(1)).slice(-3), ['kept', 'during', 'after'])
-  t.equal(c.replica(3).log.logEndOffset, 22)
-  t.equal(c.bytes(3), c.bytes(1))
-})
+t.test(
+  'a reassignment from brokers [1,2] to [3,1] completes when broker 3 is in sync, and broker 2 then deletes its log (F27)',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })
+    await produceMany(c, 20, 'kept')
+    const before = c.partition()
+    const underWay = c.produce(1, ['during'])
+    t.equal(await reassign(c, [3, 1]), ErrorCode.NONE)
+    await c.until(() => !isReassigning(c), 'the reassignment is complete')
+    t.match(c.partition(), { replicas: [3, 1], leader: 1, leaderEpoch: before.leaderEpoch + 1 })
+    t.same([...c.partition().isr].sort(), [1, 3])
+    t.equal((await c.outcome(underWay)).errorCode, ErrorCode.NONE)
+    await c.until(() => !hasFolder(c, 2), 'b2 has deleted its log', 120_000)
+    t.equal(c.replica(2), undefined)
+    t.equal((await c.outcome(c.produce(1, ['after']))).errorCode, ErrorCode.NONE)
+    await c.run(1_000)
+    t.same((await c.read(1)).slice(-3), ['kept', 'during', 'after'])
+    t.equal(c.replica(3).log.logEndOffset, 22)
+    t.equal(c.bytes(3), c.bytes(1))
+  },
+)
 
 t.test('a cancelled reassignment restores the old replicas (F27)', async (t) => {
   const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS })

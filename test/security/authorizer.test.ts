@@ -184,22 +184,25 @@ t.test('the indexed authorizer decides the same as a plain scan of all ACLs', as
   )
 })
 
-t.test('isAllowedSomewhere is true if the operation is allowed on any possible name (KIP-679)', async (t) => {
-  // The resource names to try. They include names that are longer than any literal name in the ACLs.
-  const all = [...new Set([...NAMES.slice(1), ...NAMES.flatMap((name) => [`${name}zzzz`, `${name}abab`])])]
-  fc.assert(
-    fc.property(fc.array(someAcl, { maxLength: 8 }), fc.boolean(), (acls, allowsUnlisted) => {
-      const authorizer = authorizerOf(acls, { allowsUnlisted })
-      for (const operation of ['READ', 'WRITE'] as const) {
-        const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
-        // None of these names begins with `*`.
-        const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
-        if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
-      }
-    }),
-    { numRuns: 500 },
-  )
-})
+t.test(
+  'isAllowedSomewhere is true if the ACLs allow the operation on at least one possible resource name (KIP-679)',
+  async (t) => {
+    // The resource names to try. They include names that are longer than any literal name in the ACLs.
+    const all = [...new Set([...NAMES.slice(1), ...NAMES.flatMap((name) => [`${name}zzzz`, `${name}abab`])])]
+    fc.assert(
+      fc.property(fc.array(someAcl, { maxLength: 8 }), fc.boolean(), (acls, allowsUnlisted) => {
+        const authorizer = authorizerOf(acls, { allowsUnlisted })
+        for (const operation of ['READ', 'WRITE'] as const) {
+          const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
+          // None of these names begins with `*`.
+          const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
+          if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
+        }
+      }),
+      { numRuns: 500 },
+    )
+  },
+)
 
 t.test('after any changes the authorizer decides like a new authorizer with the same ACLs', async (t) => {
   const decisions = (authorizer: Authorizer) => [

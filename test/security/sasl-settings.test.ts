@@ -12,7 +12,7 @@ const source = (given: Record<string, string>, values: Record<string, unknown> =
   given: new Map(Object.entries(given)),
 })
 
-t.test('a listener has mechanisms, passwords and limits of its own', (t) => {
+t.test('SASL mechanisms, passwords and re-authentication limits can be configured per listener', (t) => {
   const settings = saslSettings(
     source(
       {

@@ -116,22 +116,25 @@ t.test('the SCRAM exchange for an unknown user looks like that for an existing u
   t.end()
 })
 
-t.test('the authorization id must be the user name, and delegation tokens are rejected', (t) => {
-  const other = { kind: 'failed', message: /authorization id that is different/ }
-  for (const name of [USER, 'nobody']) t.match(server()(`n,a=admin,n=${name},r=abc`), other)
-  const same = server()
-  const again = same('n,a=user,n=user,r=abc') as { token: string }
-  t.match(same(finalOf('SCRAM-SHA-256', 'n=user,r=abc', again.token, PASSWORD, 'bixhPXVzZXIs')), { kind: 'done' })
-  const token = server()
-  const bare = 'n=user,r=abc,tokenauth=true'
-  const third = token(`n,,${bare}`) as { token: string }
-  t.same(
-    token(finalOf('SCRAM-SHA-256', bare, third.token, PASSWORD)),
-    { kind: 'failed' },
-    'delegation tokens (KIP-48) are not supported',
-  )
-  t.end()
-})
+t.test(
+  'the SCRAM server rejects an authorization id that differs from the user name, and rejects a login with tokenauth=true',
+  (t) => {
+    const other = { kind: 'failed', message: /authorization id that is different/ }
+    for (const name of [USER, 'nobody']) t.match(server()(`n,a=admin,n=${name},r=abc`), other)
+    const same = server()
+    const again = same('n,a=user,n=user,r=abc') as { token: string }
+    t.match(same(finalOf('SCRAM-SHA-256', 'n=user,r=abc', again.token, PASSWORD, 'bixhPXVzZXIs')), { kind: 'done' })
+    const token = server()
+    const bare = 'n=user,r=abc,tokenauth=true'
+    const third = token(`n,,${bare}`) as { token: string }
+    t.same(
+      token(finalOf('SCRAM-SHA-256', bare, third.token, PASSWORD)),
+      { kind: 'failed' },
+      'delegation tokens (KIP-48) are not supported',
+    )
+    t.end()
+  },
+)
 
 t.test('messages that violate the grammar of RFC 5802 are rejected', (t) => {
   for (const first of [

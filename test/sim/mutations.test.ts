@@ -2,7 +2,7 @@ import t from 'tap'
 import { mutated, verdictOf } from './mutation-run.ts'
 import { MUTATIONS } from './mutations.ts'
 
-t.test('the text that each mutation replaces occurs exactly once in the source', async (t) => {
+t.test('each planted bug of the mutation tests replaces a text that occurs exactly once in the source', async (t) => {
   t.ok(MUTATIONS.length >= 10)
   t.equal(new Set(MUTATIONS.map(({ name }) => name)).size, MUTATIONS.length)
   for (const { name, patches } of MUTATIONS) {

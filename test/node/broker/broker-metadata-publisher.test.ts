@@ -108,17 +108,20 @@ t.test('close drops metadata changes that have not been applied yet', async (t) 
   t.equal(soon.length, 0)
 })
 
-t.test('close applies the remaining deletions and leaves other changes to the next start', (t) => {
-  const { publisher, events, turn, soon } = createPublisher()
-  const created = creation(300)
-  publisher.publish(...created)
-  while (soon.length > 0) turn()
-  const deleted = deletion(created[1])
-  publisher.publish(...deleted)
-  publisher.publish(...creation(100, deleted[1]))
-  const before = events.length
-  publisher.close()
-  turn()
-  t.strictSame(events.slice(before), ['284'], 'all but the first slice')
-  t.end()
-})
+t.test(
+  'closing the publisher applies the pending deletions, and leaves other metadata changes to the next start',
+  (t) => {
+    const { publisher, events, turn, soon } = createPublisher()
+    const created = creation(300)
+    publisher.publish(...created)
+    while (soon.length > 0) turn()
+    const deleted = deletion(created[1])
+    publisher.publish(...deleted)
+    publisher.publish(...creation(100, deleted[1]))
+    const before = events.length
+    publisher.close()
+    turn()
+    t.strictSame(events.slice(before), ['284'], 'all but the first slice')
+    t.end()
+  },
+)

@@ -266,16 +266,19 @@ t.test('the setup of a node', async (t) => {
   })
 })
 
-t.test('a setting without effect causes a warning, and a setting with effect does not', async (t) => {
-  const warningsOf = (key: string, value: string) => resolveConfig({ file: { [key]: value } }).warnings
-  for (const key of ['listener.name.plaintext.max.connections', 'compression.lz4.level', 'log.local.retention.ms'])
-    t.strictSame(warningsOf(key, '2'), [`these settings have no effect here: ${key}`])
-  t.strictSame(warningsOf('max.connections.per.ip.overrides', '127.0.0.1:5,::1:5,db:5'), [
-    'max.connections.per.ip.overrides: the host name db has no effect here; give its IP address',
-  ])
-  t.strictSame(warningsOf('log.preallocate', 'true'), [])
-  t.strictSame(warningsOf('listener.name.plaintext.max.connection.creation.rate', '5'), [])
-})
+t.test(
+  'a setting that the broker ignores causes a warning, and a setting that the broker uses causes none',
+  async (t) => {
+    const warningsOf = (key: string, value: string) => resolveConfig({ file: { [key]: value } }).warnings
+    for (const key of ['listener.name.plaintext.max.connections', 'compression.lz4.level', 'log.local.retention.ms'])
+      t.strictSame(warningsOf(key, '2'), [`these settings have no effect here: ${key}`])
+    t.strictSame(warningsOf('max.connections.per.ip.overrides', '127.0.0.1:5,::1:5,db:5'), [
+      'max.connections.per.ip.overrides: the host name db has no effect here; give its IP address',
+    ])
+    t.strictSame(warningsOf('log.preallocate', 'true'), [])
+    t.strictSame(warningsOf('listener.name.plaintext.max.connection.creation.rate', '5'), [])
+  },
+)
 
 t.test('an .env file is read as the variables that it sets', async (t) => {
   const text = [
@@ -305,10 +308,13 @@ t.test('an .env file is read as the variables that it sets', async (t) => {
   ])
 })
 
-t.test('test controls without a token cause a warning if there is an authorizer, whose ACLs they ignore', async (t) => {
-  const controls = { 'odradek.admin.listener': '0', 'odradek.controls.enable': 'true' }
-  const file = { ...controls, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
-  t.match(resolveConfig({ file }).warnings, [/^the test controls ignore ACLs.*set odradek\.controls\.token$/])
-  t.strictSame(resolveConfig({ file: { ...file, 'odradek.controls.token': 'a' } }).warnings, [])
-  t.strictSame(resolveConfig({ file: controls }).warnings, [])
-})
+t.test(
+  'enabling odradek.controls.enable together with an authorizer but without a token warns that the controls ignore ACLs',
+  async (t) => {
+    const controls = { 'odradek.admin.listener': '0', 'odradek.controls.enable': 'true' }
+    const file = { ...controls, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
+    t.match(resolveConfig({ file }).warnings, [/^the test controls ignore ACLs.*set odradek\.controls\.token$/])
+    t.strictSame(resolveConfig({ file: { ...file, 'odradek.controls.token': 'a' } }).warnings, [])
+    t.strictSame(resolveConfig({ file: controls }).warnings, [])
+  },
+)

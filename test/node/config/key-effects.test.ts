@@ -44,7 +44,7 @@ t.test('the config reference lists a key as having an effect if and only if the 
   )
 })
 
-t.test('a topic key without effect is named in one warning', async (t) => {
+t.test('a topic config that the broker accepts but ignores is named in a single warning', async (t) => {
   const warnings: string[] = []
   const live = new LiveConfig(resolveConfig({}), { ...silentLogger, warn: (line) => warnings.push(line) })
   const delta = new MetadataDelta(EMPTY_IMAGE)
@@ -57,7 +57,10 @@ t.test('a topic key without effect is named in one warning', async (t) => {
   t.strictSame(warnings, ['the setting local.retention.ms of topic b has no effect here'])
 })
 
-t.test('a key without effect causes a warning also with a listener or SASL mechanism prefix', async (t) => {
-  for (const key of ['listener.name.a.ssl.provider', 'listener.name.a.gssapi.sasl.kerberos.service.name'])
-    t.strictSame(resolveConfig({ file: { [key]: 'x' } }).warnings, [`these settings have no effect here: ${key}`])
-})
+t.test(
+  'a config key that the broker ignores causes a warning even if the key has a listener or SASL mechanism prefix',
+  async (t) => {
+    for (const key of ['listener.name.a.ssl.provider', 'listener.name.a.gssapi.sasl.kerberos.service.name'])
+      t.strictSame(resolveConfig({ file: { [key]: 'x' } }).warnings, [`these settings have no effect here: ${key}`])
+  },
+)

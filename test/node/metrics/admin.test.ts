@@ -128,7 +128,7 @@ t.test('a node serves its metrics with the names that dashboards use', async (t)
   t.equal((await scrape(broker)).get('kafka_network_requestmetrics_requests_total{request="Metadata",version="9"}'), 1)
 })
 
-t.test('metrics include groups and flushes', async (t) => {
+t.test('the metrics report the numbers of consumer groups, committed offsets and log flushes', async (t) => {
   const broker = await started(t, { 'odradek.admin.listener': '0', 'offsets.topic.num.partitions': '1' })
   const wire = await Wire.open(broker.listeners[0]!.advertised.port)
   t.teardown(() => wire.close())

@@ -60,33 +60,33 @@ t.test('the listeners are derived from the advertised listeners', async (t) => {
   t.same(addresses({}), ['PLAINTEXT://:9092', 'PLAINTEXT://localhost:0', undefined])
 })
 
-t.test(
-  'a single advertised port is opened in addition to 9092, unless the listeners are configured explicitly',
-  async (t) => {
-    const variables = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:29092' }
-    t.same(addresses(variables), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:29092', 29092])
-    t.same(addresses({ ...variables, KAFKA_LISTENERS: 'PLAINTEXT://:1' }), [
-      'PLAINTEXT://:1',
-      'PLAINTEXT://kafka:29092',
-      undefined,
-    ])
-    t.equal(started(variables, { options: { port: 7000 } }).secondPort, undefined)
-  },
-)
-
-t.test('the host name and the ports of wurstmeister’s image become listeners', async (t) => {
-  const host = { KAFKA_ADVERTISED_HOST_NAME: 'kafka', KAFKA_BROKER_ID: '-1' }
-  t.same(addresses({ ...host, KAFKA_PORT: 'tcp://10.0.0.1:9' }), [
-    'PLAINTEXT://:9092',
-    'PLAINTEXT://kafka:9092',
+t.test('the container listens on the advertised port as well as on 9092, unless KAFKA_LISTENERS is set', async (t) => {
+  const variables = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:29092' }
+  t.same(addresses(variables), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:29092', 29092])
+  t.same(addresses({ ...variables, KAFKA_LISTENERS: 'PLAINTEXT://:1' }), [
+    'PLAINTEXT://:1',
+    'PLAINTEXT://kafka:29092',
     undefined,
   ])
-  t.same(addresses({ ...host, KAFKA_PORT: '9094' }), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:9094', 9094])
-  t.equal(
-    addresses({ ...host, KAFKA_ADVERTISED_PORT: '1', KAFKA_LISTENERS: 'PLAINTEXT://:2' })[1],
-    'PLAINTEXT://kafka:1',
-  )
+  t.equal(started(variables, { options: { port: 7000 } }).secondPort, undefined)
 })
+
+t.test(
+  'listeners are derived from the host name and port variables of the wurstmeister/kafka Docker image',
+  async (t) => {
+    const host = { KAFKA_ADVERTISED_HOST_NAME: 'kafka', KAFKA_BROKER_ID: '-1' }
+    t.same(addresses({ ...host, KAFKA_PORT: 'tcp://10.0.0.1:9' }), [
+      'PLAINTEXT://:9092',
+      'PLAINTEXT://kafka:9092',
+      undefined,
+    ])
+    t.same(addresses({ ...host, KAFKA_PORT: '9094' }), ['PLAINTEXT://:9092', 'PLAINTEXT://kafka:9094', 9094])
+    t.equal(
+      addresses({ ...host, KAFKA_ADVERTISED_PORT: '1', KAFKA_LISTENERS: 'PLAINTEXT://:2' })[1],
+      'PLAINTEXT://kafka:1',
+    )
+  },
+)
 
 t.test('a variable with Bitnami’s prefix overrides the same variable without it', async (t) => {
   t.equal(started({ KAFKA_CFG_NUM_PARTITIONS: '3', KAFKA_NUM_PARTITIONS: '2' }).values['num.partitions'], 3)
@@ -124,14 +124,17 @@ t.test(
   },
 )
 
-t.test('the cluster id of a formatted directory overrides CLUSTER_ID only if a script starts the broker', async (t) => {
-  const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
-  const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID
-  t.same(
-    [id({ files }), id({ isStartedByScript: true }), id({ files, isStartedByScript: true })],
-    ['x', 'x', undefined],
-  )
-})
+t.test(
+  'CLUSTER_ID is ignored only if the data directory is already formatted and a script starts the broker',
+  async (t) => {
+    const files = { [`${VOLUME}/meta.properties`]: KRAFT_META }
+    const id = (situation: Situation) => started({ CLUSTER_ID: 'x' }, situation).environment?.CLUSTER_ID
+    t.same(
+      [id({ files }), id({ isStartedByScript: true }), id({ files, isStartedByScript: true })],
+      ['x', 'x', undefined],
+    )
+  },
+)
 
 t.test('ZooKeeper settings, SCHEMA_REGISTRY_* variables and *_COMMAND variables cause warnings', async (t) => {
   t.match(started({ KAFKA_CFG_ZOOKEEPER_CONNECT: 'zk:2181' }).warnings, [/cluster of its own.*`odradek compose FILE`/])

@@ -213,28 +213,40 @@ t.test('an lz4 frame that expands beyond maxBytes is refused', async (t) => {
 const lz4 = optional(
   () => createRequire(import.meta.url)('lz4') as { encode(data: Buffer): Buffer; decode(data: Buffer): Buffer },
 )
-t.test('lz4 frames agree with the lz4 package', { skip: lz4 === null && 'the package is not installed' }, async (t) => {
-  for (const data of [TEXT, LARGE, Buffer.from('x')]) {
-    t.ok(decompress(Codec.LZ4, lz4!.encode(data)).equals(data))
-    t.ok(lz4!.decode(compress(Codec.LZ4, data)).equals(data))
-  }
-})
-
-t.test('lz4 frames agree with the lz4 command', { skip: !tool('lz4') && 'no such command' }, async (t) => {
-  for (const data of [TEXT, LARGE]) {
-    t.ok(decompress(Codec.LZ4, pipe('lz4', ['-c', '-BI', '-BX'], data)).equals(data))
-    t.ok(pipe('lz4', ['-dc'], compress(Codec.LZ4, data)).equals(data))
-  }
-})
-
-t.test('zstd frames agree with the zstd command', { skip: !tool('zstd') && 'no such command' }, async (t) => {
-  for (const data of [TEXT, LARGE, Buffer.alloc(3_000_000, 'ab')]) {
-    for (const args of [['-c'], ['-c', '-19', '--no-check'], ['-c', '--no-content-size']]) {
-      t.ok(decompress(Codec.ZSTD, pipe('zstd', args, data)).equals(data))
+t.test(
+  "our lz4 codec and the npm package lz4 can decompress each other's frames",
+  { skip: lz4 === null && 'the package is not installed' },
+  async (t) => {
+    for (const data of [TEXT, LARGE, Buffer.from('x')]) {
+      t.ok(decompress(Codec.LZ4, lz4!.encode(data)).equals(data))
+      t.ok(lz4!.decode(compress(Codec.LZ4, data)).equals(data))
     }
-    t.ok(pipe('zstd', ['-dc'], compress(Codec.ZSTD, data)).equals(data))
-  }
-})
+  },
+)
+
+t.test(
+  'our lz4 codec is interoperable with the lz4 command-line tool',
+  { skip: !tool('lz4') && 'no such command' },
+  async (t) => {
+    for (const data of [TEXT, LARGE]) {
+      t.ok(decompress(Codec.LZ4, pipe('lz4', ['-c', '-BI', '-BX'], data)).equals(data))
+      t.ok(pipe('lz4', ['-dc'], compress(Codec.LZ4, data)).equals(data))
+    }
+  },
+)
+
+t.test(
+  "our zstd codec and the zstd command-line tool can decompress each other's frames",
+  { skip: !tool('zstd') && 'no such command' },
+  async (t) => {
+    for (const data of [TEXT, LARGE, Buffer.alloc(3_000_000, 'ab')]) {
+      for (const args of [['-c'], ['-c', '-19', '--no-check'], ['-c', '--no-content-size']]) {
+        t.ok(decompress(Codec.ZSTD, pipe('zstd', args, data)).equals(data))
+      }
+      t.ok(pipe('zstd', ['-dc'], compress(Codec.ZSTD, data)).equals(data))
+    }
+  },
+)
 
 const decompressZstd = (data: Buffer, maxBytes: number) => decompress(Codec.ZSTD, data, { maxBytes })
 
@@ -254,23 +266,26 @@ t.test('interleaved zstd streams stay separate, and an abandoned stream does not
 })
 
 for (const codec of [Codec.GZIP, Codec.SNAPPY, Codec.LZ4, Codec.ZSTD]) {
-  t.test(`${codecName(codec)}: 20 MB are compressed and decompressed in pieces`, async (t) => {
-    const compressor = new Compressor({ codec, level: 1 })
-    const row = Buffer.alloc(1_000_000, 'odradek')
-    for (let index = 0; index < 20; index++) compressor.write(row, 0, row.length)
-    const compressed = Buffer.concat(compressor.finish())
-    t.equal(compressor.codec, codec === Codec.ZSTD ? Codec.GZIP : codec, 'so much is not written as zstd')
-    let crc = 0
-    let largest = 0
-    for (const piece of decompressInPieces(compressor.codec, compressed)) {
-      crc = crc32(piece, crc)
-      largest = Math.max(largest, piece.length)
-    }
-    t.equal(crc, crc32(Buffer.concat(Array(20).fill(row))))
-    t.ok(largest <= 1024 * 1024)
-    t.throws(() => decompress(compressor.codec, compressed.subarray(0, -5)), code(ErrorCode.UNKNOWN_SERVER_ERROR))
-    if (codec === Codec.GZIP) t.equal(gunzipSync(compressed).length, 20_000_000)
-  })
+  t.test(
+    `20 MB can be compressed incrementally and decompressed in chunks of at most 1 MiB (${codecName(codec)})`,
+    async (t) => {
+      const compressor = new Compressor({ codec, level: 1 })
+      const row = Buffer.alloc(1_000_000, 'odradek')
+      for (let index = 0; index < 20; index++) compressor.write(row, 0, row.length)
+      const compressed = Buffer.concat(compressor.finish())
+      t.equal(compressor.codec, codec === Codec.ZSTD ? Codec.GZIP : codec, 'so much is not written as zstd')
+      let crc = 0
+      let largest = 0
+      for (const piece of decompressInPieces(compressor.codec, compressed)) {
+        crc = crc32(piece, crc)
+        largest = Math.max(largest, piece.length)
+      }
+      t.equal(crc, crc32(Buffer.concat(Array(20).fill(row))))
+      t.ok(largest <= 1024 * 1024)
+      t.throws(() => decompress(compressor.codec, compressed.subarray(0, -5)), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+      if (codec === Codec.GZIP) t.equal(gunzipSync(compressed).length, 20_000_000)
+    },
+  )
 }
 
 t.test(

@@ -34,12 +34,12 @@ const anyRecords = fc
 for (const magic of MAGICS) {
   for (const [name, codec] of Object.entries(CODECS)) {
     const sample = () => golden(`v${magic}_${name as keyof typeof CODECS}`)
-    t.test(`magic ${magic}, ${name}: messages of the Java client are read`, async (t) => {
+    t.test(`legacy messages written by the Java client are decoded correctly (magic ${magic}, ${name})`, async (t) => {
       t.same(read(sample()), asRead(magic, AT_1000))
       t.ok([...batches(sample())].every((entry) => entry.verifyCrc()))
     })
 
-    t.test(`magic ${magic}, ${name}: written messages are read back`, async () => {
+    t.test(`legacy messages are unchanged after encoding and decoding (magic ${magic}, ${name})`, async () => {
       fc.assert(
         fc.property(anyRecords, (records) => {
           const set = buildMessageSet({ magic, codec, records })

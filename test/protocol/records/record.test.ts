@@ -55,7 +55,7 @@ const hex = (text: string) => Buffer.from(text.replaceAll(' ', ''), 'hex')
 const RECORD = '0c 00 00 00 01 00 00'
 
 for (const [name, codec] of Object.entries(CODECS)) {
-  t.test(`${name}: records of the Java client are read`, async (t) => {
+  t.test(`records written by the Java client are decoded correctly (${name})`, async (t) => {
     t.same(read(golden(`v2_${name as keyof typeof CODECS}`)), expected(1000))
   })
 
@@ -166,7 +166,7 @@ t.test('varints and varlongs of every size survive a round trip', async (t) => {
   t.equal(new Cursor(buffer, 0, far).varlong(), 2 ** 60)
 })
 
-t.test('varints with too many bytes are refused, padded ones are read', async (t) => {
+t.test('a varint with too many bytes is refused, but a padded varint within the length limit is read', async (t) => {
   t.throws(() => new Cursor(hex('808080808000'), 0, 6).varint(), invalid)
   t.throws(() => new Cursor(hex('8080808080808080808000'), 0, 11).varlong(), invalid)
   t.throws(() => new Cursor(hex('8080'), 0, 2).varint(), invalid)

@@ -61,19 +61,22 @@ const fronts = (records: Iterable<{ offset: number; timestamp: number; key: Buff
 
 const equal = (one: unknown, other: unknown) => JSON.stringify(one) === JSON.stringify(other)
 
-t.test('walkRecords and filterRecords find all records, wherever the decompressed pieces end', async () => {
-  fc.assert(
-    fc.property(anyRecords, anySizes, fc.boolean(), (records, sizes, verify) => {
-      const plain = buildBatch({ baseOffset: 7, records })
-      const all = [...readRecords(BatchView.at(plain))]
-      const batch = inPieces(plain, sizes)
-      const kept = runSteps(filterRecords(batch, ({ index }) => index % 2 === 0))!
-      const even = all.filter((_, index) => index % 2 === 0)
-      return equal(walked(batch, verify), fronts(all)) && equal([...readRecords(BatchView.at(kept))], even)
-    }),
-    { numRuns: 150 },
-  )
-})
+t.test(
+  'walkRecords and filterRecords find all records, even if a record spans chunks of decompressed data',
+  async () => {
+    fc.assert(
+      fc.property(anyRecords, anySizes, fc.boolean(), (records, sizes, verify) => {
+        const plain = buildBatch({ baseOffset: 7, records })
+        const all = [...readRecords(BatchView.at(plain))]
+        const batch = inPieces(plain, sizes)
+        const kept = runSteps(filterRecords(batch, ({ index }) => index % 2 === 0))!
+        const even = all.filter((_, index) => index % 2 === 0)
+        return equal(walked(batch, verify), fronts(all)) && equal([...readRecords(BatchView.at(kept))], even)
+      }),
+      { numRuns: 150 },
+    )
+  },
+)
 
 t.test('walkRecords with verify refuses the same damaged records as scanRecords', async () => {
   const outcome = (run: () => unknown) => {

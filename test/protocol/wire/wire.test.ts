@@ -120,7 +120,7 @@ t.test('varints and varlongs survive a round trip', (t) => {
   t.end()
 })
 
-t.test('int53 rounds beyond 2^53, and exactInt53 does not', (t) => {
+t.test('a 64-bit integer above 2^53 is rounded when read with int53, and exact when read with exactInt53', (t) => {
   for (const value of [0, -1, Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, 2 ** 63, -(2 ** 63)]) {
     t.equal(read(hex((w) => w.int53(value))).int53(), value)
   }

@@ -195,12 +195,15 @@ t.test('an error in a declaration or an import names the line', async (t) => {
   t.throws(() => proto3('import "a";', { a: '\n\nmessage A { optional X x = 1; }' }), /^in the reference a: line 3: /)
 })
 
-t.test('a schema that breaks only a rule of protoc can still be used, and reports the broken rule', async (t) => {
-  for (const [text, objection] of PROTOC_CASES) t.match(protobuf(text).objection!() ?? 'none', objection, text)
-})
+t.test(
+  'a schema that can be parsed but that protoc would reject stays usable, and reports which protoc rule it breaks',
+  async (t) => {
+    for (const [text, objection] of PROTOC_CASES) t.match(protobuf(text).objection!() ?? 'none', objection, text)
+  },
+)
 
 t.test(
-  'ambiguous message indexes are resolved by the payload or by how the client numbers messages, or else refused',
+  "a payload whose message indexes fit two message types is refused, unless its content or the client's numbering scheme decides the type",
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

@@ -89,7 +89,7 @@ t.test('epoch -1 closes the session and fetches all partitions', async (t) => {
   t.same(named(answer.responses), ['b-0'])
 })
 
-t.test('epoch 0 replaces the session', async (t) => {
+t.test('a fetch with session epoch 0 replaces the existing fetch session with a new session', async (t) => {
   const { cache } = cacheOf()
   const id = open(cache, [partition('a', 0)])
   const of = partition('b', 0)
@@ -212,7 +212,7 @@ t.test('in a full cache, any new session can evict a session that was idle for m
 })
 
 t.test(
-  'in a full cache, a larger session can evict an old session, and a follower’s session can evict a new session too',
+  "in a full cache, a follower's session evicts a consumer's session at once, while a larger consumer session evicts only old sessions",
   async (t) => {
     const { cache, time } = cacheOf(8)
     const ids = Array.from({ length: 8 }, (_, i) => open(cache, [partition('a', i)]))
@@ -255,14 +255,17 @@ t.test('a session without partitions is closed, and the response has session id 
   t.equal(cache.size, 0)
 })
 
-t.test('a response overtaken by a later request of the session becomes INVALID_FETCH_SESSION_EPOCH', async (t) => {
-  const { cache } = cacheOf()
-  const of = partition('a', 0)
-  const id = open(cache, [of])
-  const slow = cache.begin(request(id, 1))
-  cache.begin(request(id, 2))
-  t.same(slow.build([result(of)]), { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: id, responses: [] })
-})
+t.test(
+  'a waiting fetch fails with INVALID_FETCH_SESSION_EPOCH if a later request of the same session has arrived',
+  async (t) => {
+    const { cache } = cacheOf()
+    const of = partition('a', 0)
+    const id = open(cache, [of])
+    const slow = cache.begin(request(id, 1))
+    cache.begin(request(id, 2))
+    t.same(slow.build([result(of)]), { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: id, responses: [] })
+  },
+)
 
 t.test('an unknown topic id is resolved again in each request', async (t) => {
   const { cache } = cacheOf()

@@ -63,16 +63,19 @@ t.test('a diverged log is truncated to the end of the common epoch', (t) => {
   t.end()
 })
 
-t.test('after OFFSET_OUT_OF_RANGE the follower truncates, restarts at the leader’s log start, or continues', (t) => {
-  const ours = log([[0, 0]], 50)
-  t.same(truncationOutOfRange(ours, { start: 0, end: 40 }), { kind: 'cut', to: 40 })
-  t.same(truncationOutOfRange(ours, { start: 60, end: 90 }), { kind: 'restart', at: 60 })
-  t.same(truncationOutOfRange(ours, { start: 50, end: 90 }), { kind: 'none' })
-  t.same(truncationOutOfRange(ours, { start: 10, end: 90 }), { kind: 'none' })
-  t.end()
-})
+t.test(
+  "after OFFSET_OUT_OF_RANGE a follower truncates if it is ahead of the leader, and restarts its log if it is behind the leader's log start",
+  (t) => {
+    const ours = log([[0, 0]], 50)
+    t.same(truncationOutOfRange(ours, { start: 0, end: 40 }), { kind: 'cut', to: 40 })
+    t.same(truncationOutOfRange(ours, { start: 60, end: 90 }), { kind: 'restart', at: 60 })
+    t.same(truncationOutOfRange(ours, { start: 50, end: 90 }), { kind: 'none' })
+    t.same(truncationOutOfRange(ours, { start: 10, end: 90 }), { kind: 'none' })
+    t.end()
+  },
+)
 
-t.test('after an error the follower stops, retries or checks its offsets', (t) => {
+t.test('the error code of a fetch decides whether the follower stops fetching, retries or checks its offsets', (t) => {
   t.equal(reactionTo(ErrorCode.FENCED_LEADER_EPOCH, true), 'fail')
   t.equal(reactionTo(ErrorCode.FENCED_LEADER_EPOCH, false), 'retry')
   t.equal(reactionTo(ErrorCode.OFFSET_OUT_OF_RANGE, true), 'out of range')

@@ -73,29 +73,32 @@ async function completeMove(t: Test, w: World, expected: string[]): Promise<void
 
 const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `value ${from + i}`)
 
-t.test('a move copies the log, reports the new directory, catches up and replaces the old log (KIP-113)', async (t) => {
-  const w = await world(SMALL)
-  await fill(w, 100)
-  t.equal(move(w, 'b'), ErrorCode.NONE)
-  t.same(folders(w.disk), ['/a log', '/b future'])
-  await w.time.settle()
-  t.same(asked(w), ['/b'], 'reported once, after catching up')
-  t.equal(dirOf(w), '/a', 'not before the metadata has the new directory')
-  t.equal(w.replicas.directoryOf('t', 0), idOf(w, 'b'), 'the new directory is reported in heartbeats and responses')
-  await fill(w, 50, 100)
-  assignDirectory(w, 'b')
-  const pending = w.append([{ records: batch(['value 150'.padEnd(100)]) }])
-  await w.time.settle()
-  t.equal((await pending)[0]!.errorCode, ErrorCode.NONE)
-  t.equal(dirOf(w), '/b')
-  t.equal(w.partition('t').future, undefined)
-  await fill(w, 9, 151)
-  t.same(await values(w), numbered(160))
-  t.match(w.partition('t').log, { highWatermark: 160, topicId: w.idOf('t'), isFuture: false, latestEpoch: 0 })
-  t.same(folders(w.disk), ['/a delete', '/b log'])
-  await w.time.run(61_000)
-  t.same(folders(w.disk), ['/b log'])
-})
+t.test(
+  'moving a replica to another log directory replaces the old log once the copy has caught up and the new directory is reported (KIP-113)',
+  async (t) => {
+    const w = await world(SMALL)
+    await fill(w, 100)
+    t.equal(move(w, 'b'), ErrorCode.NONE)
+    t.same(folders(w.disk), ['/a log', '/b future'])
+    await w.time.settle()
+    t.same(asked(w), ['/b'], 'reported once, after catching up')
+    t.equal(dirOf(w), '/a', 'not before the metadata has the new directory')
+    t.equal(w.replicas.directoryOf('t', 0), idOf(w, 'b'), 'the new directory is reported in heartbeats and responses')
+    await fill(w, 50, 100)
+    assignDirectory(w, 'b')
+    const pending = w.append([{ records: batch(['value 150'.padEnd(100)]) }])
+    await w.time.settle()
+    t.equal((await pending)[0]!.errorCode, ErrorCode.NONE)
+    t.equal(dirOf(w), '/b')
+    t.equal(w.partition('t').future, undefined)
+    await fill(w, 9, 151)
+    t.same(await values(w), numbered(160))
+    t.match(w.partition('t').log, { highWatermark: 160, topicId: w.idOf('t'), isFuture: false, latestEpoch: 0 })
+    t.same(folders(w.disk), ['/a delete', '/b log'])
+    await w.time.run(61_000)
+    t.same(folders(w.disk), ['/b log'])
+  },
+)
 
 t.test(
   'a move between log directories is not reported to the controller if the metadata has no directory ids',
@@ -112,23 +115,26 @@ t.test(
   },
 )
 
-t.test('a move completes under continuous appends, from memory and from disk', async (t) => {
-  const w = await world(SMALL)
-  await fill(w, 200)
-  w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-  t.equal(move(w, 'c'), ErrorCode.NONE)
-  const appended = []
-  for (let next = 200; next < 400; ) {
-    for (let i = 0; i < 4; i++) appended.push(w.append([{ records: batch([`value ${next++}`.padEnd(100)]) }]))
-    w.time.advance(1)
-    await Promise.resolve()
-    if (next === 300) assignDirectory(w, 'c')
-  }
-  await w.time.settle()
-  t.equal(dirOf(w), '/c')
-  t.ok((await Promise.all(appended)).every(([result]) => result!.errorCode === ErrorCode.NONE))
-  t.same(await values(w), numbered(400))
-})
+t.test(
+  'a replica move completes during continuous appends, whether records are copied from memory or from disk',
+  async (t) => {
+    const w = await world(SMALL)
+    await fill(w, 200)
+    w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    t.equal(move(w, 'c'), ErrorCode.NONE)
+    const appended = []
+    for (let next = 200; next < 400; ) {
+      for (let i = 0; i < 4; i++) appended.push(w.append([{ records: batch([`value ${next++}`.padEnd(100)]) }]))
+      w.time.advance(1)
+      await Promise.resolve()
+      if (next === 300) assignDirectory(w, 'c')
+    }
+    await w.time.settle()
+    t.equal(dirOf(w), '/c')
+    t.ok((await Promise.all(appended)).every(([result]) => result!.errorCode === ErrorCode.NONE))
+    t.same(await values(w), numbered(400))
+  },
+)
 
 t.test('a moved log keeps producers, leader epochs, log start and high watermark', async (t) => {
   const w = await world()
@@ -322,19 +328,22 @@ t.test(
   },
 )
 
-t.test('if the current directory fails the replica goes offline, and its directory is reported', async (t) => {
-  const w = await world()
-  await fill(w, 3)
-  move(w, 'b')
-  await w.time.settle()
-  assignDirectory(w, 'b')
-  w.logs.failDir('/a', new DiskError('EIO', 'gone'))
-  await w.time.settle()
-  t.equal(w.partition('t').state, 'offline')
-  t.same(asked(w), ['/b', '/a'])
-  t.same(folders(w.disk), ['/a log', '/b future'], 'the copy is kept until the next start')
-  t.equal(move(w, 'b'), ErrorCode.KAFKA_STORAGE_ERROR)
-})
+t.test(
+  'if the source directory fails during a move, the replica goes offline and is reported to the controller as being in that directory',
+  async (t) => {
+    const w = await world()
+    await fill(w, 3)
+    move(w, 'b')
+    await w.time.settle()
+    assignDirectory(w, 'b')
+    w.logs.failDir('/a', new DiskError('EIO', 'gone'))
+    await w.time.settle()
+    t.equal(w.partition('t').state, 'offline')
+    t.same(asked(w), ['/b', '/a'])
+    t.same(folders(w.disk), ['/a log', '/b future'], 'the copy is kept until the next start')
+    t.equal(move(w, 'b'), ErrorCode.KAFKA_STORAGE_ERROR)
+  },
+)
 
 t.test('a disk read continues while the log is replaced, and later fetches succeed', async (t) => {
   const w = await world(SMALL)
@@ -457,7 +466,7 @@ t.test('a future log whose directory was offline does not bring back a key that 
 })
 
 t.test(
-  'the move of a follower that has lost records waits until its log is truncated to before the loss',
+  'a follower that has lost records completes a move between log directories only after truncating its log to before the gap',
   async (t) => {
     const w = await world(SMALL)
     await fill(w, 100)

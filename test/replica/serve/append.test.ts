@@ -51,30 +51,33 @@ t.test(
   },
 )
 
-t.test('from Produce v3 on a partition takes exactly one batch of magic 2, and zstd from v7 on', async (t) => {
-  const w = await world()
-  const code = async (records: Buffer, apiVersion: number) => {
-    const appended = w.append([{ records }], { apiVersion })
-    await w.time.settle()
-    return (await appended)[0]!.errorCode
-  }
-  const one = () => batch(['a'])
-  t.equal(await code(EMPTY, 3), ErrorCode.INVALID_RECORD)
-  t.equal(await code(Buffer.concat([one(), one()]), 9), ErrorCode.INVALID_RECORD)
-  const old = () =>
-    buildMessageSet({ magic: 1, records: [{ offset: 0, timestamp: 1, key: null, value: Buffer.from('v') }] })
-  t.equal(await code(old(), 3), ErrorCode.INVALID_RECORD)
-  t.equal(await code(old(), 2), ErrorCode.NONE)
-  t.equal(await code(batch(['a'], { codec: Codec.ZSTD }), 6), ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
-  t.equal(await code(batch(['a'], { codec: Codec.ZSTD }), 7), ErrorCode.NONE)
-  const cut = Buffer.concat([one(), one().subarray(0, 30)])
-  t.equal(await code(cut, 9), ErrorCode.NONE, 'a partial batch at the end is dropped')
-  const half = one().subarray(0, 40)
-  t.equal(await code(half, 9), ErrorCode.INVALID_RECORD, 'no batch is left')
-  const corruptSecond = one()
-  corruptSecond.writeInt32BE(3, 8)
-  t.equal(await code(Buffer.concat([one(), corruptSecond]), 9), ErrorCode.CORRUPT_MESSAGE)
-})
+t.test(
+  'Produce v3 and later require exactly one batch of magic 2 per partition, and zstd requires v7 or later',
+  async (t) => {
+    const w = await world()
+    const code = async (records: Buffer, apiVersion: number) => {
+      const appended = w.append([{ records }], { apiVersion })
+      await w.time.settle()
+      return (await appended)[0]!.errorCode
+    }
+    const one = () => batch(['a'])
+    t.equal(await code(EMPTY, 3), ErrorCode.INVALID_RECORD)
+    t.equal(await code(Buffer.concat([one(), one()]), 9), ErrorCode.INVALID_RECORD)
+    const old = () =>
+      buildMessageSet({ magic: 1, records: [{ offset: 0, timestamp: 1, key: null, value: Buffer.from('v') }] })
+    t.equal(await code(old(), 3), ErrorCode.INVALID_RECORD)
+    t.equal(await code(old(), 2), ErrorCode.NONE)
+    t.equal(await code(batch(['a'], { codec: Codec.ZSTD }), 6), ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
+    t.equal(await code(batch(['a'], { codec: Codec.ZSTD }), 7), ErrorCode.NONE)
+    const cut = Buffer.concat([one(), one().subarray(0, 30)])
+    t.equal(await code(cut, 9), ErrorCode.NONE, 'a partial batch at the end is dropped')
+    const half = one().subarray(0, 40)
+    t.equal(await code(half, 9), ErrorCode.INVALID_RECORD, 'no batch is left')
+    const corruptSecond = one()
+    corruptSecond.writeInt32BE(3, 8)
+    t.equal(await code(Buffer.concat([one(), corruptSecond]), 9), ErrorCode.CORRUPT_MESSAGE)
+  },
+)
 
 t.test('Produce v0 to v2 without a complete message succeeds with base offset -1', async (t) => {
   const w = await world()
@@ -95,26 +98,32 @@ t.test('an invalid size or magic in a first batch fails all partitions with CORR
   t.equal(w.partition('t').log.logEndOffset, 0)
 })
 
-t.test('a wrong checksum fails only its partition, without a log start offset', async (t) => {
-  const w = await world({ partitions: 2 })
-  const bad = batch(['a'])
-  bad[bad.length - 1]! ^= 1
-  const appended = w.append([{ records: bad }, { partition: 1, records: batch(['a']) }])
-  await w.time.settle()
-  t.match(await appended, [
-    { errorCode: ErrorCode.CORRUPT_MESSAGE, logStartOffset: -1, errorMessage: null },
-    { errorCode: ErrorCode.NONE, baseOffset: 0 },
-  ])
-})
+t.test(
+  'a batch with a wrong checksum fails only its own partition, with CORRUPT_MESSAGE and log start offset -1',
+  async (t) => {
+    const w = await world({ partitions: 2 })
+    const bad = batch(['a'])
+    bad[bad.length - 1]! ^= 1
+    const appended = w.append([{ records: bad }, { partition: 1, records: batch(['a']) }])
+    await w.time.settle()
+    t.match(await appended, [
+      { errorCode: ErrorCode.CORRUPT_MESSAGE, logStartOffset: -1, errorMessage: null },
+      { errorCode: ErrorCode.NONE, baseOffset: 0 },
+    ])
+  },
+)
 
-t.test('a follower answers NOT_LEADER_OR_FOLLOWER, with the leader from Produce v10 on', async (t) => {
-  const w = await world({ replicas: [2, 1], leader: 2, leaderEpoch: 4 })
-  const [old] = await w.append([{ records: batch(['a']) }], { apiVersion: 9 })
-  t.equal(old!.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  t.equal(old!.currentLeader, undefined)
-  const [result] = await w.append([{ records: batch(['a']) }], { apiVersion: 10 })
-  t.same(result!.currentLeader, { leaderId: 2, leaderEpoch: 4 })
-})
+t.test(
+  'a follower refuses appends with NOT_LEADER_OR_FOLLOWER, and names the current leader in Produce v10 and later',
+  async (t) => {
+    const w = await world({ replicas: [2, 1], leader: 2, leaderEpoch: 4 })
+    const [old] = await w.append([{ records: batch(['a']) }], { apiVersion: 9 })
+    t.equal(old!.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    t.equal(old!.currentLeader, undefined)
+    const [result] = await w.append([{ records: batch(['a']) }], { apiVersion: 10 })
+    t.same(result!.currentLeader, { leaderId: 2, leaderEpoch: 4 })
+  },
+)
 
 t.test('a partition without a replica on this broker is answered with NOT_LEADER_OR_FOLLOWER', async (t) => {
   const w = await world({ replicas: [2, 3], leader: 2 })
@@ -151,18 +160,24 @@ t.test('records stay uncommitted if the ISR shrinks below min.insync.replicas wh
   t.equal(w.partition('t').log.logEndOffset, 2)
 })
 
-t.test('records committed by too small an ISR are answered with NOT_ENOUGH_REPLICAS_AFTER_APPEND', async (t) => {
-  const w = await world({ partitions: 2, replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
-  const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
-  await w.produce(sent())
-  await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
-  // The first entry duplicates a committed batch. Its response waits for the second entry.
-  const appended = w.append([{ records: sent() }, { partition: 1, records: batch(['b']) }], { acks: -1 })
-  w.change('t', 0, { isr: [1] })
-  await w.time.settle()
-  await w.fetch([{ partition: 1, fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
-  t.match(await appended, [{ errorCode: ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, baseOffset: 0 }, { errorCode: 0 }])
-})
+t.test(
+  'an acks=-1 append of committed records fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR falls below min.insync.replicas before the response',
+  async (t) => {
+    const w = await world({ partitions: 2, replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
+    const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
+    await w.produce(sent())
+    await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
+    // The first entry duplicates a committed batch. Its response waits for the second entry.
+    const appended = w.append([{ records: sent() }, { partition: 1, records: batch(['b']) }], { acks: -1 })
+    w.change('t', 0, { isr: [1] })
+    await w.time.settle()
+    await w.fetch([{ partition: 1, fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
+    t.match(await appended, [
+      { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND, baseOffset: 0 },
+      { errorCode: 0 },
+    ])
+  },
+)
 
 t.test('uncommitted records of acks=-1 fail with REQUEST_TIMED_OUT, and stay in the log', async (t) => {
   const w = await world({ replicas: [1, 2] })
@@ -175,14 +190,17 @@ t.test('uncommitted records of acks=-1 fail with REQUEST_TIMED_OUT, and stay in 
   t.equal(w.replicas.produces.size, 0)
 })
 
-t.test('acks=0 completes after the write, with the errors of partitions', async (t) => {
-  const w = await world()
-  const appended = w.append([{ records: batch(['a']) }, { topic: 'nowhere', records: batch(['a']) }], { acks: 0 })
-  t.equal(w.partition('t').highWatermark, 0)
-  await w.time.settle()
-  t.match(await appended, [{ errorCode: 0, baseOffset: 0 }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }])
-  t.equal(w.partition('t').highWatermark, 1)
-})
+t.test(
+  'an append with acks=0 completes after the disk write, and its result has the error code of each partition',
+  async (t) => {
+    const w = await world()
+    const appended = w.append([{ records: batch(['a']) }, { topic: 'nowhere', records: batch(['a']) }], { acks: 0 })
+    t.equal(w.partition('t').highWatermark, 0)
+    await w.time.settle()
+    t.match(await appended, [{ errorCode: 0, baseOffset: 0 }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }])
+    t.equal(w.partition('t').highWatermark, 1)
+  },
+)
 
 t.test('acks=0 fails for a partition led by another broker, so that the connection can be closed', async (t) => {
   const w = await world({ replicas: [2, 1], leader: 2 })
@@ -490,7 +508,7 @@ t.test('a changed topic config applies from the next append on', async (t) => {
   t.equal((await w.produce(batch(2000))).errorCode, ErrorCode.MESSAGE_TOO_LARGE)
 })
 
-t.test('a request may contain a partition twice', async (t) => {
+t.test('if a Produce request lists a partition twice, both batches are appended in order', async (t) => {
   const w = await world()
   const appended = w.append([{ records: batch(['a']) }, { records: batch(['b']) }], { acks: -1 })
   await w.time.settle()

@@ -18,17 +18,20 @@ async function filled(...args: Parameters<typeof world>): Promise<World> {
   return w
 }
 
-t.test('the latest offset is the high watermark, the last stable offset, or the log end for replicas', async (t) => {
-  const w = await filled({ leaderEpoch: 3 })
-  t.match(await w.listOne(-1), { errorCode: 0, offset: 8, timestamp: -1, leaderEpoch: 3 })
-  await w.produce(batch(['c'], { producerId: 9, producerEpoch: 0, baseSequence: 0, isTransactional: true }))
-  await w.produce(batch(['d']))
-  t.match(await w.listOne(-1, { isolationLevel: 1 }), { offset: 8 })
-  t.match(await w.listOne(-1), { offset: 10 })
-  const behind = await filled({ replicas: [1, 2] })
-  t.match(await behind.listOne(-1), { offset: 0 })
-  t.match(await behind.listOne(-1, { replicaId: 2 }), { offset: 8 })
-})
+t.test(
+  'the latest offset is the high watermark for consumers, the last stable offset for read_committed, and the log end for replicas',
+  async (t) => {
+    const w = await filled({ leaderEpoch: 3 })
+    t.match(await w.listOne(-1), { errorCode: 0, offset: 8, timestamp: -1, leaderEpoch: 3 })
+    await w.produce(batch(['c'], { producerId: 9, producerEpoch: 0, baseSequence: 0, isTransactional: true }))
+    await w.produce(batch(['d']))
+    t.match(await w.listOne(-1, { isolationLevel: 1 }), { offset: 8 })
+    t.match(await w.listOne(-1), { offset: 10 })
+    const behind = await filled({ replicas: [1, 2] })
+    t.match(await behind.listOne(-1), { offset: 0 })
+    t.match(await behind.listOne(-1, { replicaId: 2 }), { offset: 8 })
+  },
+)
 
 t.test('special timestamps return the earliest, earliest local and latest tiered offset', async (t) => {
   const w = await filled({ leaderEpoch: 3 })
@@ -128,19 +131,22 @@ t.test('ListOffsets v0 returns the start offsets of segments, newest first', asy
   t.same(await old(start - 1, 10), [])
 })
 
-t.test('leader epoch and leadership are checked, except for the debugging replica', async (t) => {
-  const w = await world({ leaderEpoch: 2 })
-  t.equal((await w.listOne(-1, { currentLeaderEpoch: 1 })).errorCode, ErrorCode.FENCED_LEADER_EPOCH)
-  t.equal((await w.listOne(-1, { currentLeaderEpoch: 3 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
-  t.equal((await w.listOne(-1, { topic: 'nowhere' })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  const follower = await world({ replicas: [2, 1], leader: 2 })
-  t.equal((await follower.listOne(-1)).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  t.equal(
-    (await follower.listOne(-1, { replicaId: -2 })).errorCode,
-    0,
-    'the debugging replica can read from a follower',
-  )
-})
+t.test(
+  'ListOffsets refuses a wrong leader epoch, and a follower answers only the debugging replica id -2',
+  async (t) => {
+    const w = await world({ leaderEpoch: 2 })
+    t.equal((await w.listOne(-1, { currentLeaderEpoch: 1 })).errorCode, ErrorCode.FENCED_LEADER_EPOCH)
+    t.equal((await w.listOne(-1, { currentLeaderEpoch: 3 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
+    t.equal((await w.listOne(-1, { topic: 'nowhere' })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const follower = await world({ replicas: [2, 1], leader: 2 })
+    t.equal((await follower.listOne(-1)).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    t.equal(
+      (await follower.listOne(-1, { replicaId: -2 })).errorCode,
+      0,
+      'the debugging replica can read from a follower',
+    )
+  },
+)
 
 t.test('OffsetForLeaderEpoch returns the end of an epoch', async (t) => {
   const w = await world({ leaderEpoch: 5 })

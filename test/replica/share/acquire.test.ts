@@ -35,7 +35,7 @@ const step = fc.record({
 })
 
 t.test(
-  'a record has one lock at a time, and its delivery count grows with each lock until it is accepted',
+  'a record cannot be acquired while it is locked, and each acquisition raises its delivery count until the record is accepted',
   async (t) => {
     const property = fc.property(log, fc.array(step, { maxLength: 30 }), (batches, steps) => {
       const records = new InFlightRecords(0)

@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'nonexistent partitions are always reported, but all share sessions together store only a limited number of them',
+  'share sessions report every nonexistent partition that is requested, but together remember only a limited number of such partitions',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)

@@ -58,7 +58,7 @@ t.test(
 )
 
 t.test(
-  'a key comes with its own chain, even if the store also trusts an expired certificate of its issuer',
+  'a private key is loaded with its own certificate chain, even if the store also holds an expired certificate of its issuer',
   async (t) => {
     for (const name of ['former.jks', 'former.p12']) {
       const { chain } = read(store(name)).identities[0]!
@@ -96,7 +96,7 @@ t.test(
   },
 )
 
-t.test('PKCS12 may have the indefinite lengths and the split strings of BER', async (t) => {
+t.test("a PKCS12 store is read even if it uses BER's indefinite lengths and split strings", async (t) => {
   const bytes = readFileSync(made('pbmac1.p12'))
   const [version, content, mac] = fieldsOf(readValue(bytes))
   const [type, explicit] = fieldsOf(content)
@@ -228,15 +228,18 @@ t.test('an unusable key store or combination of ssl settings is refused, and the
   for (const [texts, message] of refused) t.throws(() => read(texts), { message })
 })
 
-t.test('the first mapping rule that matches the whole subject gives the user', async (t) => {
-  const rules = parsePrincipalRules(
-    String.raw`RULE:^CN=(.*?),OU=Users$/$1\/$2/U, RULE:(?i)^cn=(\p{Alpha}+)\,O=(?!evil)(\w+)$/$1@$2/L,RULE:CN=x/y/`,
-  )
-  const users = ['CN=al,OU=Users', 'CN=Bo,O=Acme', 'CN=Bo,O=evil', 'CN=xx', 'CN=x'].map(rules)
-  t.strictSame(users, ['AL/$2', 'bo@acme', undefined, undefined, 'y'])
-  for (const text of ['RULE:a/b', 'default', 'RULE:(a/b/', 'RULE:[a/c/'])
-    t.throws(() => parsePrincipalRules(text), /ssl.principal.mapping.rules at/)
-})
+t.test(
+  'the first ssl.principal.mapping.rules entry that matches the whole certificate subject determines the user name',
+  async (t) => {
+    const rules = parsePrincipalRules(
+      String.raw`RULE:^CN=(.*?),OU=Users$/$1\/$2/U, RULE:(?i)^cn=(\p{Alpha}+)\,O=(?!evil)(\w+)$/$1@$2/L,RULE:CN=x/y/`,
+    )
+    const users = ['CN=al,OU=Users', 'CN=Bo,O=Acme', 'CN=Bo,O=evil', 'CN=xx', 'CN=x'].map(rules)
+    t.strictSame(users, ['AL/$2', 'bo@acme', undefined, undefined, 'y'])
+    for (const text of ['RULE:a/b', 'default', 'RULE:(a/b/', 'RULE:[a/c/'])
+      t.throws(() => parsePrincipalRules(text), /ssl.principal.mapping.rules at/)
+  },
+)
 
 t.test("mapping rules have the syntax of Java's regular expressions", async (t) => {
   const patterns = [
