@@ -62,6 +62,8 @@ export interface ClusterSetup {
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
   readonly logLevel: LogLevel
+  /** The most bytes of recent batches that each node keeps in memory. The default is MAX_TAIL_BYTES. */
+  readonly maxTailBytes?: number | undefined
   /** If set, the cluster has `controls` even without `odradek.controls.enable`, and logs their warnings here. */
   readonly controlsLogger?: Logger
 }
@@ -232,7 +234,7 @@ function nodeSetup(
   // These are only defaults for a cluster: a flag, a variable or the user's file overrides them.
   const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
   const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
-  return { ...made, topics: [], clusterId: setup.clusterId, freshClusterId }
+  return { ...made, topics: [], clusterId: setup.clusterId, freshClusterId, maxTailBytes: setup.maxTailBytes }
 }
 
 /** Returns the address of node `id`, given the address of node 1. The nodes have consecutive ports. */

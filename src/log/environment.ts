@@ -41,7 +41,11 @@ export interface LogEnvironment {
  */
 const NEW_LOGS_AT_A_TIME = 2
 
-export function createLogEnvironment(system: Omit<System, 'network'>, logger: Logger): LogEnvironment {
+export function createLogEnvironment(
+  system: Omit<System, 'network'>,
+  logger: Logger,
+  maxTailBytes = MAX_TAIL_BYTES,
+): LogEnvironment {
   const { disk, clock, timers, random } = system
   const slabs = new SlabPool()
   return {
@@ -51,7 +55,7 @@ export function createLogEnvironment(system: Omit<System, 'network'>, logger: Lo
     random,
     logger,
     files: new OpenFiles(disk),
-    tails: new TailMemory(MAX_TAIL_BYTES, () => clock.monotonicMs()),
+    tails: new TailMemory(maxTailBytes, () => clock.monotonicMs()),
     slabs,
     readAhead: new ReadAhead(slabs, clock, disk),
     flushes: new DurationHistogram(),

@@ -42,6 +42,8 @@ export interface LogManagerOptions {
    * defaults.
    */
   topicConfig?: (topic: string) => TopicConfig
+  /** The most bytes of recent batches that all logs together keep in memory. The default is MAX_TAIL_BYTES. */
+  maxTailBytes?: number | undefined
 }
 
 /** Error codes with which a file system refuses a name. */
@@ -106,7 +108,7 @@ export class LogManager {
   private constructor(options: LogManagerOptions) {
     this.#options = options
     this.#logger = options.logger
-    this.environment = createLogEnvironment(options.system, options.logger)
+    this.environment = createLogEnvironment(options.system, options.logger, options.maxTailBytes)
     this.#dirs = new LogDirs(this.environment, options)
     this.#tasks = new PeriodicTasks(this.environment.timers)
     this.#retired = new RetiredLogs({

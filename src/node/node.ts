@@ -350,11 +350,12 @@ export class Node {
   }
 
   async #openLogs(): Promise<LogManager> {
-    const { dataDirs, clusterId, freshClusterId, hooks } = this.#setup
+    const { dataDirs, clusterId, freshClusterId, hooks, maxTailBytes } = this.#setup
     const time = hooks && { clock: hooks.time, timers: hooks.time }
     const logs = await LogManager.start({
       system: { ...this.#system, ...time },
       dirs: dataDirs,
+      maxTailBytes,
       config: this.#live.values,
       logger: this.#logger.child({}, 'odradek.log'),
       identity: { nodeId: this.nodeId, clusterId: clusterId ?? this.#separateDir?.clusterId, freshClusterId },

@@ -149,7 +149,10 @@ export interface PreparedCluster {
 }
 
 /** Creates a cluster from the options of the command line. A failure of one of its nodes ends the process. */
-export async function prepareCluster(given: ProcessOptions & { brokers: number }): Promise<PreparedCluster> {
+export async function prepareCluster(
+  given: ProcessOptions & { brokers: number },
+  maxTailBytes?: number,
+): Promise<PreparedCluster> {
   const options = withContainerDefaults(given, true)
   const { dataDir, temporary, warnings, clusterId, topics, logLevel, logFormat } = setUpCluster(options)
   const logger = createLogger({ level: logLevel, format: logFormat })
@@ -163,6 +166,7 @@ export async function prepareCluster(given: ProcessOptions & { brokers: number }
     clusterId,
     schemas: options.schemas,
     dump: options.dump,
+    maxTailBytes,
     options: { flags, scramUsers, environment, file: { 'odradek.rebalance.enable': 'true', ...file } },
     ...(host === undefined ? {} : { host }),
   }

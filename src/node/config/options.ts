@@ -60,6 +60,8 @@ export interface NodeSetup {
   readonly features?: ReadonlyMap<string, VersionRange>
   /** The hooks through which the test controls inject faults and set the clock. Undefined without test controls. */
   readonly hooks?: NodeHooks
+  /** The most bytes of recent batches that the node keeps in memory. The default is MAX_TAIL_BYTES. */
+  readonly maxTailBytes?: number | undefined
   /** Runs when the broker has created `topics`, before it serves clients. */
   beforeServing?(node: NodeComponents): Promise<void>
 }

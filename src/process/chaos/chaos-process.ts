@@ -9,6 +9,7 @@ import { announce, type PreparedCluster, type ProcessOptions, prepareCluster } f
 import { ProcessShutdown } from '../process-shutdown.ts'
 import type { NodeAddresses } from '../ready-line.ts'
 import { Application, type Exit } from './application.ts'
+import { CHAOS_TAIL_BYTES, collectGarbageEarly } from './memory.ts'
 
 /** How long the command has to end after SIGTERM, before it is killed. */
 const GRACE_MS = 10_000
@@ -37,10 +38,14 @@ export interface ChaosCommand {
 /** Runs the seeds, prints their reports, and sets the exit code. @throws ChaosError if a run gives no verdict */
 export async function runChaos(chaos: ChaosCommand): Promise<void> {
   const shutdown = new ProcessShutdown()
+  collectGarbageEarly()
   process.exitCode = EXIT_CODE.noVerdict
   for (let tried = 1; ; tried++) {
     const seed = chaos.options.seed + tried - 1
-    const prepared = await prepareCluster({ ...chaos.cluster, file: { ...DEFAULTS, ...chaos.cluster.file } })
+    const prepared = await prepareCluster(
+      { ...chaos.cluster, file: { ...DEFAULTS, ...chaos.cluster.file } },
+      CHAOS_TAIL_BYTES,
+    )
     const trial = new Trial({ ...chaos, options: { ...chaos.options, seed } }, prepared)
     shutdown.stopWith(
       Promise.resolve(),

@@ -1,0 +1,33 @@
+// Keeps the memory of `odradek chaos` close to what its nodes and its history really use.
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+/** Each node caches at most this many bytes of recent batches. A reader that lags further is served from the files. */
+export const CHAOS_TAIL_BYTES = 4 * 1024 * 1024
+/** The garbage is collected when the heap and the buffers together have grown by this many bytes. */
+const MIN_GROWTH_BYTES = 12 * 1024 * 1024
+/** A large heap may grow by this fraction of its size instead, since its collection takes longer. */
+const HEAP_GROWTH = 0.4
+const CHECK_MS = 200
+
+/**
+ * Makes this process collect its garbage early. Each killed node leaves all its buffers behind, and V8 by itself lets
+ * far more garbage pile up than the process has live data. This affects the whole process, so the library must not call it.
+ */
+export function collectGarbageEarly(): void {
+  // The young generation keeps its present size.
+  setFlagsFromString('--semi-space-growth-factor=1')
+  setFlagsFromString('--expose-gc')
+  const collect: (() => void) | undefined = runInNewContext('globalThis.gc')
+  let lowest = Number.POSITIVE_INFINITY
+  let allowedGrowth = MIN_GROWTH_BYTES
+  const check = () => {
+    const { heapUsed, external } = process.memoryUsage()
+    lowest = Math.min(lowest, heapUsed + external)
+    if (heapUsed + external - lowest < allowedGrowth) return
+    collect?.()
+    lowest = Number.POSITIVE_INFINITY
+    allowedGrowth = Math.max(MIN_GROWTH_BYTES, HEAP_GROWTH * process.memoryUsage().heapUsed)
+  }
+  setInterval(check, CHECK_MS).unref()
+}
