@@ -1,5 +1,5 @@
 import type { ChaosOptions, ChaosReport } from './controls.ts'
-import { type ChaosTarget, DisruptedCluster } from './disrupted-cluster.ts'
+import { ChaosError, type ChaosTarget, DisruptedCluster } from './disrupted-cluster.ts'
 import { Recorder } from './evidence/recorder.ts'
 import { FAILURES, type FailureContext, type KillableApplication } from './failures.ts'
 import { type ChaosSettings, chaosSettings } from './options.ts'
@@ -70,9 +70,18 @@ export class ChaosRun {
     recorder.stopping()
   }
 
-  /** Judges the run. `notes` are added to the notes of the report. */
+  /**
+   * Judges the run. `notes` are added to the notes of the report.
+   * @throws ChaosError if nothing was found, but an expected input topic does not exist, as after a typing error
+   */
   async report(notes: readonly string[] = []): Promise<ChaosReport> {
     const judged = await this.recorder.judge()
+    const { view } = this.#cluster
+    const absent = this.settings.expect.find(({ input }) => view.findTopic(input) === undefined)
+    if (absent !== undefined && judged.verdicts.length === 0)
+      throw new ChaosError(
+        `expect ${absent.input}:${absent.output} was not checked: ${view.describeMissing(absent.input)}`,
+      )
     const report = { seed: this.settings.seed, ...judged, notes: [...judged.notes, ...notes] }
     return { ...report, text: report.failures.map(failureLine).join('') + verdictText(report) }
   }

@@ -114,25 +114,28 @@ t.test('records that a consumer may have fetched before the recording are not sk
   t.match(await scene.notes(), /Consumers ran before the recording began/)
 })
 
-t.test('a group has stalled only if records from before the healing wait for the whole time limit', async (t) => {
-  for (const stallMs of [60_000, 20]) {
-    const scene = await Scene.open(t, { stallMs })
-    await sendEach(scene, 'ab')
-    await scene.transact(['c'], true)
-    scene.fail()
-    await scene.fetch(0)
-    await scene.commit(1)
-    scene.recorder.healed()
-    await sendEach(scene, 'd')
-    if (stallMs === 20) await until(async () => (await scene.summary()).length)
-    t.same(await scene.summary(), stallMs === 20 ? ['stalled b@1 c@2'] : [])
-    t.same(scene.recorder.pending(), [`Group ${scene.groupId} has 2 records left in ${scene.topic}-0.`])
-    await scene.fetch(1, ALL)
-    await scene.commit(3)
-    t.same(await scene.summary(), [], 'the marker and the later record are no backlog')
-    await until(() => scene.recorder.pending().length === 0)
-  }
-})
+t.test(
+  'a group has stalled only if records from before the end of the failures wait for the whole time limit',
+  async (t) => {
+    for (const stallMs of [60_000, 20]) {
+      const scene = await Scene.open(t, { stallMs })
+      await sendEach(scene, 'ab')
+      await scene.transact(['c'], true)
+      scene.fail()
+      await scene.fetch(0)
+      await scene.commit(1)
+      scene.recorder.healed()
+      await sendEach(scene, 'd')
+      if (stallMs === 20) await until(async () => (await scene.summary()).length)
+      t.same(await scene.summary(), stallMs === 20 ? ['stalled b@1 c@2'] : [])
+      t.same(scene.recorder.pending(), [`Group ${scene.groupId} has 2 records left in ${scene.topic}-0.`])
+      await scene.fetch(1, ALL)
+      await scene.commit(3)
+      t.same(await scene.summary(), [], 'the marker and the later record are no backlog')
+      await until(() => scene.recorder.pending().length === 0)
+    }
+  },
+)
 
 t.test('an expected key is missing only if its input is committed, and aborted output does not count', async (t) => {
   const scene = await Scene.open(t, { expect: true })
@@ -147,6 +150,19 @@ t.test('an expected key is missing only if its input is committed, and aborted o
   await sendEach(scene, 'bcd', scene.output)
   await scene.commit(6)
   t.same(await scene.summary(), [])
+})
+
+t.test('expected keys are missing if no consumer reads their topic within the time limit', async (t) => {
+  for (const stallMs of [60_000, 20]) {
+    const scene = await Scene.open(t, { expect: true, stallMs })
+    await sendEach(scene, 'ab')
+    await sendEach(scene, 'a', scene.output)
+    scene.fail()
+    scene.recorder.healed()
+    if (stallMs === 20) await until(() => scene.recorder.pending().length === 0)
+    t.same(await scene.summary(), stallMs === 20 ? ['missing b@1'] : [])
+    if (stallMs === 20) t.match((await scene.recorder.judge()).verdicts, [{ text: /no consumer kept reading orders/ }])
+  }
 })
 
 t.test('an unchecked record is counted once, although both its output and its effect are expected', async (t) => {

@@ -23,6 +23,9 @@ t.test('the chaos controls refuse wrong calls, and a run without traffic proves 
   const report = await (await fetch(`${cluster.controlsUrl}/verdict`)).json()
   t.has(report, { seed: 8, verdicts: [], failures: [], provedNothing: true })
   t.same(await cluster.verdict(), report, 'a second call returns the same report')
+
+  await cluster.chaos({ expect: ['ordres:invoices'], patience: '1ms' })
+  await t.rejects(cluster.verdict(), /expect ordres:invoices was not checked: there is no topic ordres/)
 })
 
 t.test('a single broker and a cluster of two nodes refuse a chaos run', async (t) => {

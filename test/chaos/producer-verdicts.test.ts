@@ -33,13 +33,16 @@ t.test('kafkajs is recognized under any client id, and its idempotent producer i
     scene.controls.faults.disconnect('Produce', { times: 1, handled: true })
     await producer.send({ topic: scene.topic, messages: [{ key: 'a', value: '1' }] })
     await producer.disconnect()
-    const { verdicts } = await scene.recorder.judge()
+    const { verdicts, notes } = await scene.recorder.judge()
     if (idempotent) t.same(verdicts, [])
-    else t.match(verdicts, [{ kind: 'doubled', library: 'kafkajs', remedy: /idempotent: true/, count: 1 }])
+    else {
+      t.match(verdicts, [{ kind: 'doubled', library: 'kafkajs', remedy: /idempotent: true/, count: 1 }])
+      t.match(notes.join(), /cannot prove that 1 record judged as doubled came from a retry/)
+    }
   }
 })
 
-t.test('an idempotent retry is no double, even among equal records, but a new sequence number is', async (t) => {
+t.test('an idempotent retry is not judged as doubled, but a retry with a new sequence number is doubled', async (t) => {
   const scene = await Scene.open(t)
   const producer = { ...(await scene.initProducer()), ...SAME_TIME }
   await scene.sendUnanswered(['a', 'a'], producer)
@@ -75,6 +78,14 @@ t.test('equal records that are sent on purpose are no doubles, even after a lost
   await scene.send(['tick'])
   t.same(await scene.summary(), [])
   t.match(await scene.notes(), /cannot tell whether client shop sent 2 records as a retry or on purpose/)
+})
+
+t.test('an equal record with a new timestamp is not doubled if its library keeps timestamps in retries', async (t) => {
+  const scene = await Scene.open(t)
+  await scene.sendUnanswered(['tick'])
+  await scene.send(['tick'])
+  t.same(await scene.summary(), [])
+  t.match(await scene.notes(), /cannot tell whether client shop sent 1 record as a retry or on purpose/)
 })
 
 t.test('a unique timestamp proves a retry among records that are equal on purpose', async (t) => {
@@ -172,10 +183,11 @@ t.test('an application that is killed before it can retry has not given up', asy
   t.match(await scene.notes(), /The application was killed before it could try again/)
 })
 
-t.test('an exit with an error is a verdict that names the failure before it', async (t) => {
+t.test('an exit with an error is a verdict that quotes the error and names the preceding failure', async (t) => {
   const scene = await Scene.open(t)
   scene.fail('broker 1 was killed')
-  scene.recorder.exited({ code: 3, signal: null, command: 'node app.js', output: 'starting\nError: no leader\n' })
+  const output = 'starting\nError: no leader\n    at onError (app.js:1:1)\n\nNode.js v20.0.0\nnpm error code 3\n'
+  scene.recorder.exited({ code: 3, signal: null, command: 'node app.js', output })
   t.match((await scene.recorder.judge()).verdicts, [
     {
       kind: 'exited',

@@ -3,13 +3,13 @@ import type { PartitionHistory } from './partition-history.ts'
 import { gapsInAll, type Range } from './ranges.ts'
 
 /** Offsets that a commit has passed although no Fetch response had covered them. */
-export interface Jump extends Range {
+interface Jump extends Range {
   readonly client: Client
   readonly memberId: string
   readonly atMs: number
 }
 
-/** How far one group has come in one partition. */
+/** Describes how far one consumer group has read in one partition. */
 export interface Position {
   /** The offset from which the next commit counts: the last offset that the group has committed or fetched. */
   base: number
@@ -27,7 +27,7 @@ export interface Commit {
   readonly atMs: number
 }
 
-/** The limit for the jumps of one group in one partition. Further jumps are not checked. */
+/** The most commits past undelivered offsets that are kept for a group and a partition. Further ones are not checked. */
 const MAX_JUMPS = 1000
 const MAX_MEMBERS = 1000
 
@@ -70,7 +70,7 @@ export class GroupHistory {
     }
   }
 
-  /** Notes a committed offset that no consumer has to answer for, such as the answer to OffsetFetch. */
+  /** Moves the group to an offset without counting records as skipped, as after an OffsetFetch or an offset reset. */
   resumeAt(partition: PartitionHistory, offset: number): void {
     this.#positionIn(partition, () => offset).base = offset
   }

@@ -2,7 +2,7 @@ import type { Client, Link } from './clients.ts'
 import { Column, firstIndex } from './column.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
-/** What the batches have in common that one producer sends to one partition on one connection. */
+/** The fields that are equal in all batches which one producer sends to one partition on one connection. */
 export interface Source {
   /** The connection, which is undefined for batches that no client of the application has sent. */
   readonly link: Link | undefined

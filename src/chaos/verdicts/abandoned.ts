@@ -72,7 +72,7 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
   }))
 }
 
-/** Returns the time up to which the application ran undisturbed and was recorded. */
+/** Returns the time at which the application was stopped, exited or filled the history, or else the present time. */
 export const observedUntilMs = ({ stoppingMs, exit, fullMs, nowMs }: History): number =>
   Math.min(stoppingMs ?? nowMs, exit?.atMs ?? nowMs, fullMs ?? nowMs)
 

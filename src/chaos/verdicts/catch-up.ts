@@ -9,7 +9,7 @@ import type { Rules } from './verdict.ts'
 
 /** Results that are missing for committed input are awaited until their number has not changed for this long. */
 const RESULTS_MS = 10_000
-/** After a look at the history, the next look waits this many times as long, so that the brokers keep their CPU time. */
+/** The pause between two checks of the history is this many times as long as a check, to leave the brokers CPU time. */
 const REST_FACTOR = 5
 
 /** Tells what the application has still to do after the failures, so that a run waits as long as needed and no longer. */

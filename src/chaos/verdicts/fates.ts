@@ -5,7 +5,7 @@ import type { PartitionHistory } from '../evidence/partition-history.ts'
 import type { Range } from '../evidence/ranges.ts'
 import { Flag, NO_ANSWER } from '../evidence/sends.ts'
 
-/** What has become of the records of a send. */
+/** The possible outcomes for the records of one Produce batch, as the partition's log shows them. */
 export const Fate = {
   /** No leader has appended the records, or a truncation has removed them. */
   ABSENT: 0,

@@ -11,6 +11,9 @@ import { findSkipped } from './skipped.ts'
 import { findStalled } from './stalled.ts'
 import type { Judgement, Rules, Verdict } from './verdict.ts'
 
+/** The verdict `exited` quotes at most this many characters of the program's output. */
+const MAX_ERROR_LINE = 300
+
 /** Runs all checks on the evidence of a run. */
 export function judge(history: History, rules: Rules): Judgement {
   const report = new Report(history)
@@ -81,15 +84,25 @@ function noteGaps(history: History, fates: Fates, report: Report): void {
 function findExit({ exit, failures }: History, report: Report): void {
   if (exit === undefined || exit.code === 0) return
   const { command = 'the application', code, signal, output, atMs } = exit
-  const lastLine = output?.trim().split('\n').at(-1)
+  const message = errorLineOf(output ?? '')
   report.charge({
     kind: 'exited',
     client: undefined,
     atMs,
     cause: failures.causeOf(atMs),
-    what: `${command} ended ${signal === null ? `with exit code ${code}` : `by ${signal}`}${lastLine ? `: ${lastLine}` : ''}`,
+    what: `${command} ended ${signal === null ? `with exit code ${code}` : `by ${signal}`}${message ? `: ${message}` : ''}`,
     remedy: 'Handle the errors of the Kafka client and go on, since a healthy cluster also has such failures.',
   })
+}
+
+/**
+ * Returns the last line of a program's output that names an error, or else its last line. The indented lines of a stack
+ * trace and the messages of npm are passed over.
+ */
+function errorLineOf(output: string): string | undefined {
+  const lines = output.trim().split(/\r?\n/)
+  const namesError = (line: string) => !/^(\s|npm )/.test(line) && /error|exception|panic|fatal/i.test(line)
+  return (lines.findLast(namesError) ?? lines.at(-1))?.slice(0, MAX_ERROR_LINE)
 }
 
 function countsOf({ sends, counts }: History, fates: Fates): Judgement['counts'] {

@@ -5,6 +5,7 @@ import { hashOfPosition } from '../evidence/effects.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import type { Range } from '../evidence/ranges.ts'
+import { observedUntilMs } from './abandoned.ts'
 import { ALL_OFFSETS, Fate, type Fates } from './fates.ts'
 import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
@@ -42,14 +43,12 @@ export class Outputs {
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
-      const what = `${outcome}${client === undefined ? '' : `, read by ${nameOf(client)}`}`
+      const isUnread = this.#isUnread(partition.topic)
+      const reader = client === undefined ? '' : `, read by ${nameOf(client)}`
+      const what = outcome + (isUnread ? `, since no consumer kept reading ${partition.topic}` : reader)
+      const remedy = remedyFor(isUnread ? 'keepReading' : 'commitLast', client)
       const cause = failures.causeOf(atMs, partition)
-      report.add(
-        { kind: 'missing', client, groupId, atMs, cause, what, remedy: remedyFor('commitLast', client) },
-        partition,
-        record,
-        offset,
-      )
+      report.add({ kind: 'missing', client, groupId, atMs, cause, what, remedy }, partition, record, offset)
     }
     this.#eachMissing(onMissing, report)
     this.#eachUnfinished(({ topic }) =>
@@ -131,6 +130,7 @@ export class Outputs {
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
     const end = partition.healedEnd ?? history.leaderOf(partition)!.log.logEndOffset
+    if (this.#isUnread(partition.topic)) return { from: end, to: end }
     const ofTopic = this.#partitionsOf(partition.topic)
     const groups = [...history.groups.values()].filter(
       ({ committed, clients }) => clients.size > 0 && ofTopic.some((one) => committed.has(one)),
@@ -141,6 +141,19 @@ export class Outputs {
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
+  }
+
+  /**
+   * Returns whether no consumer is left for a topic, although the run has waited for the whole time limit. A group that
+   * stopped reading during the failures does not count here, because that group gets the verdict `stalled`.
+   */
+  #isUnread(topic: string): boolean {
+    const { failures, healedMs, hasShareConsumers } = this.#history
+    const silentSinceMs = observedUntilMs(this.#history) - this.#rules.stallMs
+    if (hasShareConsumers || healedMs === undefined || healedMs > silentSinceMs) return false
+    const isGone = ({ lastFetchMs, groupIds }: Client) =>
+      lastFetchMs <= silentSinceMs && (groupIds.size === 0 || !failures.hadBegunBy(lastFetchMs))
+    return this.#partitionsOf(topic).every(({ readers }) => [...readers.keys()].every(isGone))
   }
 
   #findRepeatedOutput(inputs: readonly string[], output: string, report: Report): void {

@@ -6,7 +6,7 @@ import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 
-/** Everything that the checks of producers work with. */
+/** The evidence from which the verdicts about producers are drawn. */
 export interface ProducerCase {
   readonly history: History
   readonly fates: Fates
@@ -57,7 +57,7 @@ export function findDoubled({ history, fates, retries }: ProducerCase, report: R
     let original: Attempt | undefined
     for (const attempt of attempts) {
       const client = history.sends.clientOf(attempt.send)!
-      const { partition, isTransactional } = history.sends.sourceOf(attempt.send)
+      const { isTransactional } = history.sends.sourceOf(attempt.send)
       if (attempt.isDoubtful) {
         if (!isTransactional)
           report.note(
@@ -67,15 +67,21 @@ export function findDoubled({ history, fates, retries }: ProducerCase, report: R
       }
       if (fates.of(attempt.send) !== Fate.STORED) continue
       if (original === undefined) original = attempt
-      else {
-        const charge = retryCharge(history, 'doubled', original, 'again')
-        report.add(charge, partition, attempt.record, offsetOf(history, attempt))
-      }
+      else addDoubled(history, original, attempt, report)
     }
   }
 }
 
-/** Returns the charge for a record that was sent again after the given attempt. */
+function addDoubled(history: History, original: Attempt, copy: Attempt, report: Report): void {
+  const { partition, link } = history.sends.sourceOf(copy.send)
+  report.add(retryCharge(history, 'doubled', original, 'again'), partition, copy.record, offsetOf(history, copy))
+  if (copy.isInferred)
+    report.note(
+      `The library of ${nameOf(link!.client)} may give a retry a new timestamp, so the brokers cannot prove that {records} judged as doubled came from a retry. If the application sent the equal records on purpose, give each record a unique header.`,
+    )
+}
+
+/** Returns the client, the cause and the remedy for a record that was sent again after the given attempt. */
 export function retryCharge(
   { sends, failures }: History,
   kind: Charge['kind'],

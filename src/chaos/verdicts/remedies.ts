@@ -59,6 +59,9 @@ const REMEDIES = {
     kafkajs:
       'Await the processing and its send() inside eachMessage, and call commitOffsets() or resolveOffset() only afterwards.',
   },
+  keepReading: {
+    other: 'Check that the program subscribes to this topic, and that its consumer keeps polling after an error.',
+  },
   transaction: {
     other:
       'Set transactional.id, commit the offsets in the transaction of the output, and read with isolation.level=read_committed.',

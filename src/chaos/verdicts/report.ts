@@ -4,7 +4,7 @@ import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'
 import type { JudgedRecord, Verdict } from './verdict.ts'
 
-/** What the records of one verdict have in common. */
+/** The kind, the client, the cause and the remedy that all records of one verdict share. */
 export interface Charge {
   readonly kind: Verdict['kind']
   readonly client: Client | undefined
@@ -44,7 +44,7 @@ export class Report {
     this.#history = history
   }
 
-  /** Adds a verdict that is about no records, or returns the verdict that has the same charge. */
+  /** Returns the verdict with this kind, text, remedy and cause, and adds it without records if it is new. */
   charge(charge: Charge): Entry {
     const key = [charge.kind, charge.what, charge.remedy, charge.cause?.atMs].join('\n')
     if (!this.#entries.has(key)) this.#entries.set(key, { charge, records: [], count: 0 })

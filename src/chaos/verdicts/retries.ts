@@ -14,6 +14,8 @@ export interface Attempt {
   previous?: Attempt
   /** True if this attempt may also be a new record that is equal to the record of `previous`. */
   isDoubtful?: boolean
+  /** True if only the equal content of this attempt, and no timestamp or sequence number, shows that it is a retry. */
+  isInferred?: boolean
   /** True if another client id has sent an equal record later. */
   isSentByOther?: boolean
 }
@@ -30,7 +32,8 @@ const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
  *
  * A request does not say that it is a retry. An equal record counts as a retry only if the producer could not know that
  * the earlier record was stored. If the application also sends that content on purpose, only an equal sequence number
- * or a unique timestamp makes a retry certain.
+ * or a unique timestamp makes a retry certain. If the library keeps timestamps in its retries, an equal record with
+ * another timestamp comes from the application, and the brokers cannot tell why the application has sent it.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -103,7 +106,7 @@ class RetryFinder {
     )
   }
 
-  /** Links the attempts of one client with equal content, by the strongest sign first. */
+  /** Finds the retries among one client's equal records: by sequence number, then by timestamp, then by content alone. */
   #link(attempts: readonly Attempt[]): void {
     const { sends, records } = this.#history
     const isUnconfirmed = ({ send }: Attempt) => this.#isUnconfirmed(send)
@@ -134,7 +137,9 @@ class RetryFinder {
     }
     for (const retry of byContent) {
       const previous = retry.previous!
+      retry.isInferred = true
       retry.isDoubtful =
+        isStampKept ||
         originals.length > 1 ||
         !isUnconfirmed(previous) ||
         this.#isKilledBefore(retry) ||
@@ -143,7 +148,7 @@ class RetryFinder {
     }
   }
 
-  /** Links each attempt to the oldest earlier attempt with the same sign that it can repeat. Returns the new retries. */
+  /** Links each attempt to the oldest earlier attempt that it can repeat and that has the same `signOf`. Returns the retries. */
   #pair(
     attempts: readonly Attempt[],
     signOf: (attempt: Attempt) => string | undefined,

@@ -10,7 +10,7 @@ import { remedyFor } from './remedies.ts'
 import { nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
-/** The records from before the end of the failures that a group has not worked off in one partition. */
+/** The records from before the end of the failures that a group has not committed in one partition. */
 export interface Backlog extends Range {
   readonly groupId: string
   readonly partition: PartitionHistory
@@ -64,14 +64,14 @@ export function findStalled(history: History, fates: Fates, { stallMs }: Rules, 
   const backlogs = backlogsOf(history, fates)
   for (const backlog of backlogs) {
     const { groupId, partition, client, count } = backlog
-    // A consumer may work off one partition after the other, so progress in any partition counts.
+    // A consumer may process one partition after the other, so progress in any partition counts.
     const { committed } = history.groups.get(groupId)!
     const isBusyElsewhere = backlogs.some((other) => other.groupId === groupId && endMs - other.progressMs < stallMs)
     const isSilent = endMs - Math.max(backlog.progressMs, history.healedMs ?? endMs) >= stallMs && !isBusyElsewhere
     const isPolling = endMs - client.lastFetchMs < stallMs
     if (!isSilent || history.isFull)
       report.note(
-        `Group ${groupId} had not worked off {records} when the run ended, which was too early to call it stalled.`,
+        `Group ${groupId} had not finished with {records} when the run ended, which was too early to call it stalled.`,
         count,
       )
     else if (backlog.isDelivered && isPolling && committed.has(partition))

@@ -10,7 +10,7 @@ const LOOK_AGAIN_MS = 50
 /** How long to wait for killed processes to disappear. A process of another user, such as root, cannot be killed. */
 const KILLED_WITHIN_MS = 5000
 /** How many characters of the newest output of the command are kept for the report. */
-const KEPT_OUTPUT = 1000
+const KEPT_OUTPUT = 10_000
 
 /** Describes how the command has ended by itself. */
 export interface Exit {
