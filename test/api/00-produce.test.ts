@@ -96,7 +96,7 @@ t.test('Produce: acks, topics and partitions', async (t) => {
     t.equal(refused.errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION)
   })
 
-  t.test('a batch of a transaction needs the transactional id in the request', async (t) => {
+  t.test('a transactional batch is refused if the request has no transactional id', async (t) => {
     const records = batchOf(['v'], { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true })
     const topicData = [{ name: 'known', partitionData: [{ index: 0, records }] }]
     const body = { transactionalId: null, acks: -1, timeoutMs: 1000, topicData }
@@ -261,25 +261,28 @@ t.test('Produce: validation of batches', async (t) => {
     t.equal((await broker.fetch('plain', 0, 0)).highWatermark, before + 1)
   })
 
-  t.test('an impossible size or magic in one partition fails all partitions', async (t) => {
-    for (const spoil of [
-      (batch: Buffer) => batch.writeInt32BE(3, BatchField.LENGTH),
-      (batch: Buffer) => batch.writeInt8(9, BatchField.MAGIC),
-    ]) {
-      const bad = batchOf(['v'])
-      spoil(bad)
-      const partitionData = [
-        { index: 0, records: batchOf(['fine']) },
-        { index: 1, records: bad },
-      ]
-      const topicData = [{ name: 'plain', partitionData }]
-      const { responses } = await broker.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 1000, topicData })
-      t.strictSame(
-        responses[0]?.partitionResponses.map(({ errorCode }) => errorCode),
-        [CORRUPT_MESSAGE, CORRUPT_MESSAGE],
-      )
-    }
-  })
+  t.test(
+    'a batch with an invalid length or magic byte in one partition fails every partition of the request',
+    async (t) => {
+      for (const spoil of [
+        (batch: Buffer) => batch.writeInt32BE(3, BatchField.LENGTH),
+        (batch: Buffer) => batch.writeInt8(9, BatchField.MAGIC),
+      ]) {
+        const bad = batchOf(['v'])
+        spoil(bad)
+        const partitionData = [
+          { index: 0, records: batchOf(['fine']) },
+          { index: 1, records: bad },
+        ]
+        const topicData = [{ name: 'plain', partitionData }]
+        const { responses } = await broker.send(API_KEY.PRODUCE, 9, { acks: 1, timeoutMs: 1000, topicData })
+        t.strictSame(
+          responses[0]?.partitionResponses.map(({ errorCode }) => errorCode),
+          [CORRUPT_MESSAGE, CORRUPT_MESSAGE],
+        )
+      }
+    },
+  )
 
   t.test(
     'keyless records fail on a compacted topic, and from v8 on the response lists the invalid records',
@@ -366,16 +369,13 @@ t.test('Produce: idempotent producers', async (t) => {
     t.equal((await send(idempotent(1, 8, 0))).errorCode, INVALID_PRODUCER_EPOCH)
   })
 
-  t.test(
-    'a new producer may start at any sequence number, and the largest sequence number is followed by 0',
-    async (t) => {
-      const last = 2 ** 31 - 1
-      t.equal((await send(idempotent(2, last - 1))).errorCode, NONE)
-      t.equal((await send(idempotent(2, last, 0, ['last', 'first']))).errorCode, NONE)
-      t.equal((await send(idempotent(2, 1))).errorCode, NONE)
-      t.equal((await send(idempotent(2, 3))).errorCode, OUT_OF_ORDER_SEQUENCE_NUMBER)
-    },
-  )
+  t.test('a new producer may start at any sequence number, and sequence numbers wrap around to 0', async (t) => {
+    const last = 2 ** 31 - 1
+    t.equal((await send(idempotent(2, last - 1))).errorCode, NONE)
+    t.equal((await send(idempotent(2, last, 0, ['last', 'first']))).errorCode, NONE)
+    t.equal((await send(idempotent(2, 1))).errorCode, NONE)
+    t.equal((await send(idempotent(2, 3))).errorCode, OUT_OF_ORDER_SEQUENCE_NUMBER)
+  })
 
   t.test('pipelined batches of one producer are appended in order', async (t) => {
     const wire = await broker.connect()

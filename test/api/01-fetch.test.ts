@@ -51,24 +51,21 @@ t.test('Fetch: sizes and waiting', async (t) => {
     t.equal(records?.length, one)
   })
 
-  t.test(
-    'later partitions return only what fits into the part of max_bytes that earlier partitions left',
-    async (t) => {
-      const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1 << 20 }))
-      const body = {
-        maxWaitMs: 0,
-        minBytes: 0,
-        maxBytes: 10,
-        topics: [{ topic: 't', partitions }],
-        forgottenTopicsData: [],
-      }
-      const { responses } = await broker.send(API_KEY.FETCH, 11, body)
-      t.strictSame(
-        responses[0]?.partitions.map(({ records }) => records?.length),
-        [one, 0],
-      )
-    },
-  )
+  t.test('a partition returns no records once earlier partitions of the request have used up max_bytes', async (t) => {
+    const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1 << 20 }))
+    const body = {
+      maxWaitMs: 0,
+      minBytes: 0,
+      maxBytes: 10,
+      topics: [{ topic: 't', partitions }],
+      forgottenTopicsData: [],
+    }
+    const { responses } = await broker.send(API_KEY.FETCH, 11, body)
+    t.strictSame(
+      responses[0]?.partitions.map(({ records }) => records?.length),
+      [one, 0],
+    )
+  })
 
   t.test('the data starts with the batch that contains the fetch offset', async (t) => {
     await broker.produce('t', 1, batchOf(['x', 'y', 'z']))
@@ -152,10 +149,13 @@ t.test('Fetch: offsets, epochs and ids', async (t) => {
     t.match(await broker.fetch('t', 0, 1), { errorCode: 0, highWatermark: 1, records: Buffer.alloc(0) })
   })
 
-  t.test('aborted transactions are null for READ_UNCOMMITTED and a list for READ_COMMITTED', async (t) => {
-    t.equal((await broker.fetch('t', 0, 0)).abortedTransactions, null)
-    t.strictSame((await broker.fetch('t', 0, 0, { isolationLevel: 1 })).abortedTransactions, [])
-  })
+  t.test(
+    'the response lists aborted transactions for READ_COMMITTED, and has null instead for READ_UNCOMMITTED',
+    async (t) => {
+      t.equal((await broker.fetch('t', 0, 0)).abortedTransactions, null)
+      t.strictSame((await broker.fetch('t', 0, 0, { isolationLevel: 1 })).abortedTransactions, [])
+    },
+  )
 
   t.test('a leader epoch newer than that of the broker fails with UNKNOWN_LEADER_EPOCH', async (t) => {
     t.equal((await one(12, { topic: 't' }, { currentLeaderEpoch: 5 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)

@@ -61,17 +61,14 @@ t.test('Metadata', async (t) => {
     t.equal(unasked.topics[0]?.topicAuthorizedOperations, -2147483648)
   })
 
-  t.test(
-    'an empty topic list means all topics in v0; from v1 on it means no topics, and null means all topics',
-    async (t) => {
-      const names = async (version: number, topics: [] | null) =>
-        (await broker.send(API_KEY.METADATA, version, { topics })).topics.map(({ name }) => name)
-      t.strictSame(await names(0, []), ['known'])
-      t.strictSame(await names(1, []), [])
-      t.strictSame(await names(1, null), ['known'])
-      t.strictSame(await names(13, null), ['known'])
-    },
-  )
+  t.test('all topics are requested with an empty topic list in v0, but only with a null list from v1 on', async (t) => {
+    const names = async (version: number, topics: [] | null) =>
+      (await broker.send(API_KEY.METADATA, version, { topics })).topics.map(({ name }) => name)
+    t.strictSame(await names(0, []), ['known'])
+    t.strictSame(await names(1, []), [])
+    t.strictSame(await names(1, null), ['known'])
+    t.strictSame(await names(13, null), ['known'])
+  })
 
   t.test('a missing topic is created, and the same response has its leader', async (t) => {
     for (const version of versionsOf(API_KEY.METADATA)) {
@@ -112,7 +109,7 @@ t.test('Metadata', async (t) => {
     t.match(await ofId(UNKNOWN_ID), { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, topicId: UNKNOWN_ID })
   })
 
-  t.test('internal topics are marked', async (t) => {
+  t.test('the response marks internal topics as internal', async (t) => {
     await broker.send(API_KEY.FIND_COORDINATOR, 4, { coordinatorKeys: ['g'] })
     t.equal((await ask(9, '__consumer_offsets')).isInternal, true)
   })

@@ -51,7 +51,7 @@ t.test('OffsetFetch', async (t) => {
     }
   })
 
-  t.test('null requests all offsets of a group, and an unknown group has none', async (t) => {
+  t.test('a null topic list returns all offsets of a group, and no offsets for an unknown group', async (t) => {
     for (const version of [2, 7, 8, 10]) {
       const all = await ask(version, 'g', null)
       t.strictSame(

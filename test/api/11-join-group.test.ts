@@ -40,7 +40,7 @@ t.test('JoinGroup', async (t) => {
     t.ok(await broker.isResponding())
   })
 
-  t.test('invalid groups, timeouts, members and protocols fail', async (t) => {
+  t.test('a request with an invalid group id, session timeout, member id or protocol is refused', async (t) => {
     const code = async (body: Partial<typeof JOIN> & { groupId?: string; groupInstanceId?: string }, version = 5) =>
       (await broker.send(API_KEY.JOIN_GROUP, version, { ...JOIN, groupId: 'refused', ...body })).errorCode
     t.equal(await code({ groupId: '' }), ErrorCode.INVALID_GROUP_ID)

@@ -28,7 +28,7 @@ t.test('SyncGroup', async (t) => {
     })
   }
 
-  t.test('a wrong group, member, generation or protocol fails', async (t) => {
+  t.test('a request with a wrong group id, member id, generation or protocol is refused', async (t) => {
     const member = await joined(broker, 'full')
     const code = async (version: number, changes: object) =>
       (await broker.send(API_KEY.SYNC_GROUP, version, { groupId: 'full', ...member, assignments: [], ...changes }))

@@ -82,7 +82,7 @@ t.test('CreateTopics', async (t) => {
   })
 
   t.test(
-    'manual assignments need consecutive partitions, distinct replicas, and -1 as partition and replica count',
+    'a manual replica assignment is refused if it skips a partition, repeats a broker or also sets a partition count',
     async (t) => {
       const manual = { name: 'manual', numPartitions: -1, replicationFactor: -1 }
       const assigned = (...ids: number[][]) => ids.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }))
@@ -118,7 +118,7 @@ t.test('CreateTopics', async (t) => {
     t.equal(topics[0]?.errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   })
 
-  t.test('errors have a message since v1', async (t) => {
+  t.test('an error response includes an error message from v1 on', async (t) => {
     for (const version of [1, 7]) t.ok((await create(version, [{ name: '..' }]))[0]?.errorMessage)
   })
 })

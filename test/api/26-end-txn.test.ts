@@ -20,7 +20,7 @@ t.test('EndTxn', async (t) => {
     }
   })
 
-  await t.test('a fenced producer gets the error code that its API version knows', async (t) => {
+  await t.test('a fenced producer gets INVALID_PRODUCER_EPOCH before v2, and PRODUCER_FENCED from v2 on', async (t) => {
     const old = await TestProducer.start(broker, 'fenced')
     await TestProducer.start(broker, 'fenced')
     t.equal(await old.end(true, 1), ErrorCode.INVALID_PRODUCER_EPOCH)

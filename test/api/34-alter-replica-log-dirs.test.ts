@@ -75,38 +75,44 @@ t.test('AlterReplicaLogDirs', async (t) => {
     t.strictSame(await shown('t', 1), [{ logDir: from, isFutureKey: false, offsetLag: 0 }])
   })
 
-  t.test('a replica is listed in both directories while it moves, and then in the new one', async (t) => {
-    const values = Array.from({ length: 40 }, (_, i) => `${i}`.padEnd(100_000))
-    for (const value of values) await broker.produce('t', 0, batchOf([value]))
-    const from = await moved('t', 0)
-    const to = dirs.find((dir) => dir !== from)!
-    t.strictSame(await alter(to, [['t', 0]]), [['t', 0, ErrorCode.NONE]])
-    const both = await shown('t', 0)
-    t.equal(both.length, 2)
-    t.match(
-      both.find(({ logDir }) => logDir === from),
-      { isFutureKey: false, offsetLag: 0 },
-    )
-    const future = both.find(({ logDir }) => logDir === to)!
-    t.equal(future.isFutureKey, true)
-    t.ok(future.offsetLag > 0 && future.offsetLag <= 40)
-    t.equal(await moved('t', 0), to)
-    const { records } = await broker.fetch('t', 0, 0, { maxBytes: 10_000_000 })
-    t.strictSame(valuesOf(records!), values)
-    t.ok(readdirSync(from).some((name) => /^t-0\.[0-9a-f]{32}-delete$/.test(name)))
-    t.ok(readdirSync(to).includes('t-0'))
-  })
+  t.test(
+    'a moving replica is listed in both log directories, and afterwards only in the target directory',
+    async (t) => {
+      const values = Array.from({ length: 40 }, (_, i) => `${i}`.padEnd(100_000))
+      for (const value of values) await broker.produce('t', 0, batchOf([value]))
+      const from = await moved('t', 0)
+      const to = dirs.find((dir) => dir !== from)!
+      t.strictSame(await alter(to, [['t', 0]]), [['t', 0, ErrorCode.NONE]])
+      const both = await shown('t', 0)
+      t.equal(both.length, 2)
+      t.match(
+        both.find(({ logDir }) => logDir === from),
+        { isFutureKey: false, offsetLag: 0 },
+      )
+      const future = both.find(({ logDir }) => logDir === to)!
+      t.equal(future.isFutureKey, true)
+      t.ok(future.offsetLag > 0 && future.offsetLag <= 40)
+      t.equal(await moved('t', 0), to)
+      const { records } = await broker.fetch('t', 0, 0, { maxBytes: 10_000_000 })
+      t.strictSame(valuesOf(records!), values)
+      t.ok(readdirSync(from).some((name) => /^t-0\.[0-9a-f]{32}-delete$/.test(name)))
+      t.ok(readdirSync(to).includes('t-0'))
+    },
+  )
 
-  t.test('a directory that is chosen before the topic exists gets the replica when the topic is created', async (t) => {
-    t.strictSame(
-      await alter(dirs[1]!, [
-        ['u', 0],
-        ['u', 1],
-        ['u', 2],
-      ]),
-      [0, 1, 2].map((i) => ['u', i, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]),
-    )
-    await broker.createTopic('u', 3)
-    for (const index of [0, 1, 2]) t.equal(await moved('u', index), dirs[1])
-  })
+  t.test(
+    'a log directory can be chosen for a replica before its topic exists, and is used when the topic is created',
+    async (t) => {
+      t.strictSame(
+        await alter(dirs[1]!, [
+          ['u', 0],
+          ['u', 1],
+          ['u', 2],
+        ]),
+        [0, 1, 2].map((i) => ['u', i, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]),
+      )
+      await broker.createTopic('u', 3)
+      for (const index of [0, 1, 2]) t.equal(await moved('u', index), dirs[1])
+    },
+  )
 })

@@ -24,27 +24,30 @@ t.test('DescribeLogDirs', async (t) => {
       topics.flatMap(({ name, partitions }) => partitions.map(({ partitionIndex }) => `${name}-${partitionIndex}`)),
     )
 
-  t.test('every version lists all directories, and each replica in one of them', async (t) => {
-    for (const version of versionsOf(API_KEY.DESCRIBE_LOG_DIRS)) {
-      const answer = await ask(version, null)
-      t.equal(answer.errorCode, 0)
-      t.strictSame(
-        answer.results.map(({ logDir, errorCode }) => [logDir, errorCode]),
-        [
-          [dirs[0], 0],
-          [dirs[1], 0],
-        ],
-      )
-      t.strictSame(partitionsOf(answer).sort(), ['t-0', 't-1', 't-2', 't-3', 'u-0'])
-      for (const { topics, totalBytes, usableBytes, isCordoned } of answer.results) {
-        t.ok(topics.length > 0, 'replicas are spread over the directories')
-        t.equal(isCordoned, false)
-        t.ok(version < 4 ? totalBytes === -1 && usableBytes === -1 : totalBytes >= usableBytes && usableBytes > 0)
+  t.test(
+    'every version lists all log directories, and lists each replica under the directory that holds it',
+    async (t) => {
+      for (const version of versionsOf(API_KEY.DESCRIBE_LOG_DIRS)) {
+        const answer = await ask(version, null)
+        t.equal(answer.errorCode, 0)
+        t.strictSame(
+          answer.results.map(({ logDir, errorCode }) => [logDir, errorCode]),
+          [
+            [dirs[0], 0],
+            [dirs[1], 0],
+          ],
+        )
+        t.strictSame(partitionsOf(answer).sort(), ['t-0', 't-1', 't-2', 't-3', 'u-0'])
+        for (const { topics, totalBytes, usableBytes, isCordoned } of answer.results) {
+          t.ok(topics.length > 0, 'replicas are spread over the directories')
+          t.equal(isCordoned, false)
+          t.ok(version < 4 ? totalBytes === -1 && usableBytes === -1 : totalBytes >= usableBytes && usableBytes > 0)
+        }
       }
-    }
-  })
+    },
+  )
 
-  t.test('replicas have a size and a lag', async (t) => {
+  t.test('the response reports the size and the offset lag of each replica', async (t) => {
     const { results } = await ask(5, [{ topic: 't', partitions: [2, 0] }])
     const found = results.flatMap(({ topics }) => topics.flatMap(({ partitions }) => partitions))
     t.strictSame(

@@ -49,23 +49,31 @@ t.test('AlterClientQuotas and DescribeClientQuotas', async (t) => {
     })
   })
 
-  t.test('filters match entities by name, by default or by type (KIP-546)', async (t) => {
-    const rate = { producer_byte_rate: 1 }
-    const entities = [{ user: 'a' }, { user: null }, { user: 'a', 'client-id': 'x' }, { 'client-id': null, user: 'b' }]
-    for (const entity of entities) await alter(entity, rate)
-    await alter({ ip: '10.0.0.1' }, { connection_creation_rate: 5 })
-    const names = async (...request: Parameters<typeof describe>) => Object.keys(await describe(...request)).sort()
-    const all = ['client-id=null,user=b', 'client-id=x,user=a', 'ip=10.0.0.1', 'user=a', 'user=null']
-    t.strictSame(await names([]), all)
-    t.strictSame(await names([], { strict: true }), [])
-    t.strictSame(await names([['user', EXACT, 'a']]), ['client-id=x,user=a', 'user=a'])
-    t.strictSame(await names([['user', EXACT, 'a']], { strict: true }), ['user=a'])
-    t.strictSame(await names([['user', DEFAULT]]), ['user=null'])
-    t.strictSame(await names([['user', ANY]], { strict: true }), ['user=a', 'user=null'])
-    const both = [...([['user', ANY]] as const), ...([['client-id', DEFAULT]] as const)]
-    t.strictSame(await names(both.map(([type, match]) => [type, match])), ['client-id=null,user=b'])
-    t.strictSame(await names([['ip', ANY]]), ['ip=10.0.0.1'])
-  })
+  t.test(
+    'a filter selects quota entities by exact name, as the default entity, or by entity type (KIP-546)',
+    async (t) => {
+      const rate = { producer_byte_rate: 1 }
+      const entities = [
+        { user: 'a' },
+        { user: null },
+        { user: 'a', 'client-id': 'x' },
+        { 'client-id': null, user: 'b' },
+      ]
+      for (const entity of entities) await alter(entity, rate)
+      await alter({ ip: '10.0.0.1' }, { connection_creation_rate: 5 })
+      const names = async (...request: Parameters<typeof describe>) => Object.keys(await describe(...request)).sort()
+      const all = ['client-id=null,user=b', 'client-id=x,user=a', 'ip=10.0.0.1', 'user=a', 'user=null']
+      t.strictSame(await names([]), all)
+      t.strictSame(await names([], { strict: true }), [])
+      t.strictSame(await names([['user', EXACT, 'a']]), ['client-id=x,user=a', 'user=a'])
+      t.strictSame(await names([['user', EXACT, 'a']], { strict: true }), ['user=a'])
+      t.strictSame(await names([['user', DEFAULT]]), ['user=null'])
+      t.strictSame(await names([['user', ANY]], { strict: true }), ['user=a', 'user=null'])
+      const both = [...([['user', ANY]] as const), ...([['client-id', DEFAULT]] as const)]
+      t.strictSame(await names(both.map(([type, match]) => [type, match])), ['client-id=null,user=b'])
+      t.strictSame(await names([['ip', ANY]]), ['ip=10.0.0.1'])
+    },
+  )
 
   t.test('invalid filters fail', async (t) => {
     const { INVALID_REQUEST, UNSUPPORTED_VERSION } = ErrorCode

@@ -48,14 +48,17 @@ t.test('if the consumer protocol is disabled, the error says how to enable it', 
   t.match(refused, { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage: /rebalance.protocols/ })
 })
 
-t.test('a broker with test controls asks for frequent heartbeats, unless a group config overrides it', async (t) => {
-  const broker = await TestBroker.start(t)
-  t.equal((await join(broker)).heartbeatIntervalMs, 200)
-  const configs = [{ name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: '7000' }]
-  const resources = [{ resourceType: 32, resourceName: 'g', configs }]
-  await broker.send(API_KEY.INCREMENTAL_ALTER_CONFIGS, 1, { resources, validateOnly: false })
-  t.equal((await join(broker)).heartbeatIntervalMs, 7000)
-})
+t.test(
+  'a broker started for tests sets a heartbeat interval of 200 ms, unless the group config sets another interval',
+  async (t) => {
+    const broker = await TestBroker.start(t)
+    t.equal((await join(broker)).heartbeatIntervalMs, 200)
+    const configs = [{ name: 'consumer.heartbeat.interval.ms', configOperation: 0, value: '7000' }]
+    const resources = [{ resourceType: 32, resourceName: 'g', configs }]
+    await broker.send(API_KEY.INCREMENTAL_ALTER_CONFIGS, 1, { resources, validateOnly: false })
+    t.equal((await join(broker)).heartbeatIntervalMs, 7000)
+  },
+)
 
 t.test('a subscription by regular expression picks up a topic that is created later', async (t) => {
   const broker = await TestBroker.start(t, { topics: ['events-1'] })

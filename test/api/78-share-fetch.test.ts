@@ -27,7 +27,7 @@ async function setUp(t: Test, groupConfigs: Record<string, string> = EARLIEST, c
 }
 
 t.test(
-  'waiting members get different records, which are released when a connection is lost or a lock expires',
+  'members acquire different records, and a record is delivered again after a lost connection or an expired lock',
   async (t) => {
     const { broker, consumer, write } = await setUp(t)
     const [a, b] = [await consumer('a'), await consumer('b')]
@@ -92,29 +92,32 @@ t.test('a share group with read_committed waits for open transactions and skips 
   t.equal(await a.fetch(), '3003-3005x1')
 })
 
-t.test('a share group starts at the log end or where by_duration says, and skips deleted records', async (t) => {
-  const { test, consumer, write } = await setUp(t, { 'share.auto.offset.reset': 'by_duration:PT1H30M' })
-  await write(2, { timestamp: Date.now() - 2 * 3_600_000 })
-  await write(2, { timestamp: Date.now() - 3_600_000 })
-  const a = await consumer('a')
-  t.equal(await a.fetch(), '2-3x1')
-  await write(4)
-  await test.send(API_KEY.DELETE_RECORDS, 2, {
-    topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, offset: 6 }] }],
-    timeoutMs: 10_000,
-  })
-  t.equal(await a.fetch(), '6-7x1')
-  t.equal(await a.acknowledge('2-3:1'), 'NONE', 'deleted records may be acknowledged')
-  await a.leave()
+t.test(
+  'a share group starts at the log end offset or at the time set with by_duration, and skips deleted records',
+  async (t) => {
+    const { test, consumer, write } = await setUp(t, { 'share.auto.offset.reset': 'by_duration:PT1H30M' })
+    await write(2, { timestamp: Date.now() - 2 * 3_600_000 })
+    await write(2, { timestamp: Date.now() - 3_600_000 })
+    const a = await consumer('a')
+    t.equal(await a.fetch(), '2-3x1')
+    await write(4)
+    await test.send(API_KEY.DELETE_RECORDS, 2, {
+      topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, offset: 6 }] }],
+      timeoutMs: 10_000,
+    })
+    t.equal(await a.fetch(), '6-7x1')
+    t.equal(await a.acknowledge('2-3:1'), 'NONE', 'deleted records may be acknowledged')
+    await a.leave()
 
-  await test.send(API_KEY.DELETE_SHARE_GROUP_OFFSETS, 0, { groupId: GROUP, topics: [{ topicName: TOPIC }] })
-  await setGroupConfigs(test.wire, {})
-  const b = await consumer('b')
-  const waiting = b.fetch()
-  await test.broker.waitForGroup(GROUP)
-  await write(1)
-  t.equal(await waiting, '8-8x1')
-})
+    await test.send(API_KEY.DELETE_SHARE_GROUP_OFFSETS, 0, { groupId: GROUP, topics: [{ topicName: TOPIC }] })
+    await setGroupConfigs(test.wire, {})
+    const b = await consumer('b')
+    const waiting = b.fetch()
+    await test.broker.waitForGroup(GROUP)
+    await write(1)
+    t.equal(await waiting, '8-8x1')
+  },
+)
 
 t.test('ShareFetch waits for min_bytes, and returns only the batches of the acquired records', async (t) => {
   const { consumer, write } = await setUp(t)
@@ -254,7 +257,7 @@ t.test('share groups are refused while share.version is 0, and with odradek.as.v
 })
 
 t.test(
-  'share group state survives pruning of its topic, and a move of the partition leader and of both coordinators',
+  'share group state survives pruning of __share_group_state, and failover of the leader and the coordinators',
   async (t) => {
     const config = { ...SMALL_STATE, 'share.coordinator.state.topic.prune.interval.ms': 1 }
     const cluster = await startCluster({

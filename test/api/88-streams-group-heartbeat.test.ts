@@ -91,31 +91,43 @@ t.test('an invalid or oversized topology is refused, and the group keeps working
   t.match(status, [{ statusCode: 2, statusDetail: /2147483648 tasks, and the limit is 100000/ }])
 })
 
-t.test('a broker with test controls has no initial rebalance delay, and asks for frequent heartbeats', async (t) => {
-  const broker = await TestBroker.start(t, { topics: ['orders'] })
-  t.match(await join(broker, '0:orders'), { heartbeatIntervalMs: 200, activeTasks: [{ partitions: [0] }] })
-  t.match(await join(broker, '0:orders', { memberId: 'b' }), { memberEpoch: 3 })
-})
+t.test(
+  'a broker started for tests assigns tasks without an initial delay, and sets a heartbeat interval of 200 ms',
+  async (t) => {
+    const broker = await TestBroker.start(t, { topics: ['orders'] })
+    t.match(await join(broker, '0:orders'), { heartbeatIntervalMs: 200, activeTasks: [{ partitions: [0] }] })
+    t.match(await join(broker, '0:orders', { memberId: 'b' }), { memberEpoch: 3 })
+  },
+)
 
-t.test('internal topics need CREATE, and describing the group needs DESCRIBE on all its topics', async (t) => {
-  const node = await GuardedNode.start(t, {
-    'group.streams.initial.rebalance.delay.ms': '0',
-    'group.streams.assignment.interval.ms': '0',
-  })
-  for (const name of ['orders', '__consumer_offsets']) await node.createTopic(name)
-  const heartbeat = () =>
-    node.ask(API_KEY.STREAMS_GROUP_HEARTBEAT, 1, { groupId: 'g', ...joinOf('a', '0:orders,@counts') })
-  const describe = async () =>
-    (await node.ask(API_KEY.STREAMS_GROUP_DESCRIBE, 1, { groupIds: ['g'], includeAuthorizedOperations: false }))
-      .groups[0]
-  await node.allowNothing()
-  await node.allow(onGroup('READ', 'g'), onTopic('DESCRIBE', 'orders'), onTopic('DESCRIBE', 'counts'))
-  while ((await heartbeat()).errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-  t.match((await heartbeat()).status, [{ statusDetail: /missing: counts; Unauthorized to CREATE on topics counts\.$/ }])
-  await node.allow(onTopic('CREATE', 'counts'))
-  while (!(await heartbeat()).activeTasks?.length);
-  t.match(await describe(), { groupState: 'Stable' })
-  await node.allowNothing()
-  await node.allow(onGroup('READ', 'g'), onTopic('DESCRIBE', 'orders'))
-  t.match(await describe(), { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, topology: null, members: { length: 0 } })
-})
+t.test(
+  'creating internal topics needs the CREATE permission, and describing a group needs DESCRIBE on all its topics',
+  async (t) => {
+    const node = await GuardedNode.start(t, {
+      'group.streams.initial.rebalance.delay.ms': '0',
+      'group.streams.assignment.interval.ms': '0',
+    })
+    for (const name of ['orders', '__consumer_offsets']) await node.createTopic(name)
+    const heartbeat = () =>
+      node.ask(API_KEY.STREAMS_GROUP_HEARTBEAT, 1, { groupId: 'g', ...joinOf('a', '0:orders,@counts') })
+    const describe = async () =>
+      (await node.ask(API_KEY.STREAMS_GROUP_DESCRIBE, 1, { groupIds: ['g'], includeAuthorizedOperations: false }))
+        .groups[0]
+    await node.allowNothing()
+    await node.allow(onGroup('READ', 'g'), onTopic('DESCRIBE', 'orders'), onTopic('DESCRIBE', 'counts'))
+    while ((await heartbeat()).errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+    t.match((await heartbeat()).status, [
+      { statusDetail: /missing: counts; Unauthorized to CREATE on topics counts\.$/ },
+    ])
+    await node.allow(onTopic('CREATE', 'counts'))
+    while (!(await heartbeat()).activeTasks?.length);
+    t.match(await describe(), { groupState: 'Stable' })
+    await node.allowNothing()
+    await node.allow(onGroup('READ', 'g'), onTopic('DESCRIBE', 'orders'))
+    t.match(await describe(), {
+      errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      topology: null,
+      members: { length: 0 },
+    })
+  },
+)

@@ -321,7 +321,7 @@ t.test('Produce and Fetch serve the permitted topics of a request, and refuse th
   ])
 })
 
-t.test('CreateAcls, DescribeAcls and DeleteAcls work on both listeners', async (t) => {
+t.test('ACLs can be created, described and deleted, and the controller listener serves ACL requests too', async (t) => {
   const node = await GuardedNode.start(t, { 'super.users': 'User:ANONYMOUS' })
   const creations = [aclOf(onTopic('READ', 't'), 'User:a'), aclOf(onTopic('WRITE', 't'), 'User:b', '10.0.0.1')]
   const { results } = await node.ask(API_KEY.CREATE_ACLS, 3, {

@@ -164,16 +164,19 @@ t.test('an injected error appears in the response where Apache Kafka puts it', a
     },
   )
 
-  t.test("a fault injected for another topic interrupts a consumer's fetch session only once", async (t) => {
-    const fetch = await fetching('b')
-    const { sessionId } = await fetch({ sessionEpoch: 0 })
-    t.not(sessionId, 0)
-    const fault = faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'a' })
-    t.match(await fetch({ sessionId, sessionEpoch: 1 }), { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
-    t.match(await fetch({ sessionEpoch: 0 }), { errorCode: 0, sessionId: 0, responses: [{ partitions: [{}] }] })
-    fault.remove()
-    t.equal(fault.hits, 0)
-  })
+  t.test(
+    "a Fetch fault for an unrelated topic ends a consumer's fetch session, and the next full fetch succeeds",
+    async (t) => {
+      const fetch = await fetching('b')
+      const { sessionId } = await fetch({ sessionEpoch: 0 })
+      t.not(sessionId, 0)
+      const fault = faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'a' })
+      t.match(await fetch({ sessionId, sessionEpoch: 1 }), { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND })
+      t.match(await fetch({ sessionEpoch: 0 }), { errorCode: 0, sessionId: 0, responses: [{ partitions: [{}] }] })
+      fault.remove()
+      t.equal(fault.hits, 0)
+    },
+  )
 
   t.test('several faults can apply to the same request', async (t) => {
     const both = [0, 1].map((partition) => faults.error('Produce', 'MESSAGE_TOO_LARGE', { topic: 'a', partition }))

@@ -79,7 +79,7 @@ t.test('for every API, decoding a request in steps gives the same result as deco
   }
 })
 
-t.test('docs/limits.md states each limit', async (t) => {
+t.test('docs/limits.md documents every limit on requests', async (t) => {
   const page = readFileSync('docs/limits.md', 'utf8')
   const units = (bytes: number) => (bytes >= 2 ** 30 ? `${bytes / 2 ** 30} GiB` : `${bytes / 2 ** 20} MiB`)
   for (const [name, value] of [...Object.entries(REQUEST_LIMITS), ...Object.entries(BROKER_LIMITS)])
@@ -152,7 +152,7 @@ t.test(
 )
 
 t.test(
-  'a split-up Metadata request returns all brokers, and the work on each piece is charged to the request quota',
+  'a Metadata request that is split into sub-requests returns all brokers, and each counts against the request quota',
   async (t) => {
     let parts = 0
     const respond = inParts(() => ({ topics: [], brokers: [{ nodeId: 1 }, { nodeId: 10 + parts++ }] }), services)
@@ -172,7 +172,7 @@ t.test(
 )
 
 t.test(
-  'waiting large client requests do not count against the limit on array elements for Fetch requests of followers',
+  'a large Fetch request of a follower is served even while client requests use up the budget for array elements',
   async (t) => {
     let answer!: (response: string) => void
     const answered = new Promise<string>((resolve) => {

@@ -64,7 +64,7 @@ t.test('values are parsed to the type of their key', async (t) => {
   t.same(unknown, [])
 })
 
-t.test('each error names key, value and what is accepted, and all errors are collected', async (t) => {
+t.test('all config errors are reported together, each with the key, the value and the accepted values', async (t) => {
   const { errors, values } = parseConfig(table, {
     'log.segment.bytes': '13',
     'clean.ratio': '1.5',

@@ -32,7 +32,7 @@ for (const [name, create] of Object.entries(kinds)) {
       t.equal(disk.stat(at('new'))?.size, 0)
     })
 
-    t.test('a write stores all its buffers at its position', async (t) => {
+    t.test('a write of several buffers stores them consecutively, starting at the given file position', async (t) => {
       const file = disk.open(at('gathered'), { create: true })
       file.write(0, [bytes('ab'), bytes(''), bytes('cde')])
       file.write(4, [bytes('XY')])

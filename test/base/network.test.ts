@@ -103,7 +103,7 @@ for (const [name, open] of Object.entries(worlds)) {
       t.equal(server.closes[0], undefined)
     })
 
-    t.test('nothing is read before handlers are set', async (t) => {
+    t.test('bytes that arrive before a socket has handlers are delivered once the handlers are set', async (t) => {
       const world = open()
       const { client, server, listening } = await pair(world)
       client.listen().socket.write([Buffer.from('early')])
@@ -145,7 +145,7 @@ for (const [name, open] of Object.entries(worlds)) {
       await listening.close()
     })
 
-    t.test('a receiver can change its chunk without affecting the sender', async (t) => {
+    t.test('modifying a received buffer does not change the buffer of the sender', async (t) => {
       const world = open()
       const { client, server, listening } = await pair(world)
       const mine = Buffer.from('mine')
@@ -293,25 +293,28 @@ t.test(
   },
 )
 
-t.test('in-memory network: a host without power is silent, and resets old connections when it is back', async (t) => {
-  const { time, wires, client, server } = await joined(5)
-  server.socket.write([Buffer.from('under way')])
-  wires.loseHost('b')
-  client.socket.write([Buffer.from('lost')])
-  await time.run(100)
-  t.equal(client.text, '', 'bytes in transit are lost with their sender')
-  t.equal(client.closes.length, 0, 'no notice to the peer')
-  wires.restoreHost('b')
-  await time.run(100)
-  t.match(client.closes, [{ code: 'ECONNRESET' }])
-  t.equal(server.text, '')
-  await t.rejects(
-    (async () => {
-      const connecting = wires.host('a').connect({ host: 'b', port: 1 }, { timeoutMs: 10 })
-      connecting.catch(() => {})
-      await time.run(20)
-      await connecting
-    })(),
-    { code: 'ECONNREFUSED' },
-  )
-})
+t.test(
+  'in-memory network: a powered-off host does not respond, and resets its old connections after it restarts',
+  async (t) => {
+    const { time, wires, client, server } = await joined(5)
+    server.socket.write([Buffer.from('under way')])
+    wires.loseHost('b')
+    client.socket.write([Buffer.from('lost')])
+    await time.run(100)
+    t.equal(client.text, '', 'bytes in transit are lost with their sender')
+    t.equal(client.closes.length, 0, 'no notice to the peer')
+    wires.restoreHost('b')
+    await time.run(100)
+    t.match(client.closes, [{ code: 'ECONNRESET' }])
+    t.equal(server.text, '')
+    await t.rejects(
+      (async () => {
+        const connecting = wires.host('a').connect({ host: 'b', port: 1 }, { timeoutMs: 10 })
+        connecting.catch(() => {})
+        await time.run(20)
+        await connecting
+      })(),
+      { code: 'ECONNREFUSED' },
+    )
+  },
+)

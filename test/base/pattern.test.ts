@@ -20,13 +20,20 @@ t.test('a pattern whose repetitions would compile to a huge program is refused',
   t.throws(() => compilePattern(`(${'ab?'.repeat(100)}){1000}`), invalid)
 })
 
-t.test("repetition counts are multiplied in a pattern's size only where its groups are nested", async (t) => {
-  t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
-  const part = '[0-9a-fA-F]{1,4}'
-  const forms = [1, 2, 3, 4, 5, 6].map((count) => `(${part}:){1,${count}}(:${part}){1,${7 - count}}`)
-  t.ok(compileSearch(`^((${part}:){7}${part}|${forms.join('|')})$`).isIn('2001:db8::1'))
-  t.throws(() => compilePattern(`((${'a'.repeat(50)}){30}[)]){30}`), invalid, 'a parenthesis in a class ends no group')
-})
+t.test(
+  'the size limit of a pattern multiplies the counts of nested repetitions, but not of consecutive repetitions',
+  async (t) => {
+    t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
+    const part = '[0-9a-fA-F]{1,4}'
+    const forms = [1, 2, 3, 4, 5, 6].map((count) => `(${part}:){1,${count}}(:${part}){1,${7 - count}}`)
+    t.ok(compileSearch(`^((${part}:){7}${part}|${forms.join('|')})$`).isIn('2001:db8::1'))
+    t.throws(
+      () => compilePattern(`((${'a'.repeat(50)}){30}[)]){30}`),
+      invalid,
+      'a parenthesis in a class ends no group',
+    )
+  },
+)
 
 t.test('a short pattern that is expensive to compile or to run is refused', async (t) => {
   const expensive = {

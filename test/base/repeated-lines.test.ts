@@ -41,9 +41,12 @@ t.test('log lines that differ in level, message or fields are not suppressed as 
   t.equal(written.length, 7, 'debug lines are never dropped')
 })
 
-t.test('all of many different log lines are written, but only a limited number are watched for repeats', async (t) => {
-  const { time, written, write } = world()
-  for (let i = 0; i < 1000; i++) write('warn', 'bad request', { client: i })
-  t.equal(written.length, 1000)
-  t.ok(time.pending <= 100)
-})
+t.test(
+  'a thousand distinct log lines are all written, while the number of lines tracked for repeats stays bounded',
+  async (t) => {
+    const { time, written, write } = world()
+    for (let i = 0; i < 1000; i++) write('warn', 'bad request', { client: i })
+    t.equal(written.length, 1000)
+    t.ok(time.pending <= 100)
+  },
+)

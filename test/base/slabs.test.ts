@@ -32,7 +32,7 @@ t.test('a pooled buffer is free again when every holder has released its slice o
   t.ok(poisoned(slab))
 })
 
-t.test('a lent slice of a pooled buffer is returned only once, and only through the same Buffer object', async (t) => {
+t.test('giveBack() ignores a slice of a pooled buffer that was already returned, or that was never lent', async (t) => {
   const pool = new SlabPool()
   const slab = pool.take(64 * KIB)
   const [one, other] = [slab.subarray(0, 100), slab.subarray(100, 200)]
@@ -46,13 +46,16 @@ t.test('a lent slice of a pooled buffer is returned only once, and only through 
   t.equal(pool.freeBytes, 64 * KIB)
 })
 
-t.test('releasing a pooled buffer too often, or holding it once it is free, is an error', async (t) => {
-  const slab = new SlabPool().take(64 * KIB)
-  release(slab)
-  t.throws(() => release(slab), AssertionFailure)
-  t.throws(() => hold(slab), AssertionFailure)
-  t.throws(() => lend(slab), AssertionFailure)
-})
+t.test(
+  'releasing a pooled buffer too often is an error, and so is taking a reference to a buffer that is already free',
+  async (t) => {
+    const slab = new SlabPool().take(64 * KIB)
+    release(slab)
+    t.throws(() => release(slab), AssertionFailure)
+    t.throws(() => hold(slab), AssertionFailure)
+    t.throws(() => lend(slab), AssertionFailure)
+  },
+)
 
 t.test('very small and very large buffers are not pooled, and releasing unpooled memory has no effect', async (t) => {
   const pool = new SlabPool()
@@ -96,7 +99,7 @@ t.test('trim() frees the pooled buffers that were not needed since its last call
 })
 
 t.test(
-  'a request whose body has not arrived gets a pooled buffer only if one is free, and only up to a limit',
+  'reserving a buffer before a request body arrives only reuses free pooled buffers, up to a byte limit',
   async (t) => {
     const pool = new SlabPool({ maxAheadBytes: 150 * KIB })
     t.equal(pool.takeAhead(64 * KIB), undefined, 'none is allocated')

@@ -101,21 +101,18 @@ t.test('groups', async (t) => {
     )
   })
 
-  t.test(
-    'reset-offsets refuses options that specify the new offsets ambiguously, or specify impossible offsets',
-    async (t) => {
-      const wrong: [string[], RegExp][] = [
-        [['--topic', 'orders'], /exactly one target: --to-earliest/],
-        [['--topic', 'orders', '--to-earliest', '--to-latest'], /exactly one target/],
-        [['--to-earliest'], /--topic NAME or --all-topics/],
-        [['--topic', 'orders', '--to-earliest', '--dry-run', '--execute'], /--dry-run or --execute/],
-        [['--topic', 'orders:9', '--to-earliest'], /no partition 9/],
-        [['--topic', 'missing', '--to-earliest'], /missing/],
-        [['--topic', 'other', '--shift-by', '1'], /no committed offset to shift/],
-        [['--topic', 'orders', '--by-duration', 'soon'], /--by-duration soon: write a duration/],
-      ]
-      for (const [args, stderr] of wrong)
-        t.match(await odradek('reset-offsets', 'billing', ...args), { code: 1, stdout: '', stderr }, args.join(' '))
-    },
-  )
+  t.test('reset-offsets refuses ambiguous options and impossible target offsets', async (t) => {
+    const wrong: [string[], RegExp][] = [
+      [['--topic', 'orders'], /exactly one target: --to-earliest/],
+      [['--topic', 'orders', '--to-earliest', '--to-latest'], /exactly one target/],
+      [['--to-earliest'], /--topic NAME or --all-topics/],
+      [['--topic', 'orders', '--to-earliest', '--dry-run', '--execute'], /--dry-run or --execute/],
+      [['--topic', 'orders:9', '--to-earliest'], /no partition 9/],
+      [['--topic', 'missing', '--to-earliest'], /missing/],
+      [['--topic', 'other', '--shift-by', '1'], /no committed offset to shift/],
+      [['--topic', 'orders', '--by-duration', 'soon'], /--by-duration soon: write a duration/],
+    ]
+    for (const [args, stderr] of wrong)
+      t.match(await odradek('reset-offsets', 'billing', ...args), { code: 1, stdout: '', stderr }, args.join(' '))
+  })
 })

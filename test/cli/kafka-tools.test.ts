@@ -26,20 +26,25 @@ t.test('each tool has a help text, also under its name with .sh', async (t) => {
   }
 })
 
-t.test('kafka-topics creates a topic once, and reports an error on standard output', async (t) => {
-  const create = 'kafka-topics --create --topic orders --partitions 2'
-  t.same(await connected(create), { code: 0, stdout: 'Created topic orders.\n', stderr: '' })
-  t.same(await connected(`${create} --if-not-exists`), { code: 0, stdout: '', stderr: '' })
-  t.match(await connected(create), {
-    code: 1,
-    stdout: "Error while executing topic command : Topic 'orders' already exists.\n",
-    stderr: 'TopicExistsException',
-  })
-  const listed = await run(`kafka-topics --list --topic o.* --bootstrap-server PLAINTEXT://${broker.bootstrapServers}`)
-  t.equal(listed.stdout, 'orders\n')
-})
+t.test(
+  'kafka-topics --create creates a topic, and prints an error to standard output if the topic already exists',
+  async (t) => {
+    const create = 'kafka-topics --create --topic orders --partitions 2'
+    t.same(await connected(create), { code: 0, stdout: 'Created topic orders.\n', stderr: '' })
+    t.same(await connected(`${create} --if-not-exists`), { code: 0, stdout: '', stderr: '' })
+    t.match(await connected(create), {
+      code: 1,
+      stdout: "Error while executing topic command : Topic 'orders' already exists.\n",
+      stderr: 'TopicExistsException',
+    })
+    const listed = await run(
+      `kafka-topics --list --topic o.* --bootstrap-server PLAINTEXT://${broker.bootstrapServers}`,
+    )
+    t.equal(listed.stdout, 'orders\n')
+  },
+)
 
-t.test('records pass through the console tools with the options of Kafka 2, and keep their order', async (t) => {
+t.test('the console producer and consumer accept the options of Kafka 2, and keep the order of records', async (t) => {
   await connected('kafka-topics --create --topic lines --partitions 3')
   await run(`kafka-console-producer --broker-list ${broker.bootstrapServers} --topic lines`, 'a\nb\nc\nd\n')
   t.same(await connected('kafka-console-consumer --whitelist lin.* --from-beginning --max-messages 4'), {
@@ -111,7 +116,10 @@ t.test('health checks fail while no broker answers', async (t) => {
     )
 })
 
-t.test('cub kafka-ready counts the brokers', async (t) => {
-  t.match(await run(`cub kafka-ready -b ${broker.bootstrapServers} 1 5`), { code: 0 })
-  t.match(await connected('cub kafka-ready 2 0'), { code: 1, stderr: 'Expected 2 brokers but found only 1.' })
-})
+t.test(
+  'the Confluent readiness check cub kafka-ready succeeds only if the expected number of brokers is up',
+  async (t) => {
+    t.match(await run(`cub kafka-ready -b ${broker.bootstrapServers} 1 5`), { code: 0 })
+    t.match(await connected('cub kafka-ready 2 0'), { code: 1, stderr: 'Expected 2 brokers but found only 1.' })
+  },
+)

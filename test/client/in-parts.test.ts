@@ -28,11 +28,14 @@ async function stepsOf(isBesideBroker: boolean, ...lengths: number[]): Promise<s
   return steps.join(' ')
 }
 
-t.test("a client in the broker's process sends one small request at a time, even for concurrent lists", async (t) => {
-  t.equal(await stepsOf(true, 0), '')
-  t.equal(await stepsOf(true, 50, 1), '0-49 0-0 answer answer')
-  t.equal(await stepsOf(true, 51, 100), '0-49 answer 0-49 answer 50-50 answer 50-99 answer')
-})
+t.test(
+  'a client inside the broker process splits long lists into small requests, and sends them one at a time',
+  async (t) => {
+    t.equal(await stepsOf(true, 0), '')
+    t.equal(await stepsOf(true, 50, 1), '0-49 0-0 answer answer')
+    t.equal(await stepsOf(true, 51, 100), '0-49 answer 0-49 answer 50-50 answer 50-99 answer')
+  },
+)
 
 t.test("a client outside the broker's process sends large requests concurrently", async (t) => {
   t.match(await stepsOf(false, 2001, 2001), /^0-1999 0-1999 answer/)

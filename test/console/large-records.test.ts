@@ -63,7 +63,7 @@ t.test(
 )
 
 t.test(
-  'the limit on the number of JSON values also applies to a JSON text that is to be encoded with a schema',
+  'a record to be encoded with a schema is refused with 413 if its JSON text has more than 100000 values',
   async (t) => {
     const value = JSON.stringify(Array(100_001).fill(0))
     t.match(

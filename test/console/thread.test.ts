@@ -44,7 +44,7 @@ t.test("the console's thread asks for all topics again only when they have chang
 })
 
 t.test(
-  "the console's thread passes on the status of a failure, and fails its open requests when it closes",
+  "the console's worker thread answers 503 if the broker is down, and rejects pending requests when it is closed",
   async (t) => {
     const broker = await startBroker()
     const address = { host: '127.0.0.1', port: Number(broker.bootstrapServers.split(':').at(-1)) }
@@ -58,7 +58,7 @@ t.test(
 )
 
 t.test(
-  "the console's thread refuses a broker certificate that was signed by a trusted certificate that is not a CA",
+  "the console's worker thread refuses a broker certificate whose issuer is trusted but is not a CA",
   async (t) => {
     const pinned = unusualCertificate('pinned', { extensions: ['keyCertSign'] })
     const server = createServer(unusualCertificate('broker', { issuer: pinned }), (socket) => socket.destroy())

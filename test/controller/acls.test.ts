@@ -148,7 +148,7 @@ t.test('CreateAcls and DeleteAcls do not scan all stored ACLs if the request nam
   t.equal(deleteAcls(after, { filters: [{ ...filters[0]!, principalFilter, hostFilter }] }).records.length, 1)
 })
 
-t.test('DeleteAcls refuses filters that together compare or match too many ACLs', async (t) => {
+t.test('DeleteAcls is refused if its filters would scan or match too many ACLs in total', async (t) => {
   const { after } = create(Array.from({ length: 500 }, (_, i) => allow({ resourceName: `n${i}` })))
   const refused = { code: INVALID_REQUEST, message: /more than 2000000 ACLs, or match more than 100000/ }
   t.throws(() => deleteAcls(after, { filters: Array(4001).fill(all({ hostFilter: 'other' })) }), refused)

@@ -27,7 +27,7 @@ function alter(operations: Operation[], { on = image, type = RESOURCE.TOPIC as n
   }
 }
 
-t.test('SET changes and DELETE removes an override', async (t) => {
+t.test('the SET operation changes a config override, and the DELETE operation removes it', async (t) => {
   t.match(alter([['retention.ms', SET, '7']]), { code: ErrorCode.NONE, set: { 'retention.ms': '7' } })
   t.strictSame(alter([['retention.ms', DELETE, null]]).set, {})
   t.match(alter([['retention.ms', SET, '5']]), { code: ErrorCode.NONE, types: [] }, 'no record for an unchanged value')
@@ -54,7 +54,7 @@ t.test('invalid operations, keys, values and resources are refused', async (t) =
   t.equal(alter([], { type: 99 }).code, ErrorCode.INVALID_REQUEST)
 })
 
-t.test('a value is checked together with the other overrides of the topic', async (t) => {
+t.test('a new config value is refused if it conflicts with another config override of the topic', async (t) => {
   const { after } = alter([['max.compaction.lag.ms', SET, '100']])
   t.equal(alter([['min.compaction.lag.ms', SET, '101']], { on: after }).code, ErrorCode.INVALID_CONFIG)
 })
@@ -89,7 +89,7 @@ t.test('AlterConfigs replaces all overrides', async (t) => {
   t.strictSame(Object.fromEntries(replayed(image, nothing.records).configs.of(2, 'a')), {}, 'null removes the override')
 })
 
-t.test('the controller treats SET with null as DELETE and uses the last change of a key', async (t) => {
+t.test('SET with a null value deletes a config, and the last change wins if a key is changed twice', async (t) => {
   t.strictSame(alter([['retention.ms', SET, null]]).set, {})
   t.match(
     alter([

@@ -53,7 +53,7 @@ t.test('unknown topics and partitions are refused', async (t) => {
 })
 
 t.test(
-  "epochs are checked in order: an epoch newer than the controller's, then an old leader epoch, then an old partition epoch",
+  "an epoch newer than the controller's is reported before a stale leader epoch, and a stale partition epoch last",
   async (t) => {
     const all = { leaderEpoch: 6, partitionEpoch: 8, broker: 2 }
     t.equal(propose(image, all).errorCode, ErrorCode.NOT_CONTROLLER, 'newer leader epoch')

@@ -154,7 +154,7 @@ t.test('after an unclean restart the last known leader is elected and must recov
   t.equal(brokerEpoch, BigInt(mark), 'the broker epoch is the offset of the first record of the registration')
 })
 
-t.test('a registration that is too large does not change the session of the broker', async (t) => {
+t.test('an oversized registration request leaves the heartbeat session of the broker unchanged', async (t) => {
   const { log, controller, settle, epoch } = await running()
   const listeners = Array.from({ length: 300 }, (_, i) => ({
     name: `L${i}`,

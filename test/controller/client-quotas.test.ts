@@ -50,25 +50,28 @@ t.test('a response has the client id before the user, whatever the order of the 
   t.end()
 })
 
-t.test('entities are users, clients and IP addresses, or their defaults', async (t) => {
-  const rate = { producer_byte_rate: 1 }
-  t.equal(code({ user: null }, rate), NONE, 'default user')
-  t.equal(code({ user: null, 'client-id': null }, rate), NONE)
-  t.equal(code({ ip: null }, { connection_creation_rate: 1 }), NONE)
-  for (const ip of ['10.1.2.3', '::1', 'fe80::1:2', 'example.org'])
-    t.equal(code({ ip }, { connection_creation_rate: 1 }), NONE, ip)
-  for (const ip of ['10.1.2', '10.1.2.256', 'a:b', '::g', '-x', 'a b'])
-    t.equal(code({ ip }, { connection_creation_rate: 1 }), INVALID_REQUEST, ip)
-  t.equal(code({}, rate), INVALID_REQUEST)
-  t.equal(code({ user: '' }, rate), INVALID_REQUEST)
-  t.equal(code({ group: 'g' }, rate), INVALID_REQUEST)
-  t.equal(code({ ip: '::1', user: 'u' }, rate), INVALID_REQUEST)
-  const twoUsers = {
-    ...entry({ user: 'a' }, rate),
-    entity: ['a', 'b'].map((name) => ({ entityType: 'user', entityName: name })),
-  }
-  t.strictSame(alter([twoUsers]).codes, [INVALID_REQUEST])
-})
+t.test(
+  'quotas can be set only for a valid user, client id or IP address, or for the default entity of these types',
+  async (t) => {
+    const rate = { producer_byte_rate: 1 }
+    t.equal(code({ user: null }, rate), NONE, 'default user')
+    t.equal(code({ user: null, 'client-id': null }, rate), NONE)
+    t.equal(code({ ip: null }, { connection_creation_rate: 1 }), NONE)
+    for (const ip of ['10.1.2.3', '::1', 'fe80::1:2', 'example.org'])
+      t.equal(code({ ip }, { connection_creation_rate: 1 }), NONE, ip)
+    for (const ip of ['10.1.2', '10.1.2.256', 'a:b', '::g', '-x', 'a b'])
+      t.equal(code({ ip }, { connection_creation_rate: 1 }), INVALID_REQUEST, ip)
+    t.equal(code({}, rate), INVALID_REQUEST)
+    t.equal(code({ user: '' }, rate), INVALID_REQUEST)
+    t.equal(code({ group: 'g' }, rate), INVALID_REQUEST)
+    t.equal(code({ ip: '::1', user: 'u' }, rate), INVALID_REQUEST)
+    const twoUsers = {
+      ...entry({ user: 'a' }, rate),
+      entity: ['a', 'b'].map((name) => ({ entityType: 'user', entityName: name })),
+    }
+    t.strictSame(alter([twoUsers]).codes, [INVALID_REQUEST])
+  },
+)
 
 t.test(
   'quota values must be positive, and must be whole numbers unless they are percentages or mutation rates',

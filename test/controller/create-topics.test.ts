@@ -85,7 +85,7 @@ t.test(
   },
 )
 
-t.test('manual assignments are checked', async (t) => {
+t.test('a topic with an invalid manual replica assignment is refused', async (t) => {
   const assigned = (brokers: number[][], change = {}) =>
     newTopic('x', {
       numPartitions: -1,

@@ -83,7 +83,7 @@ t.test('clients without DESCRIBE learn neither the name nor the existence of a t
   t.strictSame(read.records, [])
 })
 
-t.test('the results are in random order', async (t) => {
+t.test('the DeleteTopics response lists the topics in random order', async (t) => {
   const orders = new Set<string>()
   for (let seed = 0; seed < 50; seed++) {
     const context = contextOf({ random: new SeededRandom(seed) })

@@ -96,23 +96,26 @@ function assign(image: MetadataImage, assignment: Assignment) {
   return { top: response.errorCode, code, records, after: replayed(image, records) }
 }
 
-t.test('a broker assigns its replica to a directory', async (t) => {
+t.test('AssignReplicasToDirs stores the new log directory of a replica in the partition metadata', async (t) => {
   const { after, code } = assign(broken(), {})
   t.equal(code, ErrorCode.NONE)
   t.match(partitionIn(after), { directories: [TWO, directoryOf(2)], leader: 1, isr: [1, 2], partitionEpoch: 10 })
   t.strictSame(assign(after, {}).records, [], 'no records for the same directory')
 })
 
-t.test('invalid assignments are refused', async (t) => {
-  const image = broken()
-  t.equal(assign(image, { epoch: 7n }).top, ErrorCode.STALE_BROKER_EPOCH)
-  t.equal(assign(image, { broker: 9 }).top, ErrorCode.STALE_BROKER_EPOCH)
-  t.equal(assign(image, { topicId: 'UUUUUUUUUUUUUUUUUUUUUQ' }).code, ErrorCode.UNKNOWN_TOPIC_ID)
-  t.equal(assign(image, { partition: 9 }).code, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  t.equal(assign(image, { partition: 2 }).code, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  const old = replayed(image, [record('FeatureLevelRecord', 0, { name: FEATURE.METADATA_VERSION, featureLevel: 16 })])
-  t.equal(assign(old, {}).top, ErrorCode.UNSUPPORTED_VERSION)
-})
+t.test(
+  'AssignReplicasToDirs is refused for a stale broker epoch, an unknown replica or an old metadata.version',
+  async (t) => {
+    const image = broken()
+    t.equal(assign(image, { epoch: 7n }).top, ErrorCode.STALE_BROKER_EPOCH)
+    t.equal(assign(image, { broker: 9 }).top, ErrorCode.STALE_BROKER_EPOCH)
+    t.equal(assign(image, { topicId: 'UUUUUUUUUUUUUUUUUUUUUQ' }).code, ErrorCode.UNKNOWN_TOPIC_ID)
+    t.equal(assign(image, { partition: 9 }).code, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    t.equal(assign(image, { partition: 2 }).code, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    const old = replayed(image, [record('FeatureLevelRecord', 0, { name: FEATURE.METADATA_VERSION, featureLevel: 16 })])
+    t.equal(assign(old, {}).top, ErrorCode.UNSUPPORTED_VERSION)
+  },
+)
 
 t.test('a replica in an offline directory leaves the ISR and cannot lead', async (t) => {
   const { after, code } = assign(broken(), { directory: directoryOf(5) })
@@ -121,7 +124,7 @@ t.test('a replica in an offline directory leaves the ISR and cannot lead', async
 })
 
 t.test(
-  'a replica whose assigned directory is gone does not become leader with an old copy of the log from another directory',
+  'a replica whose log directory is gone does not become leader with a stale log from another directory',
   async (t) => {
     const gone = directoryOf(5)
     const only = { replicas: [1, 2], leader: -1, directories: [gone, directoryOf(2)] }

@@ -120,7 +120,7 @@ t.test('invalid lists of target replicas are refused', async (t) => {
   )
 })
 
-t.test('unknown topics and partitions are not listed', async (t) => {
+t.test('ListPartitionReassignments omits unknown topics and partitions from its response', async (t) => {
   const moving = reassign(image, [3, 1]).after
   const list = (name: string, partitionIndexes: number[]) =>
     listPartitionReassignments(moving, { timeoutMs: 0, topics: [{ name, partitionIndexes }] }).topics

@@ -34,7 +34,7 @@ function alter(
   }
 }
 
-t.test('the stored keys verify the example of RFC 7677', async (t) => {
+t.test('the stored SCRAM keys validate the example authentication exchange of RFC 7677', async (t) => {
   const salt = Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64')
   const saltedPassword = pbkdf2Sync('pencil', salt, 4096, 32, 'sha256')
   const { records } = alter([{ name: 'user', mechanism: SHA_256, iterations: 4096, salt, saltedPassword }])

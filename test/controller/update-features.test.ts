@@ -170,14 +170,14 @@ t.test('if one feature update is invalid, all updates of the request are refused
   t.match(response, { errorCode: INVALID_UPDATE_VERSION, errorMessage: /group\.version.*level 7/, results: [] })
 })
 
-t.test('a new kraft.version is followed by a NoOpRecord, whose commit confirms it', async (t) => {
+t.test('an upgrade of kraft.version writes a NoOpRecord, so that the response waits for a commit', async (t) => {
   t.match(update([[KRAFT_VERSION, 1]]), { code: NONE, records: [] })
   t.match(update([[KRAFT_VERSION, 1]], { kraftVersion: 0 }), { code: NONE, records: [{ type: 'NoOpRecord' }] })
   t.match(update([[KRAFT_VERSION, 1, SAFE]], { kraftVersion: 0 }), { code: INVALID_UPDATE_VERSION })
   t.match(update([[KRAFT_VERSION, 0, SAFE]]), { code: INVALID_UPDATE_VERSION })
 })
 
-t.test('requests of versions 0 and 1 are supported', async (t) => {
+t.test('UpdateFeatures requests of versions 0 and 1 are supported', async (t) => {
   const down: Update[] = [[TRANSACTION_VERSION, 1]]
   t.equal(update(down, { version: 0 }).code, INVALID_UPDATE_VERSION)
   t.equal(update(down, { version: 0, allowDowngrade: true }).code, NONE)

@@ -25,17 +25,20 @@ async function post(url: string, body: string | Buffer): Promise<string> {
 
 const listOf = (count: number, item: string): string => `[${Array(count).fill(item).join()}]`
 
-t.test('parsing a body in pieces and printing a reply in pieces give the same JSON as doing it at once', async (t) => {
-  const url = await serve(t, echo)
-  const items = Array.from(
-    { length: 5000 },
-    (_, index) => [{ 'a"],': `\\"{[,€${index}`, b: [[], {}] }, null][index % 2],
-  )
-  const json = { short: [1], 'x\\"': items, text: `a${'😀'.repeat(70_000)}`, nested: { items }, again: items }
-  const text = JSON.stringify(json, null, 1)
-  for (const body of [text, `\ufeff${text}`, Buffer.from(`\ufeff${text}`, 'utf16le')])
-    t.equal(JSON.stringify(JSON.parse((await post(url, body)).slice(4))), JSON.stringify(json))
-})
+t.test(
+  'incremental parsing of a request body and incremental serializing of a reply give the same JSON as a single pass',
+  async (t) => {
+    const url = await serve(t, echo)
+    const items = Array.from(
+      { length: 5000 },
+      (_, index) => [{ 'a"],': `\\"{[,€${index}`, b: [[], {}] }, null][index % 2],
+    )
+    const json = { short: [1], 'x\\"': items, text: `a${'😀'.repeat(70_000)}`, nested: { items }, again: items }
+    const text = JSON.stringify(json, null, 1)
+    for (const body of [text, `\ufeff${text}`, Buffer.from(`\ufeff${text}`, 'utf16le')])
+      t.equal(JSON.stringify(JSON.parse((await post(url, body)).slice(4))), JSON.stringify(json))
+  },
+)
 
 t.test('invalid JSON is refused, wherever a long list is split for parsing', async (t) => {
   const url = await serve(t, echo)

@@ -50,12 +50,15 @@ t.test('the test controls of a cluster', async (t) => {
     t.same((await admin.listGroups()).groups, [])
   })
 
-  await t.test('a snapshot is restored', async (t) => {
-    await cluster.snapshot()
-    await cluster.produce('orders', seed)
-    await cluster.restore()
-    t.same(await values(), valuesOf(seed))
-  })
+  await t.test(
+    'restoring a snapshot removes the records that were produced after the snapshot was taken',
+    async (t) => {
+      await cluster.snapshot()
+      await cluster.produce('orders', seed)
+      await cluster.restore()
+      t.same(await values(), valuesOf(seed))
+    },
+  )
 
   await t.test('a node that starts after the clock was advanced has the same time, and can lead at once', async (t) => {
     await cluster.node(3).stop()

@@ -93,7 +93,7 @@ t.test('an invalid request is refused with a message that lists the allowed valu
   await refused(405, '/clock supports GET and POST', 'DELETE /clock')
 })
 
-t.test('a request that could harm the broker is refused', async (t) => {
+t.test('a control request with a harmful value, such as a negative clock advance, is refused', async (t) => {
   const { ask, at, kafka } = await start(t)
   const errorOf = async (...request: Parameters<typeof ask>) => (await ask(...request)).json.error
   t.equal(await errorOf('POST /clock', { advance: '-1h' }), 'a clock cannot be set back')

@@ -19,28 +19,31 @@ t.test('a producer retries after injected errors for one topic, while other topi
   t.same(broker.faults.list(), [], 'a fault ends after `times` requests')
 })
 
-t.test('a consumer gets an error, a delay and a closed connection, and reads everything', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 1 })
-  const producer = kafka.producer()
-  await producer.connect()
-  await producer.send({ topic: 'orders', messages: ['a', 'b', 'c'].map((value) => ({ value })) })
-  await producer.disconnect()
-  const faults = [
-    broker.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'orders', partition: 0, times: 1 }),
-    broker.faults.delay('Fetch', 50, { times: 1 }),
-    broker.faults.disconnect('Heartbeat', { times: 1 }),
-    broker.faults.error('JoinGroup', 'COORDINATOR_LOAD_IN_PROGRESS', { times: 1 }),
-  ]
-  const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
-  await consumer.connect()
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-  const values: string[] = []
-  await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
-  await Promise.all(faults.map((fault) => fault.hit()))
-  while (values.length < 3) await new Promise((resolve) => setTimeout(resolve, 10))
-  await consumer.disconnect()
-  t.same(values, ['a', 'b', 'c'])
-})
+t.test(
+  'a consumer reads all records despite injected errors, an injected delay and an injected disconnect',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 1 })
+    const producer = kafka.producer()
+    await producer.connect()
+    await producer.send({ topic: 'orders', messages: ['a', 'b', 'c'].map((value) => ({ value })) })
+    await producer.disconnect()
+    const faults = [
+      broker.faults.error('Fetch', 'NOT_LEADER_OR_FOLLOWER', { topic: 'orders', partition: 0, times: 1 }),
+      broker.faults.delay('Fetch', 50, { times: 1 }),
+      broker.faults.disconnect('Heartbeat', { times: 1 }),
+      broker.faults.error('JoinGroup', 'COORDINATOR_LOAD_IN_PROGRESS', { times: 1 }),
+    ]
+    const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+    await consumer.connect()
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    const values: string[] = []
+    await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) })
+    await Promise.all(faults.map((fault) => fault.hit()))
+    while (values.length < 3) await new Promise((resolve) => setTimeout(resolve, 10))
+    await consumer.disconnect()
+    t.same(values, ['a', 'b', 'c'])
+  },
+)
 
 t.test('advancing the clock by a week applies retention and expires sessions', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1 })
@@ -92,7 +95,7 @@ t.test('an invalid fault or time is refused with a message that lists the allowe
   await t.rejects(clock.advance(-1), { message: 'a clock cannot be set back' })
 })
 
-t.test('a test in another process controls the broker', async (t) => {
+t.test('the controls option lets another process reset the broker over HTTP', async (t) => {
   const { broker } = await start(t, ['orders'], { controls: 0 })
   broker.faults.delay('Produce', 1)
   const response = await fetch(`${broker.controlsUrl}/reset`, { method: 'POST' })
@@ -101,47 +104,50 @@ t.test('a test in another process controls the broker', async (t) => {
   t.equal((await start(t, {})).broker.controlsUrl, undefined)
 })
 
-t.test('a test waits for a group and for messages, and reads them', async (t) => {
-  const { broker, kafka } = await start(t, { orders: 2 })
-  const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
-  await consumer.connect()
-  await consumer.subscribe({ topic: 'orders' })
-  await consumer.run({ eachMessage: async () => {} })
-  t.match(await broker.waitForGroup('readers'), {
-    groupId: 'readers',
-    state: 'Stable',
-    members: [{ clientId: 'kafkajs' }],
-  })
-  const waiting = broker.waitForMessages('orders', 2)
-  const producer = kafka.producer({ transactionalId: 't', idempotent: true, maxInFlightRequests: 1 })
-  await producer.connect()
-  const messages = [
-    { partition: 1, key: 'k', value: 'a', headers: { h: 'x' }, timestamp: '2000' },
-    { partition: 0, value: null, timestamp: '1000' },
-  ]
-  for (const isCommitted of [false, true]) {
-    const transaction = await producer.transaction()
-    await transaction.send({ topic: 'orders', messages })
-    await (isCommitted ? transaction.commit() : transaction.abort())
-  }
-  t.same(
-    (await waiting).map(({ partition, offset, key, value, headers }) => ({ partition, offset, key, value, headers })),
-    [
-      { partition: 0, offset: 2, key: null, value: null, headers: {} },
-      { partition: 1, offset: 2, key: 'k', value: 'a', headers: { h: 'x' } },
-    ],
-    'without the aborted ones',
-  )
-  await Promise.all([producer.disconnect(), consumer.disconnect()])
-  await t.rejects(broker.waitForMessages('orders', 3, { timeoutMs: 20 }), {
-    message: 'topic orders has 2 of 3 records after 20 ms',
-  })
-  await t.rejects(broker.waitForGroup('readers', { timeout: 1 } as never), {
-    message: 'there is no option timeout: timeoutMs, members',
-  })
-  await t.rejects(broker.waitForMessages('orders', undefined as never), { message: /needs a number of records/ })
-  await t.rejects(broker.messages('nope'), { message: 'there is no topic nope: orders' })
-})
+t.test(
+  'waitForGroup resolves with a stable group, and waitForMessages resolves with the produced messages',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: 2 })
+    const consumer = kafka.consumer({ groupId: 'readers', ...QUICK })
+    await consumer.connect()
+    await consumer.subscribe({ topic: 'orders' })
+    await consumer.run({ eachMessage: async () => {} })
+    t.match(await broker.waitForGroup('readers'), {
+      groupId: 'readers',
+      state: 'Stable',
+      members: [{ clientId: 'kafkajs' }],
+    })
+    const waiting = broker.waitForMessages('orders', 2)
+    const producer = kafka.producer({ transactionalId: 't', idempotent: true, maxInFlightRequests: 1 })
+    await producer.connect()
+    const messages = [
+      { partition: 1, key: 'k', value: 'a', headers: { h: 'x' }, timestamp: '2000' },
+      { partition: 0, value: null, timestamp: '1000' },
+    ]
+    for (const isCommitted of [false, true]) {
+      const transaction = await producer.transaction()
+      await transaction.send({ topic: 'orders', messages })
+      await (isCommitted ? transaction.commit() : transaction.abort())
+    }
+    t.same(
+      (await waiting).map(({ partition, offset, key, value, headers }) => ({ partition, offset, key, value, headers })),
+      [
+        { partition: 0, offset: 2, key: null, value: null, headers: {} },
+        { partition: 1, offset: 2, key: 'k', value: 'a', headers: { h: 'x' } },
+      ],
+      'without the aborted ones',
+    )
+    await Promise.all([producer.disconnect(), consumer.disconnect()])
+    await t.rejects(broker.waitForMessages('orders', 3, { timeoutMs: 20 }), {
+      message: 'topic orders has 2 of 3 records after 20 ms',
+    })
+    await t.rejects(broker.waitForGroup('readers', { timeout: 1 } as never), {
+      message: 'there is no option timeout: timeoutMs, members',
+    })
+    await t.rejects(broker.waitForMessages('orders', undefined as never), { message: /needs a number of records/ })
+    await t.rejects(broker.messages('nope'), { message: 'there is no topic nope: orders' })
+  },
+)
 
 t.test(
   'a reset removes records, groups and faults, and keeps only the topics that were given in the start options',

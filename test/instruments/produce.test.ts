@@ -97,14 +97,11 @@ t.test('a seed record that is older than retention.ms causes a warning when the 
   t.match(lines[0], /seed of topic expiring, record 2 is older than retention\.ms/)
 })
 
-t.test(
-  'a short produce() does not overtake an earlier long produce(), even if a call between them fails',
-  async (t) => {
-    const { broker } = await start(t, { orders: {} })
-    const long = broker.produce('orders', Array(5000).fill('a'))
-    const failing = t.rejects(broker.produce('orders', [{ value: 'b', partition: 9 }]), { message: /no partition 9/ })
-    t.strictSame(await broker.produce('orders', ['c']), [{ partition: 0, offset: 5000 }])
-    t.strictSame((await long).at(-1), { partition: 0, offset: 4999 })
-    await failing
-  },
-)
+t.test('concurrent produce() calls append their records in call order, even if one of the calls fails', async (t) => {
+  const { broker } = await start(t, { orders: {} })
+  const long = broker.produce('orders', Array(5000).fill('a'))
+  const failing = t.rejects(broker.produce('orders', [{ value: 'b', partition: 9 }]), { message: /no partition 9/ })
+  t.strictSame(await broker.produce('orders', ['c']), [{ partition: 0, offset: 5000 }])
+  t.strictSame((await long).at(-1), { partition: 0, offset: 4999 })
+  await failing
+})

@@ -16,7 +16,7 @@ t.test('a share group', async (t) => {
   const consumer = async (memberId: string) => new ShareConsumer(await test.connect(), memberId).join()
   const [one, two] = [await consumer('one'), await consumer('two')]
 
-  await t.test('is ready for waitForGroup only when it would receive the next record', async (t) => {
+  await t.test('makes waitForGroup resolve only once its members would receive the next produced record', async (t) => {
     const wait = () => broker.waitForGroup(GROUP, { members: 2, timeoutMs: 1 })
     await t.rejects(wait(), /member one has not got its partitions yet/)
     t.equal((await one.heartbeat()).heartbeatIntervalMs, 200)

@@ -87,22 +87,25 @@ t.test('the test controls, the commands and the metrics show a streams group', a
   t.notMatch(await odradek('groups', 'list'), /app/)
 })
 
-t.test('a broker that poses as an older release offers streams groups as that release does', async (t) => {
-  for (const [asVersion, newest] of [
-    ['4.1', undefined],
-    ['4.2', 0],
-  ] as const) {
-    const broker = await startBroker({ asVersion })
-    const wire = await Wire.open(broker.port)
-    const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' }
-    const { apiKeys, finalizedFeatures } = await wire.send(API_KEY.API_VERSIONS, 4, software)
-    wire.close()
-    await broker.stop()
-    const offered = apiKeys.filter(({ apiKey }) => [88, 89, 93].includes(apiKey)).map(({ maxVersion }) => maxVersion)
-    t.same(offered, newest === undefined ? [] : [newest, newest], asVersion)
-    t.equal(
-      finalizedFeatures.some(({ name }) => name === 'streams.version'),
-      newest !== undefined,
-    )
-  }
-})
+t.test(
+  'with asVersion, a broker offers the streams group APIs only as far as that Kafka release has them',
+  async (t) => {
+    for (const [asVersion, newest] of [
+      ['4.1', undefined],
+      ['4.2', 0],
+    ] as const) {
+      const broker = await startBroker({ asVersion })
+      const wire = await Wire.open(broker.port)
+      const software = { clientSoftwareName: 'test', clientSoftwareVersion: '1' }
+      const { apiKeys, finalizedFeatures } = await wire.send(API_KEY.API_VERSIONS, 4, software)
+      wire.close()
+      await broker.stop()
+      const offered = apiKeys.filter(({ apiKey }) => [88, 89, 93].includes(apiKey)).map(({ maxVersion }) => maxVersion)
+      t.same(offered, newest === undefined ? [] : [newest, newest], asVersion)
+      t.equal(
+        finalizedFeatures.some(({ name }) => name === 'streams.version'),
+        newest !== undefined,
+      )
+    }
+  },
+)

@@ -26,11 +26,14 @@ t.test('a healthy cluster logs no warning when it stops', async (t) => {
   t.same(written(), [])
 })
 
-t.test('the bundle of the library uses nothing that test runners fake or lack', async (t) => {
-  // The package jose reads the system clock only if its option `currentDate` is missing, and the broker always passes
-  // that option.
-  const bundle = readFileSync('dist/library.cjs', 'utf8').replace(/currentDate===\s*void 0\?\s*new Date/, '')
-  t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
-  t.notOk(/[^.\w#]import\(/.test(bundle), 'Jest has no import()')
-  t.equal(bundle.match(/require\("(?:node:)?timers/g)?.length, 2, 'only real-time.ts imports timers')
-})
+t.test(
+  'the library bundle avoids the Date, timer and import() calls that test runners such as Jest mock or lack',
+  async (t) => {
+    // The package jose reads the system clock only if its option `currentDate` is missing, and the broker always passes
+    // that option.
+    const bundle = readFileSync('dist/library.cjs', 'utf8').replace(/currentDate===\s*void 0\?\s*new Date/, '')
+    t.notOk(/new Date(?:\(\))?[^(\w]/.test(bundle), 'write new Date(Date.now())')
+    t.notOk(/[^.\w#]import\(/.test(bundle), 'Jest has no import()')
+    t.equal(bundle.match(/require\("(?:node:)?timers/g)?.length, 2, 'only real-time.ts imports timers')
+  },
+)

@@ -51,26 +51,30 @@ const blocks = blocksIn('docs/security.md', 'Set-ups for three nodes')
 t.equal(blocks.length, 6, 'each set-up has a block for nodes and a block for clients')
 
 for (let at = 0; at < blocks.length; at += 2) {
-  t.test(`three nodes work with ${blocks[at]!.split('\n')[0]}`, SLOW, async (t) => {
-    const dir = t.testdir().replaceAll('\\', '/')
-    const ca = testCa(dir)
-    ca.keyStore('node.pem')
-    ca.keyStore('admin.pem', { name: 'admin' })
-    const ports = await freePorts(6)
-    const here = (text: string) =>
-      text
-        .replace(/\/(etc|var\/lib)\/odradek/g, dir)
-        .replace(/:(1?)909(\d)/g, (_, controller, id) => `:${ports[Number(id) + (controller ? 2 : -1)]}`)
-    const starting = [1, 2, 3].map(async (id) => {
-      const own = base!.replace(/^(node\.id|listeners|log\.dirs)=.*/gm, (line) => line.replace(/1(?=,|$)/g, `${id}`))
-      const file = ca.write(`${id}.properties`, here(own + blocks[at]))
-      const admin = 'SCRAM-SHA-256=[name=admin,password=...]'
-      await run(['storage', 'format', '-t', 'AAAAAAAAAAAAAAAAAAAAAg', '-c', file, '--add-scram', admin])
-      return start(t, ['--config', file])
-    })
-    const [first] = await Promise.all(starting)
-    await roundTrip(t, ['-b', first!.bootstrap, '--command-config', ca.write('client', here(blocks[at + 1]!))])
-  })
+  t.test(
+    `a three-node cluster serves clients with the security set-up in the docs: ${blocks[at]!.split('\n')[0]}`,
+    SLOW,
+    async (t) => {
+      const dir = t.testdir().replaceAll('\\', '/')
+      const ca = testCa(dir)
+      ca.keyStore('node.pem')
+      ca.keyStore('admin.pem', { name: 'admin' })
+      const ports = await freePorts(6)
+      const here = (text: string) =>
+        text
+          .replace(/\/(etc|var\/lib)\/odradek/g, dir)
+          .replace(/:(1?)909(\d)/g, (_, controller, id) => `:${ports[Number(id) + (controller ? 2 : -1)]}`)
+      const starting = [1, 2, 3].map(async (id) => {
+        const own = base!.replace(/^(node\.id|listeners|log\.dirs)=.*/gm, (line) => line.replace(/1(?=,|$)/g, `${id}`))
+        const file = ca.write(`${id}.properties`, here(own + blocks[at]))
+        const admin = 'SCRAM-SHA-256=[name=admin,password=...]'
+        await run(['storage', 'format', '-t', 'AAAAAAAAAAAAAAAAAAAAAg', '-c', file, '--add-scram', admin])
+        return start(t, ['--config', file])
+      })
+      const [first] = await Promise.all(starting)
+      await roundTrip(t, ['-b', first!.bootstrap, '--command-config', ca.write('client', here(blocks[at + 1]!))])
+    },
+  )
 }
 
 t.test(
@@ -97,7 +101,7 @@ for (const security of [
   ['--tls', '--sasl', 'scram-sha-256=alice:secret'],
   ['--sasl', 'scram-sha-512=alice:secret'],
 ]) {
-  t.test(`--processes works with ${security.join(' ')}`, SLOW, async (t) => {
+  t.test(`a multi-process cluster serves clients when started with ${security.join(' ')}`, SLOW, async (t) => {
     const [port] = await freePorts(1)
     const settings = (voters: string) =>
       [

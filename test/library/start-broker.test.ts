@@ -12,7 +12,7 @@ import { ROOT } from '../node/broker-process.ts'
 const home = mkdtempSync(join(tmpdir(), 'odradek-start-'))
 t.teardown(() => rmSync(home, { recursive: true, force: true }))
 
-t.test('startBroker resolves with a broker on a free port that has the topics', async (t) => {
+t.test('startBroker starts a broker on a free port and creates the topics given in its options', async (t) => {
   await using broker = await startBroker({
     topics: { orders: { partitions: 3 }, compacted: { config: { 'cleanup.policy': 'compact' } } },
     config: { 'num.partitions': '2' },
@@ -45,21 +45,24 @@ t.test('several brokers in one process are independent', async (t) => {
   }
 })
 
-t.test('stop closes connections, frees the port, removes temporary data, and may be called again', async (t) => {
-  const before = new Set(readdirSync(tmpdir()))
-  const broker = await startBroker()
-  const made = readdirSync(tmpdir()).filter((name) => !before.has(name) && name.startsWith('odradek-'))
-  const wire = await Wire.open(broker.port)
-  await Promise.all([broker.stop(), broker.stop()])
-  await wire.closed
-  await broker.stop()
-  const after = new Set(readdirSync(tmpdir()))
-  // Other tests create directories at the same time, so this only checks that one of the new directories was removed.
-  t.ok(made.some((name) => !after.has(name)))
-  await t.rejects(Wire.open(broker.port), { code: 'ECONNREFUSED' })
-  await using again = await startBroker({ port: broker.port })
-  t.equal(again.port, broker.port)
-})
+t.test(
+  'stop() releases the connections, the port and the temporary data of a broker, and can be called twice',
+  async (t) => {
+    const before = new Set(readdirSync(tmpdir()))
+    const broker = await startBroker()
+    const made = readdirSync(tmpdir()).filter((name) => !before.has(name) && name.startsWith('odradek-'))
+    const wire = await Wire.open(broker.port)
+    await Promise.all([broker.stop(), broker.stop()])
+    await wire.closed
+    await broker.stop()
+    const after = new Set(readdirSync(tmpdir()))
+    // Other tests create directories at the same time, so this only checks that one of the new directories was removed.
+    t.ok(made.some((name) => !after.has(name)))
+    await t.rejects(Wire.open(broker.port), { code: 'ECONNREFUSED' })
+    await using again = await startBroker({ port: broker.port })
+    t.equal(again.port, broker.port)
+  },
+)
 
 t.test('a start that fails releases the lock on the data directory', async (t) => {
   const badListener = { listeners: 'NOWHERE://localhost:0' }
@@ -156,7 +159,7 @@ t.test('if the broker cannot start, startBroker rejects with an error message', 
   await t.rejects(startBroker({ topics: { 'a/b': {} } }), { name: 'ConfigError', message: /a\/b/ })
 })
 
-t.test('the package works by', async (t) => {
+t.test('a script that uses the built package exits by itself', async (t) => {
   const use = `
     const broker = await startBroker({ topics: { t: { partitions: 2 } } })
     process.stdout.write(broker.bootstrapServers)
@@ -174,17 +177,17 @@ t.test('the package works by', async (t) => {
     })
   const clean = { code: 0, signal: null, stdout: /^127\.0\.0\.1:\d+$/, stderr: '' }
 
-  t.test('import, and the process ends by itself after stop', async (t) => {
+  t.test('when it loads the package with import and stops the broker', async (t) => {
     const index = pathToFileURL(join(ROOT, 'dist/index.mjs')).href
     t.match(await run('esm.mjs', `import { startBroker } from '${index}'\n${use}`), clean)
   })
 
-  t.test('require, and the process ends by itself after stop', async (t) => {
+  t.test('when it loads the package with require and stops the broker', async (t) => {
     const index = JSON.stringify(join(ROOT, 'dist/index.cjs'))
     t.match(await run('cjs.cjs', `const { startBroker } = require(${index})\n;(async () => {${use}})()`), clean)
   })
 
-  t.test('import, and the process ends by itself after a failed start', async (t) => {
+  t.test('when it loads the package with import and the broker fails to start', async (t) => {
     const index = pathToFileURL(join(ROOT, 'dist/index.mjs')).href
     const text = `import { startBroker } from '${index}'
       await startBroker({ topics: { 'a/b': {} } }).catch((error) => process.stdout.write(error.name))`

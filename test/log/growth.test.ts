@@ -8,7 +8,7 @@ const PRODUCERS = 6000
 const readCommitted = ({ log }: LogWorld, offset: number) =>
   log.read({ offset, maxBytes: 1000, upTo: log.logEndOffset, minOneBatch: true, isolated: true })
 
-t.test('a read_committed read visits no segments without aborted transactions', async (t) => {
+t.test('a read_committed read looks for aborted transactions only in segments that have some', async (t) => {
   const w = new LogWorld()
   for (let i = 0; i < 50; i++) {
     w.append(batch())
@@ -20,25 +20,28 @@ t.test('a read_committed read visits no segments without aborted transactions', 
   t.equal(visits.filter(({ calls }) => calls.length > 0).length, 0)
 })
 
-t.test('a read_committed read visits few of the transactions that were aborted before it', async (t) => {
-  const w = new LogWorld()
-  w.append(batch({ count: 1000 }))
-  w.append(batch())
-  let visits = 0
-  for (let offset = 0; offset < 1000; offset++) {
-    w.log.segments[0]!.txnIndex.append({
-      producerId: 1,
-      firstOffset: offset,
-      lastStableOffset: offset + 1,
-      get lastOffset() {
-        visits++
-        return offset
-      },
-    })
-  }
-  t.same((await readCommitted(w, 1000)).abortedTransactions, [])
-  t.ok(visits < 20, `${visits} visits`)
-})
+t.test(
+  'a read_committed read does not scan all the transactions that were aborted before its start offset',
+  async (t) => {
+    const w = new LogWorld()
+    w.append(batch({ count: 1000 }))
+    w.append(batch())
+    let visits = 0
+    for (let offset = 0; offset < 1000; offset++) {
+      w.log.segments[0]!.txnIndex.append({
+        producerId: 1,
+        firstOffset: offset,
+        lastStableOffset: offset + 1,
+        get lastOffset() {
+          visits++
+          return offset
+        },
+      })
+    }
+    t.same((await readCommitted(w, 1000)).abortedTransactions, [])
+    t.ok(visits < 20, `${visits} visits`)
+  },
+)
 
 /**
  * Returns a log with many producers. Its clock advances so fast that long work yields to the event loop after each

@@ -112,7 +112,7 @@ t.test('a gap in the offsets that a follower gets from its leader is not mistake
 })
 
 t.test(
-  'a compacted log without segment-gap-checkpoint loads completely, and a leader accepts its gaps permanently',
+  'a compacted log with no segment-gap-checkpoint file loads all records, and its offset gaps can be marked as valid',
   async (t) => {
     const w = await compactedWithoutList()
     t.equal(w.open({ clean: true }).holeOffset, 2)

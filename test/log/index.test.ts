@@ -12,7 +12,7 @@ function disk(): MemoryDisk {
 }
 
 t.test('offset index', async (t) => {
-  t.test('an entry is a relative offset and a position, int32 each', async (t) => {
+  t.test('an entry is stored as an int32 relative offset and an int32 file position', async (t) => {
     const d = disk()
     const index = new OffsetIndex(d, '/d/100.index', 100, 1024, true)
     index.append(105, 4096)
@@ -118,7 +118,7 @@ t.test('offset index', async (t) => {
 })
 
 t.test('time index', async (t) => {
-  t.test('an entry is a timestamp, int64, and a relative offset, int32', async (t) => {
+  t.test('an entry is stored as an int64 timestamp and an int32 relative offset', async (t) => {
     const d = disk()
     const index = new TimeIndex(d, '/d/t', 100, 1024, true)
     index.maybeAppend({ timestamp: 1767225600000, offset: 107 })
@@ -255,18 +255,21 @@ t.test(
   },
 )
 
-t.test('closed indexes share a memory limit, against which small indexes do not count', async (t) => {
-  const memory = new IndexMemory(20_000)
-  const released: string[] = []
-  const index = (name: string) => ({ release: () => void released.push(name) })
-  const [a, b] = [index('a'), index('b')]
-  memory.add(a, 8000)
-  memory.add(b, 8000)
-  for (let i = 0; i < 100; i++) memory.add(index('small'), 1000)
-  t.same(released, [])
-  memory.remove(a)
-  memory.add(index('c'), 12_000)
-  t.same(released, [])
-  memory.add(index('d'), 5000)
-  t.same(released, ['b'])
-})
+t.test(
+  'the oldest large closed index is dropped from memory at the shared limit, and small indexes are not counted',
+  async (t) => {
+    const memory = new IndexMemory(20_000)
+    const released: string[] = []
+    const index = (name: string) => ({ release: () => void released.push(name) })
+    const [a, b] = [index('a'), index('b')]
+    memory.add(a, 8000)
+    memory.add(b, 8000)
+    for (let i = 0; i < 100; i++) memory.add(index('small'), 1000)
+    t.same(released, [])
+    memory.remove(a)
+    memory.add(index('c'), 12_000)
+    t.same(released, [])
+    memory.add(index('d'), 5000)
+    t.same(released, ['b'])
+  },
+)

@@ -52,7 +52,7 @@ function append(log: Log, count = 1): void {
   log.write()
 }
 
-t.test('a new directory gets a meta.properties, which later starts keep', async (t) => {
+t.test('a new log directory gets a meta.properties file, whose ids stay the same after a restart', async (t) => {
   const w = new World()
   const manager = await w.open()
   t.match(w.text('/a/meta.properties'), /^#\n#.*\ncluster\.id=.{22}\ndirectory\.id=.{22}\nnode\.id=1\nversion=1\n$/)
@@ -178,7 +178,7 @@ t.test('a clean shutdown syncs each file once, and does not sync the log directo
   t.strictSame(changed, [], 'a restart without appends writes nothing for a partition, even with a new epoch')
 })
 
-t.test('a power failure does not bring back the clean shutdown file that the start has removed', async (t) => {
+t.test('the clean shutdown file that is removed at startup stays removed after a power failure', async (t) => {
   const w = new World()
   await (await w.open()).shutdown(42n)
   t.equal((await w.open()).lastBrokerEpoch, 42n)
@@ -219,7 +219,7 @@ t.test('a recovery point lowered by truncation is checkpointed at once', async (
 })
 
 t.test(
-  'until records lost from the middle of a log are repaired, each start detects the loss and reports an unclean shutdown',
+  'every start reports an unclean shutdown until records lost from the middle of a log are repaired',
   async (t) => {
     const w = new World()
     const first = await w.open()
@@ -456,7 +456,7 @@ t.test(
   },
 )
 
-t.test('a partition in two directories is rejected', async (t) => {
+t.test('a partition that has a log in two log directories is rejected', async (t) => {
   const w = new World()
   await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
   w.disk.makeDir('/a/t-0')
@@ -598,7 +598,7 @@ t.test('a log can be moved to another directory', { skip: withoutUnixPaths }, as
 })
 
 t.test(
-  'a future log whose original is gone becomes the current log if the metadata assigns the replica to its directory',
+  "a future log replaces a missing current log if the metadata assigns the replica to the future log's directory",
   { skip: withoutUnixPaths },
   async (t) => {
     for (const isAssignedDirectory of [true, false]) {

@@ -55,7 +55,7 @@ t.test('only temporary directories of killed processes are removed', async (t) =
 })
 
 t.test(
-  'if the file that marks a directory as temporary is a link, cleanup changes neither its target nor the directory',
+  'cleanup leaves a directory and the link target unchanged if the marker file of the directory is a link',
   unixOnly,
   async (t) => {
     const tmp = t.testdir({ precious: 'text' })
@@ -102,7 +102,7 @@ for (const [what, folder] of [
   ['a temporary directory', ''],
   ['a folder in a temporary directory', 'node-1'],
 ] as const) {
-  t.test(`${what} is kept for good once it was given as the data directory`, async (t) => {
+  t.test(`cleanup never removes ${what} after a broker has used it as its data directory`, async (t) => {
     const tmp = t.testdir()
     const dataDir = join(abandoned(tmp), folder)
     const broker = await startBroker({ dataDir })
@@ -116,7 +116,7 @@ for (const [what, folder] of [
 }
 
 t.test(
-  'the file that would make Odradek 0.2.0 remove a data directory as temporary is deleted from that directory',
+  'locking a data directory deletes its old .odradek-temporary marker, so that Odradek 0.2.0 does not remove it',
   async (t) => {
     const dir = join(t.testdir({ 'odradek-keep': { '.odradek-temporary': '' } }), 'odradek-keep')
     createSystemDisk().lock(join(dir, '.lock')).release()

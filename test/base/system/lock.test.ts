@@ -40,19 +40,16 @@ for (const [name, kernelLock] of [
   t.test(name, async (t) => {
     const take = (file: string) => takeLock(file, kernelLock)
 
-    t.test(
-      'a held lock cannot be taken; releasing it leaves an empty file, and the lock can then be taken again',
-      async (t) => {
-        const file = path.join(t.testdir(), '.lock')
-        const lock = take(file)
-        t.throws(() => take(file), { code: 'ELOCKED', message: /in use by this process/ })
-        lock.release()
-        lock.release()
-        take(file).release()
-        t.same(fs.readdirSync(path.dirname(file)), ['.lock'])
-        t.equal(textOf(file), '')
-      },
-    )
+    t.test('a lock can be taken only after its holder has released it, which leaves an empty lock file', async (t) => {
+      const file = path.join(t.testdir(), '.lock')
+      const lock = take(file)
+      t.throws(() => take(file), { code: 'ELOCKED', message: /in use by this process/ })
+      lock.release()
+      lock.release()
+      take(file).release()
+      t.same(fs.readdirSync(path.dirname(file)), ['.lock'])
+      t.equal(textOf(file), '')
+    })
 
     t.test(
       'another process is refused with the name of the holder, and the lock of a killed holder is free at once',
@@ -80,7 +77,7 @@ for (const [name, kernelLock] of [
     })
 
     t.test(
-      'a stale lock file of Odradek 0.1.0 is taken over: its process is dead, or start time, pid, boot or host differ',
+      'a lock file written by Odradek 0.1.0 is taken over if it does not identify a running process on this machine',
       async (t) => {
         const file = path.join(t.testdir(), '.lock')
         const stale = [
@@ -161,7 +158,7 @@ for (const [name, kernelLock] of [
 }
 
 t.test(
-  'fcntl locks of other programs, as Java takes them, conflict with ours in both directions',
+  'a lock of Odradek and an fcntl lock of another program, such as a JVM, exclude each other',
   {
     skip: !(linux && hasPython) && 'needs Linux and python3',
   },

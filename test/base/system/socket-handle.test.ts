@@ -4,9 +4,13 @@ import { provesHandleAccess } from '../../../src/base/system/socket-handle.ts'
 
 const skip = process.platform === 'win32' && 'sockets have no descriptors on Windows'
 
-t.test('the private handles of sockets work in this version of Node', { skip }, async (t) => {
-  t.equal(await provesHandleAccess(), true)
-})
+t.test(
+  'the internal socket handles of Node.js can be used directly in the running version of Node.js',
+  { skip },
+  async (t) => {
+    t.equal(await provesHandleAccess(), true)
+  },
+)
 
 const changes: Record<string, (options: object) => object> = {
   'refuses the option handle': () => {
@@ -17,14 +21,18 @@ const changes: Record<string, (options: object) => object> = {
 }
 
 for (const [name, changed] of Object.entries(changes)) {
-  t.test(`the private handles of sockets are not used in a Node that ${name}`, { skip }, async (t) => {
-    const { Socket } = net
-    t.teardown(() => void Object.assign(net, { Socket }))
-    net.Socket = class extends Socket {
-      constructor(options: object) {
-        super(changed(options))
-      }
-    } as typeof Socket
-    t.equal(await provesHandleAccess(), false)
-  })
+  t.test(
+    `the internal socket handles of Node.js are not used if the net.Socket constructor ${name}`,
+    { skip },
+    async (t) => {
+      const { Socket } = net
+      t.teardown(() => void Object.assign(net, { Socket }))
+      net.Socket = class extends Socket {
+        constructor(options: object) {
+          super(changed(options))
+        }
+      } as typeof Socket
+      t.equal(await provesHandleAccess(), false)
+    },
+  )
 }

@@ -1,20 +1,23 @@
 import t from 'tap'
 import { MIN_STEP_BYTES, noteReceived, stepBytes } from '../../../src/base/system/steps.ts'
 
-t.test('large copies are split into steps only while another connection with small responses is active', async (t) => {
-  let nowMs = performance.now()
-  t.capture(performance, 'now', () => nowMs)
-  const stepAfter = (...received: [connection: number, isBulk: boolean][]) => {
-    noteReceived(...received[0]!)
-    nowMs += 51
-    for (const each of received) noteReceived(...each)
-    return stepBytes(0)
-  }
-  t.equal(stepAfter([-1, false], [-1, true], [-1, false]), Number.POSITIVE_INFINITY, 'one connection')
-  t.equal(stepAfter([-1, true], [-2, true], [-3, true]), Number.POSITIVE_INFINITY, 'consumers of old records')
-  t.equal(stepAfter([-1, true], [-2, false]), MIN_STEP_BYTES, 'a producer after a consumer')
-  t.equal(stepAfter([-2, false], [-1, true]), MIN_STEP_BYTES, 'a consumer after a producer')
-  // Reset the clock, so that later tests do not see a timestamp in the future.
-  nowMs = 0
-  noteReceived(-2, false)
-})
+t.test(
+  'bulk data for a socket is split into small chunks only while another connection has non-bulk traffic',
+  async (t) => {
+    let nowMs = performance.now()
+    t.capture(performance, 'now', () => nowMs)
+    const stepAfter = (...received: [connection: number, isBulk: boolean][]) => {
+      noteReceived(...received[0]!)
+      nowMs += 51
+      for (const each of received) noteReceived(...each)
+      return stepBytes(0)
+    }
+    t.equal(stepAfter([-1, false], [-1, true], [-1, false]), Number.POSITIVE_INFINITY, 'one connection')
+    t.equal(stepAfter([-1, true], [-2, true], [-3, true]), Number.POSITIVE_INFINITY, 'consumers of old records')
+    t.equal(stepAfter([-1, true], [-2, false]), MIN_STEP_BYTES, 'a producer after a consumer')
+    t.equal(stepAfter([-2, false], [-1, true]), MIN_STEP_BYTES, 'a consumer after a producer')
+    // Reset the clock, so that later tests do not see a timestamp in the future.
+    nowMs = 0
+    noteReceived(-2, false)
+  },
+)

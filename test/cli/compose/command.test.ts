@@ -21,7 +21,7 @@ const servicesOf = async (t: Test, services: object) => {
 const broker = (environment: object = {}) => ({ image: 'wurstmeister/kafka', environment })
 
 t.test(
-  'odradek compose removes the ZooKeeper, registry and UI services, makes the brokers a quorum, and keeps comments and anchors',
+  'odradek compose converts a file with ZooKeeper, registry and UI to a KRaft quorum, keeping comments and anchors',
   async (t) => {
     const { code, stdout, stderr, file } = await compose(t, sample('stack'))
     t.same([code, stdout, String(file)], [0, sample('stack.odradek'), sample('stack')])
@@ -107,7 +107,7 @@ t.test(
   },
 )
 
-t.test('a UI with a login stays, and so does a read-only UI', async (t) => {
+t.test('a Kafka UI service is kept in the Compose file if it requires a login or is read-only', async (t) => {
   const ui = (environment: object) => ({ image: 'provectuslabs/kafka-ui', environment })
   const { services, stderr } = await servicesOf(t, {
     kafka: broker(),
@@ -119,17 +119,20 @@ t.test('a UI with a login stays, and so does a read-only UI', async (t) => {
   t.match(stderr, /left +login: it has a login/)
 })
 
-t.test('brokers with SASL keep their registry, and the user is told of the open controller listener', async (t) => {
-  const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_LISTENERS: 'SASL_SSL://:9092' }
-  const { services, stderr } = await servicesOf(t, {
-    a: broker(environment),
-    b: broker(environment),
-    schemas: { image: 'confluentinc/cp-schema-registry' },
-  })
-  t.same(Object.keys(services), ['a', 'b', 'schemas'])
-  t.equal(services.a.environment.KAFKA_LISTENER_SECURITY_PROTOCOL_MAP, 'SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT')
-  t.match(stderr, /left +a, b: the new listener CONTROLLER has neither TLS.*\nleft +schemas: the brokers require/)
-})
+t.test(
+  'converting SASL brokers keeps the schema registry service, and warns that the controller listener is unsecured',
+  async (t) => {
+    const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_LISTENERS: 'SASL_SSL://:9092' }
+    const { services, stderr } = await servicesOf(t, {
+      a: broker(environment),
+      b: broker(environment),
+      schemas: { image: 'confluentinc/cp-schema-registry' },
+    })
+    t.same(Object.keys(services), ['a', 'b', 'schemas'])
+    t.equal(services.a.environment.KAFKA_LISTENER_SECURITY_PROTOCOL_MAP, 'SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT')
+    t.match(stderr, /left +a, b: the new listener CONTROLLER has neither TLS.*\nleft +schemas: the brokers require/)
+  },
+)
 
 t.test(
   'for a broker with a start script, the schema registry is enabled by an environment variable instead of a flag',
@@ -151,21 +154,24 @@ t.test('a set-up container that connected to ZooKeeper is changed to connect to 
   t.notMatch(stderr, /uses ZooKeeper/)
 })
 
-t.test('the flags of a single Redpanda broker become variables, and a container with rpk stays', async (t) => {
-  const image = 'redpandadata/redpanda:v24.2.7'
-  const rpk = { image, entrypoint: 'rpk topic create orders' }
-  const { services } = await servicesOf(t, {
-    kafka: {
-      image,
-      command: ['redpanda', 'start', '--kafka-addr=in://0.0.0.0:1', '--advertise-kafka-addr in://kafka:1'],
-      healthcheck: { test: 'rpk cluster health' },
-    },
-    rpk,
-  })
-  const environment = {
-    KAFKA_LISTENERS: 'in://0.0.0.0:1',
-    KAFKA_ADVERTISED_LISTENERS: 'in://kafka:1',
-    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'IN:PLAINTEXT',
-  }
-  t.strictSame(services, { kafka: { image: 'odradek', command: 'start --schema-registry 8081', environment }, rpk })
-})
+t.test(
+  'the flags of a single Redpanda broker are converted to environment variables, and an rpk container is kept',
+  async (t) => {
+    const image = 'redpandadata/redpanda:v24.2.7'
+    const rpk = { image, entrypoint: 'rpk topic create orders' }
+    const { services } = await servicesOf(t, {
+      kafka: {
+        image,
+        command: ['redpanda', 'start', '--kafka-addr=in://0.0.0.0:1', '--advertise-kafka-addr in://kafka:1'],
+        healthcheck: { test: 'rpk cluster health' },
+      },
+      rpk,
+    })
+    const environment = {
+      KAFKA_LISTENERS: 'in://0.0.0.0:1',
+      KAFKA_ADVERTISED_LISTENERS: 'in://kafka:1',
+      KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'IN:PLAINTEXT',
+    }
+    t.strictSame(services, { kafka: { image: 'odradek', command: 'start --schema-registry 8081', environment }, rpk })
+  },
+)

@@ -12,31 +12,34 @@ const view = (brokers: (string | null)[], replicas: number[][]): PlanView => ({
 })
 const inSync = () => true
 
-t.test('every partition gets the new factor and no remaining replica moves', async () => {
-  const clusters = fc.integer({ min: 1, max: 7 }).chain((size) => {
-    const ids = Array.from({ length: size }, (_, i) => i + 1)
-    return fc.record({
-      size: fc.constant(size),
-      replicas: fc.array(fc.shuffledSubarray(ids, { minLength: 1 }), { minLength: 1, maxLength: 20 }),
-      factor: fc.integer({ min: 1, max: size }),
-    })
-  })
-  fc.assert(
-    fc.property(clusters, ({ size, replicas, factor }) => {
-      const before = view(
-        Array.from({ length: size }, () => null),
-        replicas,
-      )
-      const moves = new Map(planFactor(before, 't', factor, inSync)!.map((move) => [move.index, move]))
-      return replicas.every((from, index) => {
-        const to = moves.get(index)?.to ?? from
-        const kept = from.filter((id) => to.includes(id))
-        const [first] = from
-        return new Set(to).size === factor && to[0] === first && kept.length === Math.min(from.length, factor)
+t.test(
+  'every partition gets the new replication factor, and the replicas that are kept stay on their brokers',
+  async () => {
+    const clusters = fc.integer({ min: 1, max: 7 }).chain((size) => {
+      const ids = Array.from({ length: size }, (_, i) => i + 1)
+      return fc.record({
+        size: fc.constant(size),
+        replicas: fc.array(fc.shuffledSubarray(ids, { minLength: 1 }), { minLength: 1, maxLength: 20 }),
+        factor: fc.integer({ min: 1, max: size }),
       })
-    }),
-  )
-})
+    })
+    fc.assert(
+      fc.property(clusters, ({ size, replicas, factor }) => {
+        const before = view(
+          Array.from({ length: size }, () => null),
+          replicas,
+        )
+        const moves = new Map(planFactor(before, 't', factor, inSync)!.map((move) => [move.index, move]))
+        return replicas.every((from, index) => {
+          const to = moves.get(index)?.to ?? from
+          const kept = from.filter((id) => to.includes(id))
+          const [first] = from
+          return new Set(to).size === factor && to[0] === first && kept.length === Math.min(from.length, factor)
+        })
+      }),
+    )
+  },
+)
 
 t.test('new replicas go to unused racks and are balanced', async (t) => {
   const moves = planFactor(view(['a', 'a', 'b', 'b'], [[1], [1], [2], [2]]), 't', 2, inSync)!
@@ -76,8 +79,11 @@ t.test('removing replicas leaves the brokers balanced', async (t) => {
   )
 })
 
-t.test('other topics do not change, and a factor above the number of brokers has no plan', async (t) => {
-  t.same(planFactor(view([null, null], [[1]]), 'other', 2, inSync), [])
-  t.same(planFactor(view([null, null], [[1, 2]]), 't', 2, inSync), [])
-  t.equal(planFactor(view([null, null], [[1]]), 't', 3, inSync), undefined)
-})
+t.test(
+  'a plan changes only the named topic, and no plan is made if the replication factor exceeds the broker count',
+  async (t) => {
+    t.same(planFactor(view([null, null], [[1]]), 'other', 2, inSync), [])
+    t.same(planFactor(view([null, null], [[1, 2]]), 't', 2, inSync), [])
+    t.equal(planFactor(view([null, null], [[1]]), 't', 3, inSync), undefined)
+  },
+)

@@ -122,7 +122,7 @@ t.test('a plan does not depend on the order of brokers and partitions', async ()
 })
 
 t.test(
-  'a drained broker keeps only the replicas that no other broker can take, and a briefly absent broker loses none',
+  'draining moves every replica that another broker can take, while a briefly absent broker keeps its replicas',
   async () => {
     fc.assert(
       fc.property(anyView, (view) => {
@@ -163,7 +163,7 @@ function balanced(brokers: readonly PlanBroker[], count: number, factor: number,
   return after(view, planRebalance(view))
 }
 
-t.test('a new broker gets its share with as few copies as possible', async () => {
+t.test('a new broker gets its share of the replicas with as few replica moves as possible', async () => {
   const sizes = fc.record({
     brokers: fc.integer({ min: 3, max: 8 }),
     count: fc.integer({ min: 1, max: 60 }),
@@ -188,7 +188,7 @@ t.test('a new broker gets its share with as few copies as possible', async () =>
 })
 
 t.test(
-  'with racks of equal size, a new broker in each rack gets its share with as few copies as possible',
+  'with racks of equal size, a new broker in each rack gets its share of replicas with as few moves as possible',
   async () => {
     const sizes = fc.record({
       size: fc.integer({ min: 1, max: 3 }),
@@ -261,35 +261,38 @@ t.test('bytes are balanced by exchanging large replicas for small ones', async (
     t.ok(Math.abs(bytesOf(then, id) - mean) <= 0.21 * mean, `broker ${id}: ${bytesOf(then, id)}`)
 })
 
-t.test('a partition being reassigned counts with its target replicas and does not change', async (t) => {
-  const [topicId] = [Buffer.alloc(16, 7).toString('base64url')]
-  const partition = (partitionId: number, replicas: number[], change: object) =>
-    record('PartitionRecord', 1, {
-      partitionId,
-      topicId,
-      replicas,
-      isr: replicas,
-      removingReplicas: [],
-      addingReplicas: [],
-      leader: replicas[0]!,
-      leaderRecoveryState: 0,
-      leaderEpoch: 0,
-      partitionEpoch: 0,
-      directories: replicas.map(directoryOf),
-      ...change,
-    })
-  const image = replayed(clusterOf(1, 2), [
-    record('TopicRecord', 0, { name: 'moving', topicId }),
-    partition(0, [2, 1], { addingReplicas: [2], removingReplicas: [1] }),
-    partition(1, [1], {}),
-  ])
-  const view = viewOf(image, () => 'member')
-  t.match(view.partitions, [
-    { index: 0, replicas: [2], frozen: true },
-    { index: 1, replicas: [1], frozen: false },
-  ])
-  t.same(planRebalance(view), [])
-})
+t.test(
+  'a plan leaves a partition that is being reassigned unchanged, and counts its target replicas as broker load',
+  async (t) => {
+    const [topicId] = [Buffer.alloc(16, 7).toString('base64url')]
+    const partition = (partitionId: number, replicas: number[], change: object) =>
+      record('PartitionRecord', 1, {
+        partitionId,
+        topicId,
+        replicas,
+        isr: replicas,
+        removingReplicas: [],
+        addingReplicas: [],
+        leader: replicas[0]!,
+        leaderRecoveryState: 0,
+        leaderEpoch: 0,
+        partitionEpoch: 0,
+        directories: replicas.map(directoryOf),
+        ...change,
+      })
+    const image = replayed(clusterOf(1, 2), [
+      record('TopicRecord', 0, { name: 'moving', topicId }),
+      partition(0, [2, 1], { addingReplicas: [2], removingReplicas: [1] }),
+      partition(1, [1], {}),
+    ])
+    const view = viewOf(image, () => 'member')
+    t.match(view.partitions, [
+      { index: 0, replicas: [2], frozen: true },
+      { index: 1, replicas: [1], frozen: false },
+    ])
+    t.same(planRebalance(view), [])
+  },
+)
 
 t.test('nothing is planned if no broker is available', async (t) => {
   t.same(planRebalance({ brokers: [], partitions: [partitionOf('a', 0, [1])] }), [])

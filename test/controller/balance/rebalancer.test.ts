@@ -148,7 +148,7 @@ t.test('a new broker gets its share of replicas and leaders, a few at a time', a
 })
 
 t.test(
-  'a broker that returns within the delay keeps its replicas; one that is gone for longer is drained',
+  'a failed broker keeps its replicas if it returns within the configured delay, and is drained otherwise',
   async (t) => {
     const cluster = new TestCluster(rotating(12))
     await cluster.activate()
@@ -192,7 +192,7 @@ t.test('reassignments to a broker that fails are cancelled, and other brokers ge
   )
 })
 
-t.test('nothing new is started while a broker is gone', async (t) => {
+t.test('the rebalancer starts no new reassignments while a broker is temporarily down', async (t) => {
   const cluster = new TestCluster(rotating(24))
   await cluster.activate()
   await cluster.join(4)
@@ -218,22 +218,25 @@ t.test('a new controller continues the rebalancing', async (t) => {
   t.equal(cluster.held(4), 12)
 })
 
-t.test('manual assignments stay while no broker joins or leaves', async (t) => {
-  const cluster = new TestCluster([
-    { replicas: [1, 2] },
-    { replicas: [1, 2] },
-    { replicas: [1, 3] },
-    { replicas: [1, 3] },
-  ])
-  await cluster.activate()
-  await cluster.run(30)
-  t.equal(cluster.led(1), 4)
-  cluster.alive.delete(2)
-  await cluster.run(20)
-  cluster.alive.add(2)
-  await cluster.run(30)
-  t.same([cluster.held(1), cluster.held(2), cluster.held(3)], [4, 2, 2], 'a restart changes nothing')
-})
+t.test(
+  'the rebalancer leaves unbalanced replica assignments unchanged as long as no broker is added or removed',
+  async (t) => {
+    const cluster = new TestCluster([
+      { replicas: [1, 2] },
+      { replicas: [1, 2] },
+      { replicas: [1, 3] },
+      { replicas: [1, 3] },
+    ])
+    await cluster.activate()
+    await cluster.run(30)
+    t.equal(cluster.led(1), 4)
+    cluster.alive.delete(2)
+    await cluster.run(20)
+    cluster.alive.add(2)
+    await cluster.run(30)
+    t.same([cluster.held(1), cluster.held(2), cluster.held(3)], [4, 2, 2], 'a restart changes nothing')
+  },
+)
 
 t.test('the throttle configs of Kafka are set while data moves and removed afterwards', async (t) => {
   const cluster = new TestCluster(rotating(12), { 'odradek.rebalance.throttle.bytes.per.second': 1_000_000 })

@@ -82,7 +82,7 @@ class Client {
 const STEPS = ['beat', 'beat', 'beat', 'lose', 'leave', 'subscribe', 'fail', 'restart', 'grow', 'wait'] as const
 
 t.test(
-  'no partition has two owners and the group becomes stable, whichever responses are lost or writes fail',
+  'despite lost responses and failed writes, no partition ever has two owners and the group becomes stable',
   async (t) => {
     const step = fc.tuple(fc.constantFrom(...STEPS), fc.nat(3), fc.subarray(['orders', 'payments']))
     const property = fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {

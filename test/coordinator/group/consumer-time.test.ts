@@ -34,7 +34,7 @@ t.test('a member that keeps revoked partitions is removed after its rebalance ti
 })
 
 t.test(
-  'a member gets a revoked partition back when it confirms the revocation, if it is in its target assignment again',
+  'a member that confirms a revocation gets the partition back if the target assignment has returned it meanwhile',
   async (t) => {
     const g = await Harness.start({ config })
     await g.now(g.beat('a', 0))

@@ -148,7 +148,7 @@ t.test('a group has at most group.max.size members', async (t) => {
   t.match(await g.now(g.join(3, {})), { errorCode: ErrorCode.GROUP_MAX_SIZE_REACHED, memberId: '' })
 })
 
-t.test('the first member leads, and only the leader gets the list of members', async (t) => {
+t.test('the first member to join becomes the group leader, and only the leader gets the list of members', async (t) => {
   const g = await Harness.start()
   const a = g.join(3, {}, 'a')
   const b = g.join(3, {}, 'b')
@@ -226,7 +226,7 @@ t.test('the initial delay ends after the rebalance timeout of the first member',
 })
 
 t.test(
-  'a rebalance waits for all members, including new ones that have got a member id but not yet joined with it',
+  'a rebalance also waits for new members that have received a member id but have not yet joined with it',
   async (t) => {
     const g = await Harness.start()
     const { ids } = await g.stable('a', 'b')
@@ -348,7 +348,7 @@ t.test("a repeated JoinGroup replaces the member's earlier JoinGroup that is sti
 })
 
 t.test(
-  'in CompletingRebalance an unchanged member gets the current generation, and a changed one starts a rebalance',
+  'in CompletingRebalance, rejoining returns the current generation, or starts a rebalance if the metadata changed',
   async (t) => {
     const g = await Harness.start()
     const a = g.join(3, {}, 'a')
@@ -367,7 +367,7 @@ t.test(
 )
 
 t.test(
-  'in a Stable group a JoinGroup of the leader starts a rebalance, but that of an unchanged follower does not',
+  'in a Stable group, rejoining starts a rebalance for the leader, but not for a follower with unchanged metadata',
   async (t) => {
     const g = await Harness.start()
     const { ids } = await g.stable('a', 'b')
@@ -385,25 +385,28 @@ t.test(
   },
 )
 
-t.test('a group passes through all states', async (t) => {
-  const g = await Harness.start({ config: { 'group.initial.rebalance.delay.ms': 1000 } })
-  const state = async () => (await g.now(g.describe(5, 'g')))!.groups[0]!.groupState
-  const { memberId } = (await g.now(g.join(4, {})))!
-  t.equal(await state(), 'Empty')
-  g.join(4, { memberId })
-  t.equal(await state(), 'PreparingRebalance')
-  await g.time.run(1000)
-  t.equal(await state(), 'CompletingRebalance')
-  await g.now(g.sync(3, { memberId }))
-  t.equal(await state(), 'Stable')
-  await g.now(g.leave(3, { members: [{ memberId }] }))
-  t.equal(await state(), 'Empty')
-  await g.now(g.delete('g'))
-  t.equal(await state(), 'Dead')
-  t.same(g.newRecords().map(summaryOf), [
-    'group g gen=0 type= []',
-    'group g gen=1 type=consumer [client:]',
-    'group g gen=2 type=consumer []',
-    'group g deleted',
-  ])
-})
+t.test(
+  'a group goes from Empty through a rebalance to Stable, and is Dead after its member leaves and it is deleted',
+  async (t) => {
+    const g = await Harness.start({ config: { 'group.initial.rebalance.delay.ms': 1000 } })
+    const state = async () => (await g.now(g.describe(5, 'g')))!.groups[0]!.groupState
+    const { memberId } = (await g.now(g.join(4, {})))!
+    t.equal(await state(), 'Empty')
+    g.join(4, { memberId })
+    t.equal(await state(), 'PreparingRebalance')
+    await g.time.run(1000)
+    t.equal(await state(), 'CompletingRebalance')
+    await g.now(g.sync(3, { memberId }))
+    t.equal(await state(), 'Stable')
+    await g.now(g.leave(3, { members: [{ memberId }] }))
+    t.equal(await state(), 'Empty')
+    await g.now(g.delete('g'))
+    t.equal(await state(), 'Dead')
+    t.same(g.newRecords().map(summaryOf), [
+      'group g gen=0 type= []',
+      'group g gen=1 type=consumer [client:]',
+      'group g gen=2 type=consumer []',
+      'group g deleted',
+    ])
+  },
+)

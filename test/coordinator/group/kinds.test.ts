@@ -65,19 +65,22 @@ t.test(
   },
 )
 
-t.test('an empty group changes between classic and consumer or streams, and keeps its offsets', async (t) => {
-  for (const first of KINDS) {
-    for (const second of KINDS.filter((kind) => kind !== first)) {
-      const before = await withEmpty(first)
-      await commit(before)
-      await JOIN[second](before, 'second')
-      const g = await before.restart({ config })
-      const changes = [first, second].includes('classic') && ![first, second].includes('share')
-      const expected = [changes ? second : first, first === 'share' ? [] : [7]]
-      t.same([await listed(g), await offsets(g)], expected, `${second} joins ${first}`)
+t.test(
+  'an empty classic group can become a consumer or streams group, or the reverse, and keeps its offsets',
+  async (t) => {
+    for (const first of KINDS) {
+      for (const second of KINDS.filter((kind) => kind !== first)) {
+        const before = await withEmpty(first)
+        await commit(before)
+        await JOIN[second](before, 'second')
+        const g = await before.restart({ config })
+        const changes = [first, second].includes('classic') && ![first, second].includes('share')
+        const expected = [changes ? second : first, first === 'share' ? [] : [7]]
+        t.same([await listed(g), await offsets(g)], expected, `${second} joins ${first}`)
+      }
     }
-  }
-})
+  },
+)
 
 t.test(
   'a deleted group leaves nothing in the log, and an unused group expires unless it is a share group',

@@ -66,7 +66,7 @@ const commit = (g: Harness, groupId: string, generationIdOrMemberEpoch = -1, mem
 const codeOfCommit = async (...args: Parameters<typeof commit>) =>
   (await commit(...args))!.topics[0]!.partitions[0]!.errorCode
 
-t.test('a classic member replaces an empty consumer or streams group by a classic one', async (t) => {
+t.test('an empty consumer or streams group becomes a classic group when a classic member joins', async (t) => {
   const g = await harnessWith(...consumerGroup('c'), offsetOf('c'), streamsGroup('s'))
   for (const [groupId, tombstones] of [
     ['c', ['consumer c assignment deleted', 'consumer c partitions deleted', 'consumer c group deleted']],
@@ -89,7 +89,7 @@ t.test('a classic member replaces an empty consumer or streams group by a classi
   })
 })
 
-t.test('a streams group remains if the records that replace it by another type cannot be written', async (t) => {
+t.test('a streams group is kept if its conversion to another group type cannot be written', async (t) => {
   const g = await harnessWith(streamsGroup('c'), offsetOf('c'))
   g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
   t.match(await g.now(g.join(3, { groupId: 'c' })), { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE })
@@ -138,7 +138,7 @@ t.test('admin clients can commit to and delete an empty streams group', async (t
   t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.GROUP_ID_NOT_FOUND }] })
 })
 
-t.test('an empty streams group is deleted with its last expired offset', async (t) => {
+t.test('an empty streams group is deleted when its last committed offset expires', async (t) => {
   const g = await harnessWith(streamsGroup('c'), offsetOf('c'))
   await g.time.run(8 * 86_400_000)
   t.same(g.newRecords().map(summaryOf), [
@@ -150,7 +150,7 @@ t.test('an empty streams group is deleted with its last expired offset', async (
 })
 
 t.test(
-  'a classic group loads despite a stored regular expression of the consumer group that it has replaced',
+  'a classic group loads even if the log still has a regex record of an earlier consumer group with the same id',
   async (t) => {
     const g = await harnessWith(
       {

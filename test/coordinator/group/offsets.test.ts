@@ -25,7 +25,7 @@ async function offsetsOf(g: Harness, groupId: string, requireStable = false) {
   )
 }
 
-t.test('each committed offset is one record with value version 4', async (t) => {
+t.test('each committed offset is stored as one __consumer_offsets record with value version 4', async (t) => {
   const g = await Harness.start()
   const commit = { groupId: 'g', topics: orders({ ...commitOf(1, 42, 'meta'), committedLeaderEpoch: 7 } as never) }
   t.same(await codesOf(g, 6, { ...commit, generationIdOrMemberEpoch: -1, memberId: '' }), [0])
@@ -283,7 +283,7 @@ t.test('a broker that is not the coordinator returns NOT_COORDINATOR', async (t)
   })
 })
 
-t.test('the offsets of a group expire 7 days after it became empty, and the group with them', async (t) => {
+t.test('a group and its offsets expire 7 days after the group became empty', async (t) => {
   const g = await Harness.start()
   const { ids, generationId } = await g.stable('a')
   const member = { memberId: ids[0]!, generationIdOrMemberEpoch: generationId }
@@ -315,18 +315,21 @@ t.test('in a Stable consumer group only offsets of unsubscribed topics expire', 
   t.same(g.newRecords().map(summaryOf), ['offset g payments-0 deleted'])
 })
 
-t.test('offsets committed without group membership expire, but those of an active Connect group do not', async (t) => {
-  const g = await Harness.start({ config: { 'offsets.retention.minutes': 10 } })
-  await codesOf(g, 7, { groupId: 'simple', topics: orders(commitOf(0, 1)) })
-  const join = g.join(3, { groupId: 'connect', protocolType: 'connect', sessionTimeoutMs: 1_800_000 })
-  await g.time.run(0)
-  const { memberId } = join.value!
-  await g.now(g.sync(3, { groupId: 'connect', memberId }))
-  await codesOf(g, 7, { groupId: 'connect', memberId, generationIdOrMemberEpoch: 1, topics: orders(commitOf(0, 1)) })
-  g.newRecords()
-  await g.time.run(1_300_000)
-  t.same(g.newRecords().map(summaryOf), ['offset simple orders-0 deleted', 'group simple deleted'])
-})
+t.test(
+  'offsets committed without group membership expire, while the offsets of an active Connect group are kept',
+  async (t) => {
+    const g = await Harness.start({ config: { 'offsets.retention.minutes': 10 } })
+    await codesOf(g, 7, { groupId: 'simple', topics: orders(commitOf(0, 1)) })
+    const join = g.join(3, { groupId: 'connect', protocolType: 'connect', sessionTimeoutMs: 1_800_000 })
+    await g.time.run(0)
+    const { memberId } = join.value!
+    await g.now(g.sync(3, { groupId: 'connect', memberId }))
+    await codesOf(g, 7, { groupId: 'connect', memberId, generationIdOrMemberEpoch: 1, topics: orders(commitOf(0, 1)) })
+    g.newRecords()
+    await g.time.run(1_300_000)
+    t.same(g.newRecords().map(summaryOf), ['offset simple orders-0 deleted', 'group simple deleted'])
+  },
+)
 
 t.test('a group with a pending member id is not deleted', async (t) => {
   const g = await Harness.start()

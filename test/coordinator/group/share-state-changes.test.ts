@@ -27,9 +27,12 @@ async function initialized(unit: 'partition' | 'topic') {
   return Object.fromEntries(state.initialized)
 }
 
-t.test('the share state of a new topic counts as initialized in all of its partitions or in none', async (t) => {
-  t.same(await initialized('topic'), { mails: [0, 1] })
-})
+t.test(
+  'a topic is recorded as initialized for a share group only if the state of all its partitions was initialized',
+  async (t) => {
+    t.same(await initialized('topic'), { mails: [0, 1] })
+  },
+)
 
 t.test(
   'start offsets that an admin client sets take effect in each partition whose state could be written',

@@ -96,7 +96,7 @@ t.test('a static member keeps its former member id if the new member id cannot b
   t.match(await g.now(g.heartbeat(4, { memberId: idB, groupInstanceId: 'b' })), { errorCode: 0 })
 })
 
-t.test('an instance id belongs to one member', async (t) => {
+t.test('a request is refused if its group instance id does not belong to its member id', async (t) => {
   const { g, idA, idB } = await pair()
   t.match(await g.now(g.join(9, { memberId: idA, groupInstanceId: 'b' })), { errorCode: ErrorCode.FENCED_INSTANCE_ID })
   t.match(await g.now(g.join(9, { memberId: idA, groupInstanceId: 'c' })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })

@@ -13,43 +13,48 @@ const listed = (tasks: TaskList) => names(tasks.map(({ subtopologyId, partitions
 const isDistinct = (items: readonly string[]) => new Set(items).size === items.length
 const fresh = (processId: string): Candidate => ({ processId, assigned: NO_TASKS, taskOffsets: new Map() })
 
-t.test('the sticky assignor balances, keeps tasks in place, and puts standbys on other processes', async (t) => {
-  const ranges = fc
-    .array(fc.record({ count: fc.integer({ min: 1, max: 9 }), isStateful: fc.boolean() }), {
-      minLength: 1,
-      maxLength: 4,
+t.test(
+  'the sticky assignor balances tasks, avoids moving them, and keeps a standby off the process of its active task',
+  async (t) => {
+    const ranges = fc
+      .array(fc.record({ count: fc.integer({ min: 1, max: 9 }), isStateful: fc.boolean() }), {
+        minLength: 1,
+        maxLength: 4,
+      })
+      .map((list) => list.map((range, i) => ({ ...range, subtopologyId: `${i}` })))
+    const processes = fc.array(fc.constantFrom('p', 'q', 'r', 's'), { minLength: 1, maxLength: 7 })
+    const property = fc.property(ranges, processes, processes, fc.nat(2), (ranges, first, later, standbys) => {
+      const old = assignSticky(first.map(fresh), ranges, standbys)
+      const members = [
+        ...first.map((id, i) => ({ ...fresh(id), assigned: byRole((role) => withEpoch(old[i]![role], 1)) })),
+        ...later.map(fresh),
+      ]
+      const targets = assignSticky(members, ranges, standbys)
+      const active = targets.map(({ activeTasks }) => names(activeTasks))
+      const sizes = active.map(({ length }) => length)
+      const total = (of: typeof ranges) => of.reduce((sum, { count }) => sum + count, 0)
+      const processIds = [...new Set([...first, ...later])]
+      const ofProcess = (id: string) =>
+        targets.flatMap((target, i) =>
+          members[i]!.processId === id ? ROLES.flatMap((role) => names(target[role])) : [],
+        )
+      const kept = (i: number) => active[i]!.filter((task) => names(old[i]!.activeTasks).includes(task)).length
+      return (
+        isDistinct(active.flat()) &&
+        active.flat().length === total(ranges) &&
+        Math.max(...sizes) - Math.min(...sizes) <= 1 &&
+        old.every(({ activeTasks }, i) => kept(i) === Math.min(names(activeTasks).length, sizes[i]!)) &&
+        processIds.every((id) => isDistinct(ofProcess(id))) &&
+        targets.flatMap(({ standbyTasks }) => names(standbyTasks)).length ===
+          total(ranges.filter(({ isStateful }) => isStateful)) * Math.min(standbys, processIds.length - 1)
+      )
     })
-    .map((list) => list.map((range, i) => ({ ...range, subtopologyId: `${i}` })))
-  const processes = fc.array(fc.constantFrom('p', 'q', 'r', 's'), { minLength: 1, maxLength: 7 })
-  const property = fc.property(ranges, processes, processes, fc.nat(2), (ranges, first, later, standbys) => {
-    const old = assignSticky(first.map(fresh), ranges, standbys)
-    const members = [
-      ...first.map((id, i) => ({ ...fresh(id), assigned: byRole((role) => withEpoch(old[i]![role], 1)) })),
-      ...later.map(fresh),
-    ]
-    const targets = assignSticky(members, ranges, standbys)
-    const active = targets.map(({ activeTasks }) => names(activeTasks))
-    const sizes = active.map(({ length }) => length)
-    const total = (of: typeof ranges) => of.reduce((sum, { count }) => sum + count, 0)
-    const processIds = [...new Set([...first, ...later])]
-    const ofProcess = (id: string) =>
-      targets.flatMap((target, i) => (members[i]!.processId === id ? ROLES.flatMap((role) => names(target[role])) : []))
-    const kept = (i: number) => active[i]!.filter((task) => names(old[i]!.activeTasks).includes(task)).length
-    return (
-      isDistinct(active.flat()) &&
-      active.flat().length === total(ranges) &&
-      Math.max(...sizes) - Math.min(...sizes) <= 1 &&
-      old.every(({ activeTasks }, i) => kept(i) === Math.min(names(activeTasks).length, sizes[i]!)) &&
-      processIds.every((id) => isDistinct(ofProcess(id))) &&
-      targets.flatMap(({ standbyTasks }) => names(standbyTasks)).length ===
-        total(ranges.filter(({ isStateful }) => isStateful)) * Math.min(standbys, processIds.length - 1)
-    )
-  })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
-})
+    t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
+  },
+)
 
 t.test(
-  'an unassigned task goes to the member that has it as standby, or else to the member with most of its state',
+  'an unassigned task goes to the member with its standby task, or else to the member with the most state for it',
   async (t) => {
     const ranges = [{ subtopologyId: '0', count: 1, isStateful: true }]
     const holding = (id: string, offset: bigint) => ({

@@ -9,7 +9,7 @@ const owning = (active: string) => ({ activeTasks: tasksOf(active), standbyTasks
 const memberIds = (g: Harness) => described(g).members.map(({ memberId }) => memberId)
 
 t.test(
-  'members that join within the initial delay share one assignment, and so do members that join within the assignment interval',
+  'members that join within the initial delay, or within the assignment interval, are assigned tasks together',
   async (t) => {
     const g = await Harness.start()
     const delayed = (statusDetail: RegExp) => [{ statusCode: 5, statusDetail }]
@@ -54,7 +54,7 @@ t.test('a static member can join again after a lost response, and after it was f
   t.match(await beat(g, 'b', 0, { instanceId }), { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID })
 })
 
-t.test('a member whose session expired is removed again if the write of its removal fails seconds later', async (t) => {
+t.test('the removal of a member whose session has expired is retried if its write fails after a delay', async (t) => {
   const g = await Harness.start({ config })
   await beat(g, 'a', 0)
   g.log.isHeld = true
@@ -67,16 +67,19 @@ t.test('a member whose session expired is removed again if the write of its remo
   t.same(memberIds(g), [])
 })
 
-t.test('a member that confirms one revocation and must give up a further task gets a new epoch', async (t) => {
-  const g = await Harness.start({ config })
-  await beat(g, 'a', 0)
-  await beat(g, 'b', 0)
-  const first = await beat(g, 'a', 2)
-  t.same([first.memberEpoch, first.activeTasks], [2, tasksOf('0:0,1')])
-  await beat(g, 'c', 0)
-  const second = await beat(g, 'a', 2, owning('0:0,1'))
-  t.same([second.memberEpoch, second.activeTasks], [3, tasksOf('0:0')])
-})
+t.test(
+  'a member gets a new epoch when it confirms a revocation, even if it must then revoke another task',
+  async (t) => {
+    const g = await Harness.start({ config })
+    await beat(g, 'a', 0)
+    await beat(g, 'b', 0)
+    const first = await beat(g, 'a', 2)
+    t.same([first.memberEpoch, first.activeTasks], [2, tasksOf('0:0,1')])
+    await beat(g, 'c', 0)
+    const second = await beat(g, 'a', 2, owning('0:0,1'))
+    t.same([second.memberEpoch, second.activeTasks], [3, tasksOf('0:0')])
+  },
+)
 
 t.test('a member that keeps a revoked task is removed after its rebalance timeout', async (t) => {
   const g = await Harness.start({ config })
@@ -109,7 +112,7 @@ t.test('a join that cannot be written leaves no group and no topology', async (t
 })
 
 t.test(
-  'if a join that asks to shut down the application cannot be written, members that join later are not affected',
+  'a request to shut down the application does not affect later members if the join that carried it was not written',
   async (t) => {
     const g = await Harness.start({ config })
     await beat(g, 'a', 0)

@@ -112,7 +112,7 @@ t.test('a commit without group id, producer id or existing partition is refused'
   t.same(await codesOf(g, 5, { topics: long }), [ErrorCode.OFFSET_METADATA_TOO_LARGE, NONE])
 })
 
-t.test('a commit with a generation needs the group, and a member of the current generation', async (t) => {
+t.test('a commit that names a generation is accepted only from a current member of an existing group', async (t) => {
   const g = await Harness.start()
   const member = { generationIdOrMemberEpoch: 1, memberId: 'm' }
   t.same(await codesOf(g, 5, member), [ErrorCode.ILLEGAL_GENERATION])
@@ -129,7 +129,7 @@ t.test('a commit with a generation needs the group, and a member of the current 
   t.same(await codesOf(g, 2), [NONE], 'without member and generation neither is checked')
 })
 
-t.test('a static member that another one has replaced is fenced', async (t) => {
+t.test('a static member is fenced once a new member with the same instance id has replaced it', async (t) => {
   const g = await Harness.start()
   const groupInstanceId = 'static'
   const join = g.join(5, { groupInstanceId })

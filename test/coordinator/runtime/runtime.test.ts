@@ -252,7 +252,7 @@ t.test('the batches of many transactions are in flight together', async (t) => {
 })
 
 t.test(
-  'a batch waits while too many batches are uncommitted, and is never written if it times out while waiting',
+  'a batch is held back while too many batches are uncommitted, and is dropped if it times out meanwhile',
   async (t) => {
     const { log, time, runtime, write, view, batches } = setUp()
     await runtime.onElection(0, 1)
@@ -282,16 +282,19 @@ t.test('a batch does not time out while it only waits for the linger time to end
   t.equal(reply.value, 'done')
 })
 
-t.test('a response that waits behind a batch that has timed out gets a timeout of its own', async (t) => {
-  const { log, time, runtime, write } = setUp()
-  await runtime.onElection(0, 1)
-  log.isHeld = true
-  void write('a=1')
-  await time.run(6000)
-  const behind = watch(write())
-  await time.run(5000)
-  t.equal(behind.value, 'failed 7')
-})
+t.test(
+  'a write without records also times out if it waits for an earlier batch that has already timed out',
+  async (t) => {
+    const { log, time, runtime, write } = setUp()
+    await runtime.onElection(0, 1)
+    log.isHeld = true
+    void write('a=1')
+    await time.run(6000)
+    const behind = watch(write())
+    await time.run(5000)
+    t.equal(behind.value, 'failed 7')
+  },
+)
 
 t.test(
   'after an append with an unknown outcome, the coordinator reloads the state of the partition from the log',
@@ -420,19 +423,22 @@ t.test('a transaction marker is written and applied in order with the writes bef
   t.equal(await other.runtime.endTransaction(0, MARKER), ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
 })
 
-t.test('a batch of a transaction that the log would refuse is not applied, and other writes succeed', async (t) => {
-  const { log, time, runtime, write, events } = setUp()
-  await runtime.onElection(0, 1)
-  const before = watch(write('a=1'))
-  log.refusal = ErrorCode.TRANSACTION_COORDINATOR_FENCED
-  t.equal(await runtime.endTransaction(0, MARKER), ErrorCode.TRANSACTION_COORDINATOR_FENCED)
-  const producer = { producerId: 7, producerEpoch: 2, proof: {} }
-  const refused = runtime.write(0, () => ({ records: [toEntry('b=1')], response: 'done', producer }), String)
-  t.equal(await refused, String(ErrorCode.TRANSACTION_COORDINATOR_FENCED))
-  await time.settle()
-  t.equal(before.value, 'done')
-  t.same(events, ['loaded', 'replay a@0'])
-})
+t.test(
+  'a transactional batch that the log would refuse is not applied to the state, and other writes succeed',
+  async (t) => {
+    const { log, time, runtime, write, events } = setUp()
+    await runtime.onElection(0, 1)
+    const before = watch(write('a=1'))
+    log.refusal = ErrorCode.TRANSACTION_COORDINATOR_FENCED
+    t.equal(await runtime.endTransaction(0, MARKER), ErrorCode.TRANSACTION_COORDINATOR_FENCED)
+    const producer = { producerId: 7, producerEpoch: 2, proof: {} }
+    const refused = runtime.write(0, () => ({ records: [toEntry('b=1')], response: 'done', producer }), String)
+    t.equal(await refused, String(ErrorCode.TRANSACTION_COORDINATOR_FENCED))
+    await time.settle()
+    t.equal(before.value, 'done')
+    t.same(events, ['loaded', 'replay a@0'])
+  },
+)
 
 t.test(
   'if the log unexpectedly refuses a transactional batch, the later writes fail with a retriable error',
@@ -465,27 +471,30 @@ t.test('a write without records is answered only when earlier writes are committ
   t.equal(behind.value, 'done')
 })
 
-t.test("an operation's settled callback gets the result of its write, and can write more records", async (t) => {
-  const { log, time, runtime, view } = setUp()
-  await runtime.onElection(0, 1)
-  const codes: ErrorCode[] = []
-  const operation = (): Outcome<Entry, string> => ({
-    records: [toEntry('a=1')],
-    response: 'done',
-    settled: (code) => {
-      codes.push(code)
-      return { records: [toEntry(`b=${code}`)], response: undefined }
-    },
-  })
-  void runtime.write(0, operation, String)
-  await time.settle()
-  t.same(view(), { a: '1', b: '0' })
-  log.failNext = ErrorCode.NOT_LEADER_OR_FOLLOWER
-  void runtime.write(0, operation, String)
-  await time.settle()
-  t.same(view(), { a: '1', b: '6' })
-  t.same(codes, [0, 6])
-})
+t.test(
+  'the completion callback of an operation gets the error code of the write, and can write more records',
+  async (t) => {
+    const { log, time, runtime, view } = setUp()
+    await runtime.onElection(0, 1)
+    const codes: ErrorCode[] = []
+    const operation = (): Outcome<Entry, string> => ({
+      records: [toEntry('a=1')],
+      response: 'done',
+      settled: (code) => {
+        codes.push(code)
+        return { records: [toEntry(`b=${code}`)], response: undefined }
+      },
+    })
+    void runtime.write(0, operation, String)
+    await time.settle()
+    t.same(view(), { a: '1', b: '0' })
+    log.failNext = ErrorCode.NOT_LEADER_OR_FOLLOWER
+    void runtime.write(0, operation, String)
+    await time.settle()
+    t.same(view(), { a: '1', b: '6' })
+    t.same(codes, [0, 6])
+  },
+)
 
 t.test(
   'operations fail while their partition is loading, and also on a broker that does not lead the partition',

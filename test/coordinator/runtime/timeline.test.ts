@@ -3,7 +3,7 @@ import t from 'tap'
 import { Timeline, TimelineMap } from '../../../src/coordinator/runtime/timeline.ts'
 
 t.test(
-  'a change to a TimelineMap counts as committed at once if no batch is open, and can be reverted if one is',
+  'a TimelineMap change outside a batch is committed at once, and a change inside a batch can be reverted',
   async (t) => {
     const timeline = new Timeline()
     const map = new TimelineMap<string, number>(timeline)
@@ -38,43 +38,46 @@ const action: fc.Arbitrary<Action> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ do: fc.constantFrom('begin' as const, 'commit' as const, 'revert' as const) }) },
 )
 
-t.test('the newest and the committed view of a map match a model that copies the whole map', async () => {
-  fc.assert(
-    fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
-      const timeline = new Timeline()
-      const map = new TimelineMap<string, number>(timeline)
-      /** Holds a copy of the map's content from each `timeline.begin()` whose changes can still be undone. */
-      const befores: Map<string, number>[] = []
-      let now = new Map<string, number>()
-      for (const action of actions) {
-        if (action.do === 'set') {
-          map.set(action.key, action.value)
-          now.set(action.key, action.value)
-        } else if (action.do === 'delete') {
-          map.delete(action.key)
-          now.delete(action.key)
-        } else if (action.do === 'begin') {
-          timeline.begin()
-          befores.push(new Map(now))
-        } else if (action.do === 'commit') {
-          if (befores.length === 0) continue
-          timeline.commitOldest()
-          befores.shift()
-        } else {
-          timeline.revert()
-          now = befores[0] ?? now
-          befores.length = 0
+t.test(
+  'the latest and the committed contents of a TimelineMap match a reference model that copies the whole map',
+  async () => {
+    fc.assert(
+      fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
+        const timeline = new Timeline()
+        const map = new TimelineMap<string, number>(timeline)
+        /** Holds a copy of the map's content from each `timeline.begin()` whose changes can still be undone. */
+        const befores: Map<string, number>[] = []
+        let now = new Map<string, number>()
+        for (const action of actions) {
+          if (action.do === 'set') {
+            map.set(action.key, action.value)
+            now.set(action.key, action.value)
+          } else if (action.do === 'delete') {
+            map.delete(action.key)
+            now.delete(action.key)
+          } else if (action.do === 'begin') {
+            timeline.begin()
+            befores.push(new Map(now))
+          } else if (action.do === 'commit') {
+            if (befores.length === 0) continue
+            timeline.commitOldest()
+            befores.shift()
+          } else {
+            timeline.revert()
+            now = befores[0] ?? now
+            befores.length = 0
+          }
+          const committed = befores[0] ?? now
+          if (!sameEntries(map.entries(), now) || !sameEntries(map.committedEntries(), committed)) return false
+          for (const key of ['a', 'b', 'c']) {
+            if (map.get(key) !== now.get(key) || map.getCommitted(key) !== committed.get(key)) return false
+          }
         }
-        const committed = befores[0] ?? now
-        if (!sameEntries(map.entries(), now) || !sameEntries(map.committedEntries(), committed)) return false
-        for (const key of ['a', 'b', 'c']) {
-          if (map.get(key) !== now.get(key) || map.getCommitted(key) !== committed.get(key)) return false
-        }
-      }
-      return true
-    }),
-  )
-})
+        return true
+      }),
+    )
+  },
+)
 
 function sameEntries(found: Iterable<[string, number]>, wanted: Map<string, number>): boolean {
   const text = (entries: Iterable<[string, number]>) => JSON.stringify([...entries].sort())

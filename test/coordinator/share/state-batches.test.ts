@@ -12,7 +12,7 @@ const ranksAt = (batches: readonly StateBatch[], at: number) =>
   batches.filter(({ firstOffset, lastOffset }) => firstOffset <= at && at <= lastOffset).map(rankOf)
 
 t.test(
-  'combined batches give each offset the state with the most progress, and are sorted and as few as possible',
+  'combineBatches keeps the most advanced delivery state of each offset, in a minimal sorted list of batches',
   async (t) => {
     const property = fc.property(fc.array(batch), offset, (batches, startOffset) => {
       const combined = combineBatches(batches, startOffset)

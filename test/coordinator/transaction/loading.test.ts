@@ -4,7 +4,7 @@ import { Harness } from './harness.ts'
 
 const { NONE, NOT_COORDINATOR } = ErrorCode
 
-t.test('a new coordinator has the state of the former one', async (t) => {
+t.test('a new coordinator loads the transaction state that the previous coordinator had', async (t) => {
   const h = await Harness.start()
   const a = await h.init(undefined, 1000, 'a')
   const b = await h.init(undefined, 5000, 'b')

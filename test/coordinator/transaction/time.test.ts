@@ -17,7 +17,7 @@ t.test('a transaction that is open for longer than its timeout is aborted', asyn
   t.equal(await h.add(producer, ['orders-2']), ErrorCode.PRODUCER_FENCED)
 })
 
-t.test('a commit that arrives after the timeout has aborted the transaction fences the producer', async (t) => {
+t.test('a producer is fenced if it commits after its transaction was aborted by the timeout', async (t) => {
   const h = await Harness.start()
   const producer = await h.init(undefined, 1000)
   await h.add(producer, ['orders-0'])
@@ -26,7 +26,7 @@ t.test('a commit that arrives after the timeout has aborted the transaction fenc
 })
 
 t.test(
-  'below transaction.version 2 a transaction timeout fences the producer with a new epoch that no client gets',
+  'below transaction.version 2, a transaction timeout bumps the producer epoch and so fences the producer',
   async (t) => {
     const h = await Harness.start({ transactionVersion: 0 })
     const producer = await h.init(undefined, 1000)
