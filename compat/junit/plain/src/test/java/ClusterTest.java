@@ -36,7 +36,8 @@ class ClusterTest {
     @Test
     @Order(3)
     void chaosGivesAVerdict(Broker cluster) throws Exception {
-        cluster.chaos(Chaos.seed(7).duration(Duration.ofSeconds(3)).patience(Duration.ofSeconds(5)).exactlyOnce());
+        var chaos = Chaos.seed(7).duration(Duration.ofSeconds(3)).patience(Duration.ofSeconds(5)).exactlyOnce();
+        assertEquals(7, cluster.chaos(chaos));
         try (var producer = Clients.producer(cluster)) {
             producer.send(new ProducerRecord<>("orders", "order-1", "paid")).get();
         }

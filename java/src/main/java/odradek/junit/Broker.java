@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
@@ -17,6 +18,12 @@ import java.util.function.Predicate;
  */
 public final class Broker implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(50);
+
+    /**
+     * Lets one test at a time use this broker, because the preparation of a test would remove the faults and records of a
+     * parallel test. Spring tests of different classes can share a broker.
+     */
+    final Semaphore runningTest = new Semaphore(1);
 
     private final OwnedProcess process;
     private final Http http;
@@ -50,6 +57,10 @@ public final class Broker implements AutoCloseable {
 
     public Optional<String> schemaRegistryUrl() {
         return Optional.ofNullable(process.ready.text("schemaRegistry"));
+    }
+
+    public String clusterId() {
+        return process.ready.text("clusterId");
     }
 
     public String controlsUrl() {
@@ -102,7 +113,7 @@ public final class Broker implements AutoCloseable {
         return waiting(http.route("GET /groups/{group}", groupId).with("members", members)).fields();
     }
 
-    /** Returns the offsets of a group when it has committed all records of these topics, by default of its own topics. */
+    /** Returns the offsets of a group when it has committed all records of these topics, or else of all its topics. */
     public List<Offset> waitForNoLag(String groupId, String... topics) {
         return waiting(http.route("GET /groups/{group}/lag", groupId).with("topics", joined(topics)))
                 .list(found -> new Offset(found.text("topic"), found.integer("partition"), found.number("offset")));
@@ -159,7 +170,7 @@ public final class Broker implements AutoCloseable {
         }
     }
 
-    /** Returns the time of records, groups and transactions. */
+    /** Returns the time of the broker's clock, which records, groups and transactions follow. */
     public Instant now() {
         return Instant.parse(http.route("GET /clock").send().text("now"));
     }
@@ -211,15 +222,21 @@ public final class Broker implements AutoCloseable {
         return http.route("GET /transactions").send().list(Json::fields);
     }
 
-    /** Begins to inflict failures on a cluster, and returns at once. */
-    public void chaos(Chaos chaos) {
-        http.route("POST /chaos").with(chaos.fields).send();
+    /** Begins a chaos run in a cluster, and returns its seed at once. The failures begin with a client's first traffic. */
+    public long chaos(Chaos chaos) {
+        return http.route("POST /chaos").with(chaos.fields).send().number("seed");
     }
 
-    /** Reports that the application has had its effect for these keys of a topic, such as a row in a database. */
+    /** Tells the chaos run that the application has processed these keys of a topic, for example into a database. */
     public void processed(String topic, String... keys) {
         var records = Arrays.stream(keys).map(key -> Map.of("topic", topic, "key", key)).toList();
         http.route("POST /processed").with("records", records).send();
+    }
+
+    /** Tells the chaos run that the application has processed the record at an offset, which needs no key. */
+    public void processed(String topic, int partition, long offset) {
+        var record = Map.of("topic", topic, "partition", partition, "offset", offset);
+        http.route("POST /processed").with("records", List.of(record)).send();
     }
 
     /**

@@ -11,9 +11,14 @@ public final class Chaos {
 
     private Chaos() {}
 
-    /** Begins with the seed, which chooses the failures. */
-    public static Chaos seed(int seed) {
+    /** Returns the options of a run with this seed. The same seed chooses the same failures. */
+    public static Chaos seed(long seed) {
         return new Chaos().with("seed", seed);
+    }
+
+    /** Returns the options of a run whose seed the broker chooses. */
+    public static Chaos randomSeed() {
+        return new Chaos();
     }
 
     /** Sets the time in which failures happen. */
@@ -21,7 +26,7 @@ public final class Chaos {
         return with("duration", duration.toMillis() + "ms");
     }
 
-    /** Sets the time that the application gets to catch up after the failures. */
+    /** Sets how long the application may make no progress before the run reports it as stalled. */
     public Chaos patience(Duration patience) {
         return with("patience", patience.toMillis() + "ms");
     }

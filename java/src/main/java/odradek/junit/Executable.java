@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Collections;
 import java.util.List;
@@ -24,6 +25,9 @@ final class Executable {
     private static final String SYSTEM = System.getProperty("os.name").toLowerCase(Locale.ROOT).split(" ")[0];
     private static final boolean IS_WINDOWS = SYSTEM.equals("windows");
     private static final String CACHE_VARIABLE = IS_WINDOWS ? "LOCALAPPDATA" : "XDG_CACHE_HOME";
+    private static final FileAttribute<?> ONLY_THE_OWNER =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+    private static final int STICKY = 01000;
     static final String USE_NODE = "install the npm package odradek, and set ODRADEK_BIN to its command";
 
     private static Path unpacked;
@@ -57,13 +61,34 @@ final class Executable {
         // Java's home directory is "?" for a user without an account, which is common in containers.
         for (var directory : cache.isAbsolute() ? List.of(cache.resolve("odradek"), temporary) : List.of(temporary)) {
             try {
-                return unpack(resource, directory);
+                if (directory.equals(temporary) || IS_WINDOWS) return unpack(resource, directory);
+                return unpack(resource, trustedCache(cache).resolve("odradek"));
             } catch (IOException error) {
                 problems.append("\n  ").append(directory).append(": ").append(error);
             }
         }
         throw new OdradekException("Cannot unpack the executable:" + problems + "\nSet " + CACHE_VARIABLE
                 + " to a directory of your own in which files may be written and executed.");
+    }
+
+    /** Returns the real path of the user's cache, after checking that no other user can replace a directory in that path. */
+    private static Path trustedCache(Path cache) throws IOException {
+        if (!Files.isDirectory(cache)) Files.createDirectories(cache, ONLY_THE_OWNER);
+        var real = cache.toRealPath();
+        var probe = Files.createTempFile(real, "odradek", null);
+        var user = Files.getAttribute(probe, "unix:uid");
+        Files.delete(probe);
+        for (var directory = real; directory.getParent() != null; directory = directory.getParent()) {
+            var stats = Files.readAttributes(directory, "unix:uid,gid,mode");
+            var owner = stats.get("uid");
+            var mode = (int) stats.get("mode");
+            // Many systems give each user a group with the user's own id. Such a group has no other user.
+            var hasOwnGroup = owner.equals(stats.get("gid")) && !owner.equals(0);
+            var othersMayWrite = (mode & (hasOwnGroup ? 0002 : 0022)) != 0;
+            if (!(owner.equals(0) || owner.equals(user)) || (othersMayWrite && (mode & STICKY) == 0))
+                throw new IOException("another user could change " + directory);
+        }
+        return real;
     }
 
     /** Writes the executable unless an intact copy exists. The copy gets its name only when it is complete. */
@@ -75,7 +100,7 @@ final class Executable {
         var checksum = Long.parseLong(about.getProperty("crc32"));
         var file = directory.resolve("odradek-" + about.getProperty("version") + "-" + checksum + (IS_WINDOWS ? ".exe" : ""));
         if (IS_WINDOWS) Files.createDirectories(directory);
-        else Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        else Files.createDirectories(directory, ONLY_THE_OWNER);
         var partial = Files.createTempFile(directory, "partial", null);
         try {
             if (!IS_WINDOWS) ensureUsable(directory, partial);

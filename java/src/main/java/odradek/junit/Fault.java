@@ -17,7 +17,7 @@ public final class Fault {
         return new Fault(Map.of("api", api, "error", error));
     }
 
-    /** Waits before it handles a request. */
+    /** Makes the broker wait before it handles a request. */
     public static Fault delay(String api, Duration delay) {
         return new Fault(Map.of("api", api, "delayMs", delay.toMillis()));
     }

@@ -1,11 +1,11 @@
 package odradek.junit;
 
+import java.io.File;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
@@ -13,8 +13,6 @@ import java.util.function.UnaryOperator;
 
 /** Turns the annotation into flags of {@code odradek start}. */
 final class Flags {
-    private static final String CLASSPATH = "classpath:";
-
     private Flags() {}
 
     /** Returns the flags. {@code resolve} replaces the placeholders in a text. */
@@ -22,11 +20,20 @@ final class Flags {
         var settings = new Properties();
         settings.setProperty("num.partitions", String.valueOf(options.partitions()));
         load(settings, resolve.apply(options.brokerPropertiesLocation()));
+        settings.replaceAll((key, value) -> resolve.apply((String) value).strip());
         for (var setting : options.brokerProperties()) {
-            var pair = resolve.apply(setting).split("=", 2);
+            var line = resolve.apply(setting);
+            if (line.isBlank()) continue;
+            // As in a properties file, a colon may take the place of the equals sign.
+            var pair = line.split("[=:]", 2);
             if (pair.length != 2) throw new OdradekException("brokerProperties: write \"" + setting + "\" as key=value");
             settings.setProperty(pair[0].strip(), pair[1].strip());
         }
+
+        // Tests that were written for @EmbeddedKafka often set `log.dir`. A broker would find the last run's data there.
+        settings.keySet().removeAll(List.of("log.dir", "log.dirs"));
+        // The nodes of a cluster cannot share the port of a listener, so each node chooses its own listeners.
+        if (options.brokers() > 1) settings.remove("listeners");
 
         var flags = new ArrayList<>(List.of("--brokers=" + options.brokers()));
         // Tests that were written for @EmbeddedKafka often set `port`, a key that Apache Kafka 3.0 has removed.
@@ -49,7 +56,7 @@ final class Flags {
     private static void load(Properties settings, String location) {
         if (location.isEmpty()) return;
         try (var input = open(location)) {
-            if (input == null) throw new IOException("there is no such resource");
+            if (input == null) throw new IOException("there is no such file or resource");
             var bytes = input.readAllBytes();
             var isUtf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
             var text = new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
@@ -59,9 +66,12 @@ final class Flags {
         }
     }
 
+    /** Opens a resource or a file, or returns null. As in Spring, a location without a prefix may name a resource. */
     private static InputStream open(String location) throws IOException {
-        if (!location.startsWith(CLASSPATH)) return Files.newInputStream(Path.of(location.replaceFirst("^file:", "")));
-        var name = location.substring(CLASSPATH.length()).replaceFirst("^/", "");
-        return Thread.currentThread().getContextClassLoader().getResourceAsStream(name);
+        var name = location.replaceFirst("^(classpath:)?/?", "");
+        var resource = Thread.currentThread().getContextClassLoader().getResource(name);
+        if (resource != null) return resource.openStream();
+        var file = new File(location.replaceFirst("^file:", ""));
+        return file.exists() ? new FileInputStream(file) : null;
     }
 }

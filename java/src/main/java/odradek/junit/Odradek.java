@@ -33,10 +33,13 @@ public @interface Odradek {
     /** The port of the first node; further nodes take the following ports. With 0 each node takes a free port. */
     int port() default 0;
 
-    /** Settings of the broker, each as {@code key=value}. They override {@link #brokerPropertiesLocation}. */
+    /**
+     * Settings of the broker, each as {@code key=value}. They override {@link #brokerPropertiesLocation}. The keys
+     * {@code log.dir} and {@code log.dirs} are ignored, so that each broker starts without the data of an earlier run.
+     */
     String[] brokerProperties() default {};
 
-    /** A properties file with settings of the broker: a path, or a resource after {@code classpath:}. */
+    /** A properties file with settings of the broker: a resource on the class path, or else the path of a file. */
     String brokerPropertiesLocation() default "";
 
     /** Records for the topics, each as {@code topic=file}, in the format of {@code odradek consume --json}. */
@@ -56,7 +59,8 @@ public @interface Odradek {
 
     /**
      * Whether each test begins with {@link Broker#reset()}. Spring tests never do, because their listeners keep running
-     * between tests. In any case each test begins without faults, and with all nodes running.
+     * between tests. The reset also deletes what {@code @BeforeAll} methods and the constructor have written. In any case
+     * each test begins without faults, and with all nodes running.
      */
     boolean reset() default true;
 

@@ -19,9 +19,6 @@ final class OdradekExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
     private static final ExtensionContext.Namespace NAMESPACE = ExtensionContext.Namespace.create(Odradek.class);
 
-    /** Lets one test of the class run at a time, because a reset would delete the records of a parallel test. */
-    private final Semaphore runningTest = new Semaphore(1);
-
     @Override
     public void beforeAll(ExtensionContext context) {
         if (!usesSpring(context)) brokerOf(context);
@@ -29,16 +26,17 @@ final class OdradekExtension
 
     @Override
     public void beforeEach(ExtensionContext context) throws InterruptedException {
-        runningTest.acquire();
-        context.getStore(NAMESPACE).put(Semaphore.class, runningTest);
         var broker = brokerOf(context);
+        broker.runningTest.acquire();
+        context.getStore(NAMESPACE).put(Semaphore.class, broker.runningTest);
         broker.recover();
         if (optionsOf(annotated(context)).reset() && !usesSpring(context)) broker.reset();
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
-        if (context.getStore(NAMESPACE).remove(Semaphore.class) != null) runningTest.release();
+        var runningTest = context.getStore(NAMESPACE).remove(Semaphore.class, Semaphore.class);
+        if (runningTest != null) runningTest.release();
     }
 
     @Override
@@ -81,7 +79,7 @@ final class OdradekExtension
         return findAnnotation(context.getElement(), Odradek.class).orElse(null);
     }
 
-    /** Compares names, because Spring's classes must not be loaded in a project without Spring. */
+    /** Returns whether a test has Spring's extension. It compares class names, because a project may lack Spring. */
     private static boolean usesSpring(ExtensionContext context) {
         return findRepeatableAnnotations(context.getTestClass(), ExtendWith.class).stream()
                         .flatMap(extensions -> Arrays.stream(extensions.value()))

@@ -21,12 +21,13 @@ final class OwnedProcess {
     final Json ready;
 
     OwnedProcess(List<String> flags) {
-        var command = new ArrayList<>(List.of(Executable.path(), "start", "--owned", "--controls=0"));
+        var command = new ArrayList<>(List.of(Executable.path(), "start", "--owned"));
+        if (flags.stream().noneMatch(flag -> flag.startsWith("--controls"))) command.add("--controls=0");
         if (flags.stream().noneMatch(flag -> flag.startsWith("--log-level"))) command.add("--log-level=error");
         if (flags.stream().noneMatch(flag -> flag.matches("--port.*|(--set=)?listeners=.*"))) command.add("--port=0");
         command.addAll(flags);
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
-        // These variables are meant for the application under test, or for another broker.
+        // The broker would read KAFKA_* and ODRADEK_* as its settings, but they are meant for other programs.
         builder.environment().keySet().removeIf(name -> name.startsWith("KAFKA_") || name.startsWith("ODRADEK_"));
         try {
             process = builder.start();
@@ -50,7 +51,7 @@ final class OwnedProcess {
         }
     }
 
-    /** Completes {@code ready} with the line of JSON, or else with what the broker has printed. Passes on the log. */
+    /** Completes {@code ready} with the line of JSON, or else with what the broker has printed. Copies the log to stderr. */
     private void readOutput(CompletableFuture<String> ready) {
         var log = new StringBuilder();
         try (var output = process.inputReader(UTF_8)) {

@@ -38,6 +38,7 @@ final class SpringSupport implements ContextCustomizerFactory {
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration unused) {
             var environment = context.getEnvironment();
+            var furtherProperty = environment.resolveRequiredPlaceholders(options.bootstrapServersProperty());
             var broker = Broker.start(Flags.of(options, environment::resolveRequiredPlaceholders).toArray(String[]::new));
             var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
             beans.registerSingleton(BEAN, broker);
@@ -47,8 +48,7 @@ final class SpringSupport implements ContextCustomizerFactory {
             var properties = new HashMap<String, Object>();
             properties.put("spring.kafka.bootstrap-servers", broker.bootstrapServers());
             properties.put("spring.embedded.kafka.brokers", broker.bootstrapServers());
-            if (!options.bootstrapServersProperty().isEmpty())
-                properties.put(options.bootstrapServersProperty(), broker.bootstrapServers());
+            if (!furtherProperty.isEmpty()) properties.put(furtherProperty, broker.bootstrapServers());
             broker.schemaRegistryUrl().ifPresent(url -> properties.put("spring.kafka.properties.schema.registry.url", url));
             environment.getPropertySources().addFirst(new MapPropertySource(BEAN, properties));
         }

@@ -2,6 +2,8 @@ package shop;
 
 import static org.junit.jupiter.api.Assertions.*;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import odradek.junit.Broker;
@@ -15,10 +17,10 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.core.env.Environment;
 
 @SpringBootTest(properties = "shop.hours=2")
-@Odradek(topics = "${shop.topic}", partitions = 3, schemaRegistry = true, bootstrapServersProperty = "shop.kafka",
-        brokerPropertiesLocation = "classpath:broker.properties",
+@Odradek(topics = "${shop.topic}", partitions = 3, schemaRegistry = true, bootstrapServersProperty = "${shop.key:shop.kafka}",
+        brokerPropertiesLocation = "broker.properties",
         brokerProperties = {"log.retention.hours=${shop.hours}", "listeners=PLAINTEXT://localhost:0", "port=0",
-            "transaction.state.log.replication.factor=1"})
+            "transaction.state.log.replication.factor: 1", "log.dir=target/kafka", ""})
 class OptionsTest {
     @Autowired Environment environment;
     @Autowired Broker broker;
@@ -38,6 +40,7 @@ class OptionsTest {
             var config = admin.describeConfigs(List.of(node)).all().get().get(node);
             assertEquals("2", config.get("log.retention.hours").value());
             assertEquals("false", config.get("auto.create.topics.enable").value());
+            assertFalse(Files.exists(Path.of("target/kafka")));
         }
     }
 
