@@ -7,11 +7,11 @@ import (
 
 // Chaos holds the options of a run of failures. A field that is zero has the default of `odradek chaos`.
 type Chaos struct {
-	// Seed chooses the failures.
+	// Seed chooses the failures. If it is zero, the broker chooses a seed at random.
 	Seed int
 	// Duration is the time in which failures happen.
 	Duration time.Duration
-	// Patience is the time that the application gets to catch up after the failures.
+	// Patience is how long the application may make no progress before the run reports it as stalled.
 	Patience time.Duration
 	// Expect has pairs such as "orders:invoices": each key of the first topic must reach the second topic.
 	Expect []string
@@ -30,8 +30,8 @@ type Judgement struct {
 	Text string
 }
 
-// Chaos begins to inflict failures on a cluster, and returns at once.
-func (b *Broker) Chaos(t testing.TB, c Chaos) {
+// Chaos begins a chaos run in a cluster, and returns its seed at once. The failures begin with a client's first traffic.
+func (b *Broker) Chaos(t testing.TB, c Chaos) int {
 	t.Helper()
 	input := fields{"seed": c.Seed, "expect": c.Expect, "exactlyOnce": c.ExactlyOnce}.withoutZeros()
 	for name, duration := range map[string]time.Duration{"duration": c.Duration, "patience": c.Patience} {
@@ -39,10 +39,10 @@ func (b *Broker) Chaos(t testing.TB, c Chaos) {
 			input[name] = milliseconds(duration)
 		}
 	}
-	call[any](t, b, "POST /chaos", input)
+	return call[struct{ Seed int }](t, b, "POST /chaos", input).Seed
 }
 
-// Processed reports that the application has had its effect for these keys of a topic, such as a row in a database.
+// Processed tells the chaos run that the application has processed these keys of a topic, for example into a database.
 func (b *Broker) Processed(t testing.TB, topic string, keys ...string) {
 	t.Helper()
 	records := make([]fields, len(keys))
@@ -50,6 +50,13 @@ func (b *Broker) Processed(t testing.TB, topic string, keys ...string) {
 		records[i] = fields{"topic": topic, "key": key}
 	}
 	call[any](t, b, "POST /processed", fields{"records": records})
+}
+
+// ProcessedAt tells the chaos run that the application has processed the record at an offset, which needs no key.
+func (b *Broker) ProcessedAt(t testing.TB, topic string, partition int, offset int64) {
+	t.Helper()
+	record := fields{"topic": topic, "partition": partition, "offset": offset}
+	call[any](t, b, "POST /processed", fields{"records": []fields{record}})
 }
 
 // Verdict waits until the failures are over and the application has caught up, and returns the result.

@@ -27,7 +27,7 @@ func (b *Broker) WaitForGroup(t testing.TB, group string, members int) Group {
 	return call[Group](t, b, "GET /groups/{group}", b.waiting(fields{"group": group, "members": members}))
 }
 
-// WaitForNoLag returns the offsets of a group when it has committed all records of these topics, by default of its own.
+// WaitForNoLag returns the offsets of a group when it has committed all records of these topics, or else of all its topics.
 func (b *Broker) WaitForNoLag(t testing.TB, group string, topics ...string) []Offset {
 	t.Helper()
 	input := fields{"group": group, "topics": strings.Join(topics, ",")}

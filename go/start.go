@@ -25,7 +25,9 @@ const (
 	// The broker limits its own stop to 35 seconds.
 	stopLimit = 45 * time.Second
 	howToGet  = "Put the executable of an Odradek release for your platform on the PATH as odradek, or set ODRADEK_BIN to " +
-		"its path. In a clone of Odradek, `npm run executable` builds it."
+		"its absolute path. In a clone of Odradek, `npm run executable` builds it."
+	ifItCannotRun = "Check that the file is built for this platform and may be executed. On a Linux without glibc, such as " +
+		"Alpine, install the npm package odradek, and set ODRADEK_BIN to its command."
 )
 
 // An Option holds flags of `odradek start`.
@@ -67,6 +69,8 @@ type Broker struct {
 	SchemaRegistryURL string
 	// ControlsURL is the address of the HTTP controls, which /openapi.json describes.
 	ControlsURL string
+	// ClusterID is the id that clients get in their metadata.
+	ClusterID string
 
 	timeout time.Duration
 }
@@ -83,7 +87,7 @@ func (b *Broker) WithTimeout(timeout time.Duration) *Broker {
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
 	command := exec.Command(executable(t), arguments(options)...)
-	// These variables are meant for the application under test, or for another broker.
+	// The broker would read KAFKA_* and ODRADEK_* as its settings, but they are meant for other programs.
 	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "KAFKA_") || strings.HasPrefix(variable, "ODRADEK_")
 	})
@@ -92,7 +96,9 @@ func Start(t testing.TB, options ...Option) *Broker {
 	output, err := command.StdoutPipe()
 	must(t, err)
 	command.Stderr = command.Stdout
-	must(t, command.Start())
+	if err := command.Start(); err != nil {
+		t.Fatalf("odradek cannot run: %v. %s", err, ifItCannotRun)
+	}
 
 	lines := bufio.NewReader(output)
 	ended := make(chan struct{})
@@ -162,9 +168,15 @@ func readUntilReady(lines *bufio.Reader) (*Broker, string) {
 	var log strings.Builder
 	for {
 		line, err := lines.ReadString('\n')
-		var ready struct{ Bootstrap, SchemaRegistry, Controls string }
+		var ready struct{ Bootstrap, SchemaRegistry, Controls, ClusterID string }
 		if strings.HasPrefix(line, `{"bootstrap":`) && json.Unmarshal([]byte(line), &ready) == nil {
-			return &Broker{strings.Split(ready.Bootstrap, ","), ready.SchemaRegistry, ready.Controls, 10 * time.Second}, log.String()
+			return &Broker{
+				BootstrapServers:  strings.Split(ready.Bootstrap, ","),
+				SchemaRegistryURL: ready.SchemaRegistry,
+				ControlsURL:       ready.Controls,
+				ClusterID:         ready.ClusterID,
+				timeout:           10 * time.Second,
+			}, log.String()
 		}
 		log.WriteString(line)
 		if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Now returns the time of records, groups and transactions.
+// Now returns the time of the broker's clock, which records, groups and transactions follow.
 func (b *Broker) Now(t testing.TB) time.Time {
 	t.Helper()
 	return call[struct{ Now time.Time }](t, b, "GET /clock", nil).Now

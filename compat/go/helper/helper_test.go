@@ -147,9 +147,10 @@ func TestClusterSurvivesAKill(t *testing.T) {
 
 func TestChaosGivesAVerdict(t *testing.T) {
 	cluster := start(t, odradektest.Brokers(3), odradektest.Topic("orders", 1))
-	cluster.Chaos(t, odradektest.Chaos{Seed: 7, Duration: 3 * time.Second, Patience: 5 * time.Second})
+	equal(t, cluster.Chaos(t, odradektest.Chaos{Seed: 7, Duration: 3 * time.Second, Patience: 5 * time.Second}), 7)
 	send(t, connect(t, cluster), "paid")
 	cluster.Processed(t, "orders", "order-1")
+	cluster.ProcessedAt(t, "orders", 0, 0)
 	verdict := cluster.Verdict(t)
 	equal(t, verdict.Seed, 7)
 	equal(t, verdict.Verdicts, []odradektest.Entry{})
