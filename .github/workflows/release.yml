@@ -15,6 +15,7 @@ jobs:
   executables:
     needs: checks
     strategy:
+      fail-fast: false
       matrix:
         os: [ubuntu-24.04, ubuntu-24.04-arm, macos-15-intel, macos-15, windows-2025, windows-11-arm]
     runs-on: ${{ matrix.os }}
@@ -31,10 +32,19 @@ jobs:
           node-version: ${{ steps.node.outputs.version }}
           package-manager-cache: false
       - run: npm run executable -- --jar
-      - name: Start three nodes
+      # The codecs are native code, which an executable can fail to load although it starts.
+      - name: Start three nodes, and write and read a record in each codec
         run: |
           executable=$(find dist/release -type f ! -name '*.jar')
-          sleep 20 | "$executable" --owned --port 0 --brokers 3 --topic orders:3 | grep '"bootstrap"'
+          # The cluster prints a line when it is ready, and stops when `sleep` ends.
+          sleep 60 | "$executable" --owned --brokers 3 --topic orders:3 >ready.json &
+          for _ in {1..30}; do test -s ready.json || sleep 1; done
+          for codec in none gzip snappy lz4 zstd; do
+            echo "$codec" | "$executable" produce orders --codec "$codec"
+          done
+          "$executable" consume orders --from-beginning --count 5 | tee records.txt
+          test "$(wc -l <records.txt)" -eq 5
+          wait $!
       - uses: actions/upload-artifact@v4
         with:
           name: executable-${{ matrix.os }}
