@@ -17,8 +17,8 @@ const OFFSETS: Record<Checkpoint, (log: Log) => number | undefined> = {
 }
 
 /**
- * For each kind of checkpoint, the highest offset that it may have for a log. The high watermark needs no such limit,
- * because it is clamped when the log is loaded.
+ * For each kind of checkpoint file, a function that returns the highest offset that the file may hold for a log. The
+ * high watermark needs no such limit, because it is clamped when the log is loaded.
  */
 const LIMITS: readonly (readonly [Checkpoint, (log: Log) => number])[] = [
   ['recoveryPoint', (log) => log.recoveryPoint],
@@ -63,9 +63,9 @@ export class Checkpoints {
   }
 
   /**
-   * Synchronously rewrites each checkpoint whose offset for this log is from before a truncation. After a crash, such
-   * an offset would make new segments count as flushed, compacted or deleted. This seldom writes, since the truncation
-   * has started an asynchronous write. Throws a DiskError if the write fails.
+   * Synchronously rewrites each checkpoint file whose offset for this log is too high because the log was truncated.
+   * After a crash, such an offset would make new segments count as flushed, compacted or deleted. A write is seldom
+   * needed, because the truncation has already started an asynchronous write. Throws a DiskError if the write fails.
    *
    * @throws DiskError
    */

@@ -27,7 +27,7 @@ export interface LogEnvironment {
   readonly slabs: SlabPool
   readonly readAhead: ReadAhead
   readonly flushes: DurationHistogram
-  /** Syncs the log directories themselves. */
+  /** Runs fsync on the top-level log directories, which many logs share. */
   readonly dirSyncs: DirSyncs
   /** The queue of tasks that fsync the directory entries of newly created logs. */
   readonly newLogs: TaskQueue

@@ -92,7 +92,10 @@ export class Flusher {
     this.#namesWanted = true
   }
 
-  /** Syncs directory entries and topic id, so that a new log exists after a power failure. */
+  /**
+   * Syncs the log's directory entries and the file with its topic id, so that a new log still exists after a power
+   * failure.
+   */
   flushNames(): Promise<void> {
     if (this.#log.isClosed) return Promise.resolve()
     this.#namesWanted = true

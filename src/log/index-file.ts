@@ -106,7 +106,7 @@ export abstract class IndexFile implements Releasable {
     this.#write((file) => file.truncate(this.#maxBytes))
   }
 
-  /** Writes the missing entries and trims the file to its entries. */
+  /** Writes the entries that are only in memory so far, and cuts the unused space off the end of the file. */
   trim(): void {
     const { count } = this
     this.#write((file) => {
@@ -220,7 +220,10 @@ export function countWhile(count: number, before: (entry: number) => boolean): n
   return low
 }
 
-/** Returns a capacity for `count` entries that at least doubles, so that appends stay cheap. */
+/**
+ * Returns the new capacity of an array that must hold `count` entries. The capacity at least doubles, so that appends
+ * stay cheap.
+ */
 export function grownCapacity(present: number, count: number): number {
   return Math.max(count, present * 2, 16)
 }

@@ -176,7 +176,8 @@ export class LeaderEpochs {
     const entries = this.#entries.filter(({ startOffset }) => startOffset < endOffset)
     const text = entries.length === 0 ? '' : encodeLeaderEpochCheckpoint(entries)
     if (text !== this.#saved) return text
-    // An epoch without records stays unsaved until it gets records or is removed.
+    // An epoch that has no records yet is left out of the file, so the file counts as outdated until that epoch gets
+    // records or is removed.
     this.#changed = entries.length < this.#entries.length
     return undefined
   }

@@ -93,7 +93,7 @@ export class LogDirs {
   readonly #environment: LogEnvironment
   readonly #options: LogDirsOptions
   readonly #dirs: (LogDir | UnopenedDir)[] = []
-  /** Latest failure, thrown when no directory is left. */
+  /** The most recent disk error. It is thrown when no log directory is online any more. */
   #failure: DiskError | undefined
   #clusterId: string | undefined
 
@@ -120,14 +120,17 @@ export class LogDirs {
     }))
   }
 
-  /** Broker epoch of the last run, if all directories recorded the same one in a clean shutdown. */
+  /**
+   * The broker epoch of the previous run. It is known only if a clean shutdown stored the same epoch in all log
+   * directories.
+   */
   get lastBrokerEpoch(): bigint | undefined {
     const epochs = new Set(this.#dirs.map((dir) => dir.lastBrokerEpoch))
     const [epoch] = epochs
     return epochs.size === 1 ? epoch : undefined
   }
 
-  // Opening the directories at a start
+  // The following methods open the log directories when the node starts.
 
   /**
    * Locks the log directories, so that no other process uses them.
@@ -223,7 +226,7 @@ export class LogDirs {
     return known
   }
 
-  // Disk usage, and directories of new logs
+  // The following methods report disk usage, and choose the directories of new logs.
 
   usage(logs: Iterable<Log>): DirUsage[] {
     const all = [...logs]
@@ -288,7 +291,7 @@ export class LogDirs {
     return best
   }
 
-  // Failed directories, and shutdown
+  // The following methods handle failed directories and the shutdown.
 
   /**
    * Marks the directory that holds the path as offline. Returns undefined if there is none or it is offline already.

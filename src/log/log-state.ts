@@ -18,7 +18,7 @@ export interface LogStateOptions {
   dir: string
   config: TopicConfig
   highWatermark: number | undefined
-  /** Called once, when the disk fails under the log. */
+  /** Called once, when a disk operation of this log fails. */
   onFailure: (error: DiskError) => void
 }
 
@@ -125,7 +125,7 @@ export class LogState {
     this.queue.write(this.#onWritten)
   }
 
-  // Disk failures, and closing the log
+  // The following methods handle disk failures, and close the log.
 
   get failure(): DiskError | undefined {
     return this.#failure
@@ -147,7 +147,7 @@ export class LogState {
     return new ProtocolError(ErrorCode.NOT_LEADER_OR_FOLLOWER, `${this.dir} is closed`, { cause })
   }
 
-  /** Runs an action that uses the disk; if the disk fails, so does the log. */
+  /** Runs an action that uses the disk. If the action fails with a disk error, the log goes offline. */
   guard<T>(action: () => T): T {
     try {
       return action()
@@ -184,7 +184,7 @@ export class LogState {
       try {
         segment.closeFile()
       } catch (error) {
-        // Records that must survive were flushed before, so a failed close loses nothing.
+        // A disk error while closing is ignored, because all records that must survive have already been flushed.
         if (!(error instanceof DiskError)) throw error
       }
     }

@@ -17,7 +17,9 @@ export class LogTruncator {
   readonly #roller: Roller
   readonly #flusher: Flusher
   readonly #onRecoveryPointLowered: () => void
-  /** Segments that have left the log, and whose `file.delete.delay.ms` has passed. */
+  /**
+   * The segments whose files can be deleted now: they were removed from the log at least `file.delete.delay.ms` ago.
+   */
   readonly #removable: Segment[] = []
 
   constructor(log: LogState, roller: Roller, flusher: Flusher, onRecoveryPointLowered: () => void) {
@@ -27,7 +29,7 @@ export class LogTruncator {
     this.#onRecoveryPointLowered = onRecoveryPointLowered
   }
 
-  /** Removes all batches that hold `offset` or later ones. Returns false if the log ends below it. */
+  /** Removes all batches that contain a record at or above `offset`. Returns false if the log has no such record. */
   truncateTo(offset: number): boolean {
     assert(offset >= 0, `cannot truncate to ${offset}`)
     const log = this.#log

@@ -10,7 +10,10 @@ export interface OffsetPosition {
   position: number
 }
 
-/** Sparse `.index` file: int32 offset relative to the base, int32 position. Both increase from entry to entry. */
+/**
+ * The sparse `.index` file of a segment, which maps offsets to file positions. Each entry is an int32 offset relative
+ * to the base offset, and an int32 position. Both increase from entry to entry.
+ */
 export class OffsetIndex extends IndexFile {
   #entries = new Int32Array(0)
 

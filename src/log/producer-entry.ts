@@ -1,6 +1,9 @@
 import { addToSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../protocol/records/batch.ts'
 
-/** Batches remembered per producer: the largest number that an idempotent client has in flight. */
+/**
+ * How many recent batches of each producer are remembered to detect duplicates. An idempotent client has at most this
+ * many batches in flight.
+ */
 const WINDOW = 5
 
 /** One appended batch of a producer. */

@@ -110,7 +110,9 @@ export class SnapshotFiles {
     this.#offsets.splice(this.#below(offset), 1)
   }
 
-  /** Renames the snapshot of a segment that is being deleted; `removeMarked` follows later. */
+  /**
+   * Renames the producer snapshot of a segment that is being deleted. A later call of `removeMarked` deletes the file.
+   */
   markDeleted(offset: number): void {
     if (!this.#has(offset)) return
     const path = this.path(offset)

@@ -15,8 +15,9 @@ import type { AbortedTxn } from './txn-index.ts'
 import { type Verification, Verifications } from './verifications.ts'
 
 /**
- * Source of an append. Sequences are checked for clients, the producer epoch also for coordinators. Batches from a
- * leader or read back in recovery were accepted once and are not checked.
+ * Says where appended batches come from, which decides how they are checked. For a client, the sequence numbers and the
+ * producer epoch are checked. For a coordinator, only the producer epoch is checked. Batches that were fetched from a
+ * leader or read back in recovery have already been accepted once, and are not checked.
  */
 export type AppendOrigin = 'client' | 'coordinator' | 'raft' | 'replication'
 
@@ -116,7 +117,9 @@ export class ProducerState {
   }
 
   /**
-   * Starts the verification of a transaction. Returns undefined if it is open here already.
+   * Records that the coordinator is being asked to verify a transaction (KIP-890). Returns undefined if the transaction
+   * is already open in this partition, and so needs no verification. Throws a ProtocolError if the producer epoch is
+   * stale.
    *
    * @throws ProtocolError INVALID_PRODUCER_EPOCH
    */
@@ -284,8 +287,9 @@ export class ProducerState {
   }
 
   /**
-   * Like `takeSnapshot`; the state may change after the first step. Writes nothing while an earlier snapshot is being
-   * written, or if the log is truncated meanwhile: recovery then reads the log from an older snapshot on.
+   * Writes a producer snapshot in several steps, between which the producer state may change. It writes nothing if an
+   * earlier snapshot is still being written, or if the log is truncated meanwhile. Recovery then reads the log from an
+   * older snapshot on.
    */
   *takeSnapshotInSteps(): Steps<void> {
     if (this.#sliced !== undefined || this.#endOffset <= (this.snapshots.latest() ?? 0)) return

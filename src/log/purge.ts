@@ -1,9 +1,9 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Says that a log may lack tombstones and transaction markers below `to`. A log gets a new object each time compaction
- * removes tombstones or markers. A leader compares the objects to tell whether that has happened since a follower began
- * to copy the log (ADR 14).
+ * Records that compaction may have removed tombstones and transaction markers below the offset `to`. A log gets a new
+ * object each time compaction removes any. By comparing the objects, a leader can tell whether that has happened since
+ * a follower began to copy the log (ADR 14).
  */
 export interface Purge {
   readonly to: number

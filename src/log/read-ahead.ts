@@ -9,7 +9,10 @@ import type { Segment } from './segment.ts'
  * would mean reading them twice.
  */
 export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
-/** The smallest read that is done ahead. The minimum keeps the number of reads that wait for a consumer low. */
+/**
+ * The minimum size of a read that is started ahead of a consumer's request. It keeps the number of such reads in memory
+ * low.
+ */
 export const MIN_AHEAD_BYTES = 128 * 1024
 
 interface Ahead extends ReadStep {

@@ -35,11 +35,14 @@ export interface CheckedRecords {
   readonly rewritten: Buffer | undefined
 }
 
-/** Number of record errors repeated in the summary, as in Apache Kafka. */
+/** The error message for a batch lists at most this many of its invalid records, as in Apache Kafka. */
 const MAX_LISTED_ERRORS = 3
 const NO_KEY = 'a compacted topic needs a key in every record'
 
-/** Returns the result for an uncompressed batch that is valid and stored as it is; otherwise undefined. */
+/**
+ * Validates an uncompressed batch on a fast path. Returns the result if the batch is valid and can be stored unchanged,
+ * and otherwise undefined.
+ */
 export function checkPlainBatch(batch: BatchView, config: TopicConfig, nowMs: number): CheckedRecords | undefined {
   return batch.isCompressed || !isStoredAsSent(batch, config) ? undefined : checkByScan(batch, undefined, config, nowMs)
 }

@@ -30,6 +30,7 @@ export class Retention {
   }
 
   /**
+   * Removes the segments that are below the log start offset, beyond retention.bytes or older than retention.ms.
    * Returns the number of bytes removed.
    *
    * @param maxSegments limit for each of the three reasons

@@ -7,8 +7,9 @@ export const MAX_TAIL_BYTES_PER_LOG = 8 * 1024 * 1024
 /** The most bytes of recent batches that all logs of a node keep in memory together. */
 export const MAX_TAIL_BYTES = 64 * 1024 * 1024
 /**
- * How much of a log stays in memory until a reader asks for older batches. It is small, since most readers are near the
- * end, and buffers that are reused soon are still in the CPU cache.
+ * How many bytes of its newest batches a log keeps in memory, as long as no reader asks for older batches. The amount
+ * is small, because most readers are near the end of the log, and buffers that are reused soon are still in the CPU
+ * cache.
  */
 const SHORT_TAIL_BYTES = 256 * 1024
 /**
@@ -34,7 +35,10 @@ const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024
 const MAX_ARENA_BYTES = 64 * 1024
 
-/** Adjacent batches of one segment in one buffer: a single batch kept by reference, or several small ones copied. */
+/**
+ * A buffer with cached batches of one segment. It is either a reference to a single batch, or a copy of several small
+ * adjacent batches.
+ */
 export interface Chunk {
   readonly tail: Tail
   readonly segment: Segment
@@ -202,7 +206,10 @@ export class Tail {
     return !this.#hasLateReader && this.#chunks.length > 1 && this.#bytes > this.#memory.shortTailBytes
   }
 
-  /** Returns the size of a new buffer for copies: small at first, larger while the log is busy. */
+  /**
+   * Returns the size of a new buffer into which small batches are copied. The size is small at first, and grows while
+   * the log is busy.
+   */
   #arenaFor(bytes: number): number {
     const arena = Math.max(this.#arenaBytes, bytes)
     this.#arenaBytes = Math.min(2 * this.#arenaBytes, MAX_ARENA_BYTES)

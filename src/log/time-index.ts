@@ -14,7 +14,10 @@ export interface TimestampOffset {
   offset: number
 }
 
-/** Sparse `.timeindex` file: int64 timestamp, int32 offset relative to the base. Both increase from entry to entry. */
+/**
+ * The sparse `.timeindex` file of a segment, which maps timestamps to offsets. Each entry is an int64 timestamp, and an
+ * int32 offset relative to the base offset. Both increase from entry to entry.
+ */
 export class TimeIndex extends IndexFile {
   #timestamps = new Float64Array(0)
   #offsets = new Int32Array(0)
@@ -47,12 +50,15 @@ export class TimeIndex extends IndexFile {
     return { timestamp: this.#timestamps[entry]!, offset: this.baseOffset + this.#offsets[entry]! }
   }
 
-  /** Returns the last entry; timestamp -1 at the base offset if there is none. */
+  /** Returns the last entry. If the index is empty, it returns the timestamp -1 with the segment's base offset. */
   last(): TimestampOffset {
     return this.count === 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(this.count - 1)
   }
 
-  /** Returns the last entry at or below `timestamp`; timestamp -1 at the base offset if there is none. */
+  /**
+   * Returns the last entry at or below `timestamp`. If there is none, it returns the timestamp -1 with the segment's
+   * base offset.
+   */
   lookup(timestamp: number): TimestampOffset {
     const found = countWhile(this.count, (entry) => this.#timestamps[entry]! <= timestamp) - 1
     return found < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(found)

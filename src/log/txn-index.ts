@@ -9,7 +9,10 @@ export interface AbortedTxn {
   producerId: number
   firstOffset: number
   lastOffset: number
-  /** The last stable offset when the abort marker was written. Later index entries matter only to reads above it. */
+  /**
+   * The last stable offset at the time when the abort marker was written. A read that ends below this offset can skip
+   * all later entries of the index.
+   */
   lastStableOffset: number
 }
 

@@ -9,8 +9,8 @@ import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-che
 import type { TopicConfig } from './topic-config.ts'
 
 /**
- * Runs the generator that validates records, which may take long if they are compressed. A runner may throw to postpone
- * the append. It then finishes the validation later, and returns the result when the append is repeated.
+ * A function that runs the validation of records, which may take long if they are compressed. The function may throw to
+ * postpone the append. It then finishes the validation later, and returns the result when the append is repeated.
  */
 export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
 

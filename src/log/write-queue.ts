@@ -32,7 +32,7 @@ export class WriteQueue {
   }
 
   /**
-   * Writes everything, one gathered write per segment.
+   * Writes all queued bytes to their files, with one vectored write for each segment.
    *
    * @param written called with the last offset after each write
    * @throws DiskError; the queue is unchanged then, and the log must not be used further

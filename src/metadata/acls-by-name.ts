@@ -20,7 +20,10 @@ export class AclsByName {
     return [...(this.#names.get(resourceName)?.values() ?? [])].flat()
   }
 
-  /** Returns a short list that includes every entry with the resource name, the principal and the host of `acl`. */
+  /**
+   * Returns the candidates for entries that equal `acl`. The list is short, and includes every entry with the same
+   * resource name, principal and host.
+   */
   similarTo(acl: Acl): readonly AclEntry[] {
     return this.#names.get(acl.resourceName)?.get(clientKey(acl)) ?? []
   }

@@ -112,7 +112,10 @@ export class EffectiveConfig {
     return problemOfBrokerValues(this.#allKeys(), this.#allValues(image), wanted, broker === '')
   }
 
-  /** Returns what is wrong with all configs of a group or client metrics subscription; undefined if they are valid. */
+  /**
+   * Validates the complete set of configs of a group or a client metrics subscription. Returns an error message, or
+   * undefined if the configs are valid.
+   */
   problemOfOverrides(
     type: typeof RESOURCE.GROUP | typeof RESOURCE.CLIENT_METRICS,
     overrides: ReadonlyMap<string, string>,
@@ -231,8 +234,8 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns the values that are set for any of `keys`, in order of precedence. The list begins with the first value of
-   * the key `primary`.
+   * Returns a config's synonyms for DescribeConfigs: all values that the broker keys `keys` have, in order of
+   * precedence. Values that rank above the first value of the key `primary` are left out.
    */
   #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()

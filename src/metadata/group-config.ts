@@ -231,7 +231,10 @@ export function groupSetting(
   return Math.min(Math.max(Number(parsed.value), least), most)
 }
 
-/** Returns the age in a value of share.auto.offset.reset such as by_duration:PT1H; undefined for other values. */
+/**
+ * Parses a share.auto.offset.reset value such as `by_duration:PT1H`, and returns the duration in ms. Returns undefined
+ * for other values.
+ */
 export function durationMs(text: string): number | undefined {
   const parts = DURATION.exec(text)?.slice(1)
   return parts?.reduce((sum, part, place) => sum + Number.parseFloat(part ?? '0') * DURATION_UNITS_MS[place]!, 0)
@@ -260,7 +263,7 @@ function boundsOf(name: string, broker: Readonly<Record<string, unknown>>): (num
 }
 
 /**
- * Returns what is wrong with all configs of a group together; undefined if they are valid.
+ * Validates the complete set of a group's configs. Returns an error message, or undefined if the configs are valid.
  *
  * @param broker values of the broker's keys, which have the defaults and limits
  */

@@ -104,7 +104,7 @@ export interface PartitionImage {
   readonly isr: readonly number[]
   /** Eligible leader replicas: outside the ISR, but with every committed record (KIP-966). */
   readonly elr: readonly number[]
-  /** The last leader, if the partition has no leader. */
+  /** While the partition has no leader, this list holds the broker id of its last leader (KIP-966). */
   readonly lastKnownElr: readonly number[]
   readonly adding: readonly number[]
   readonly removing: readonly number[]

@@ -92,7 +92,10 @@ interface Leaf<V> {
 }
 
 interface Branch<V> {
-  /** Bit i is set if there is a child for hash bits i. `slots` has only these children, in order. */
+  /**
+   * Marks which of the 32 possible children of this trie node exist: bit i is set if child i exists. `slots` holds only
+   * the existing children, in order.
+   */
   readonly bitmap: number
   readonly slots: readonly Node<V>[]
 }
@@ -114,8 +117,8 @@ function popCount(bits: number): number {
 }
 
 /**
- * Returns FNV-1a over the UTF-16 code units, with a final mix: names that differ only at the end get very different
- * hashes.
+ * Returns the FNV-1a hash of the key's UTF-16 code units. A final mixing step gives very different hashes to keys that
+ * differ only at the end.
  */
 function hashOf(key: string): number {
   let hash = 0x811c9dc5

@@ -260,7 +260,10 @@ function directoriesAfter(old: PartitionImage, replicas: readonly number[]): rea
 
 export const NO_CHANGES: LocalChanges = { deletes: [], leaders: [], electedLeaders: [], followers: [] }
 
-/** Returns `name` in lower case, with `_` for each `.`; undefined if it has no capital letter, `.` or `_`. */
+/**
+ * Returns the key under which similar topic names are indexed: the name in lower case, with each `.` replaced by `_`.
+ * Returns undefined if the name has no capital letter, `.` or `_`.
+ */
 export const collidingName = (name: string): string | undefined =>
   /[._A-Z]/.test(name) ? name.toLowerCase().replaceAll('.', '_') : undefined
 

@@ -3,7 +3,10 @@ import type { Timer, Timers } from '../base/time.ts'
 
 /** The limits for the rate of new connections (KIP-612). Each call of a method counts one new connection. */
 export interface AcceptRates {
-  /** Returns 0 if the address is within its quota. Otherwise returns the time after which the connection is closed. */
+  /**
+   * Returns 0 if the client's address is within its connection rate quota. Otherwise it returns the delay in ms after
+   * which the new connection must be closed.
+   */
   refusalMs(listener: string, host: string): number
   /** Returns how long a connection waits before it is accepted. */
   delayMs(listener: string): number

@@ -43,7 +43,10 @@ export class RequestBudget {
     this.#limitBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY
   }
 
-  /** Takes memory for a whole request. Returns false if none is left; `waiter` is notified when there may be some. */
+  /**
+   * Reserves memory for a complete request. Returns false if no memory is left, and then notifies `waiter` when memory
+   * may be available again.
+   */
   take(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
     if (reserved < bytes && this.#wholeBytes >= this.#limitBytes) return this.#wait(waiter)

@@ -16,7 +16,7 @@ import { authenticate, type SaslClientAuthenticator } from './sasl-client-authen
 
 /** Maximum number of requests without a response; further ones wait in this process. */
 const MAX_IN_FLIGHT = 256
-/** Unsent bytes above which further requests wait. */
+/** While the connection has more unsent bytes than this, further requests wait. */
 const MAX_BYTES_UNSENT = 4 * 1024 * 1024
 /** Maximum number of waiting requests; further ones fail. */
 const MAX_WAITING = 10_000
@@ -174,7 +174,10 @@ export class Peer {
     return this.#decode(apiByKey(key), version, frame)
   }
 
-  /** Sends a request that has no response (Produce with acks=0). Resolves when it is in the outbox. */
+  /**
+   * Sends a request that has no response, such as Produce with acks=0. Resolves when the request is queued for writing
+   * to the socket.
+   */
   async sendOneWay<Key extends ApiKey>(
     key: Key,
     body: ApiOf<Key>['request']['Input'],

@@ -77,8 +77,8 @@ export class ClusterEvents {
     this.#controllerId = id
     this.#noController?.cancel()
     this.#noController = undefined
-    // Before this node has caught up with the metadata, the former leader may only be the one that the quorum-state
-    // file remembers from an earlier run, so a change is not logged.
+    // A change of the leader is not logged until this node has caught up with the metadata. Before that, the former
+    // leader may only be what the quorum-state file remembers from an earlier run.
     if (former === undefined || this.#image === undefined || (former === id && afterMs < NO_CONTROLLER_MS)) return
     if (epoch <= (writtenEpochs.get(logger) ?? -1)) return
     writtenEpochs.set(logger, epoch)
@@ -126,7 +126,8 @@ export class ClusterEvents {
 
   #comparePartition(name: string, old: PartitionImage, { isr, replicas, leader }: PartitionImage): void {
     if (old.isr !== isr) {
-      // A replica that was moved away by a reassignment has not failed.
+      // Report a broker that has left the ISR only if it is still a replica. A replica that a reassignment has moved
+      // away has not failed.
       for (const id of old.isr)
         if (!isr.includes(id) && replicas.includes(id)) this.#note(id, name, this.#leftIsr, this.#joinedIsr)
       for (const id of isr) if (!old.isr.includes(id)) this.#note(id, name, this.#joinedIsr, this.#leftIsr)

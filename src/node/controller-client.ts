@@ -30,7 +30,7 @@ export class ControllerClient {
   readonly #callLocal: (key: ApiKey, body: unknown) => Promise<unknown>
   readonly #channels = new Map<string, ControllerChannel>()
 
-  /** @param callLocal sends a request to the controller in this process, without the network */
+  /** Creates the client. `callLocal` sends a request to the controller in this process, without the network. */
   constructor(
     resources: NodeResources,
     watch: ImageWatch,

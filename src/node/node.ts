@@ -111,7 +111,8 @@ export class Node {
   }
 
   /**
-   * Number of logs that `stop` has flushed so far; undefined before it flushes. Shows whether a stop makes progress.
+   * The number of logs that `stop` has flushed so far, or undefined until it begins to flush. It shows whether a
+   * shutdown is making progress.
    */
   get flushedLogs(): number | undefined {
     return this.#logs?.flushed
@@ -235,8 +236,8 @@ export class Node {
       if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
       await this.#setup.beforeServing?.(components)
     })
-    // In a cluster the schemas are registered only now: the followers of `_schemas` must be able to fetch from this
-    // node.
+    // In a cluster, the start-up schemas are registered only after this node serves requests, because the followers of
+    // `_schemas` must be able to fetch from it.
     if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
     this.#registry?.load()
     this.#serves = true

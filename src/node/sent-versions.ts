@@ -5,9 +5,9 @@ const file = process.env.ODRADEK_SENT_VERSIONS
 const noted = new Set<string>()
 
 /**
- * Appends each new pair of API key and version that this process receives to the file that ODRADEK_SENT_VERSIONS names.
- * It writes synchronously, because tests kill their brokers. `npm run docs -- --sent` reads these files. Undefined if
- * the variable is not set.
+ * A function that records which API versions clients send, or undefined if ODRADEK_SENT_VERSIONS is not set. It appends
+ * each new pair of API key and version to the file that this variable names. It writes synchronously, because tests
+ * kill their brokers. `npm run docs -- --sent` reads these files.
  */
 export const noteVersion = file
   ? ({ apiKey, apiVersion }: RequestHeader): void => {

@@ -18,7 +18,7 @@ import { TlsConfigError } from '../security/tls/tls-config-error.ts'
 import { ConfigError } from './config/config.ts'
 import { ADMIN_LISTENER, type TlsUse } from './config/tls-uses.ts'
 
-/** Interval at which the files of the stores are checked for changes. */
+/** The interval at which key store and trust store files are checked for changes. */
 const WATCH_MS = 1000
 /**
  * The time limit of a handshake. A Java client gives up after the same time (socket.connection.setup.timeout.max.ms).
@@ -67,7 +67,7 @@ export class NodeTls {
   #dynamic: Texts = new Map()
   #timer: Timer | undefined
 
-  /** @throws ConfigError */
+  /** Loads the key stores and trust stores of all TLS listeners. Throws a ConfigError if one cannot be used. */
   constructor(options: NodeTlsOptions) {
     this.#options = options
     this.#reader = new StoreReader(options.system.disk)
@@ -136,7 +136,8 @@ export class NodeTls {
   /** Makes a server of src/http serve HTTPS. Returns a function that cancels the pending handshakes. */
   secureHttp(http: Server): () => void {
     return serveHttps(http, this.listener(ADMIN_LISTENER)!.server, (from, problem) =>
-      // The port is left out, so that the logger recognizes repeated failures as one line.
+      // The client's port is left out of the warning, so that the logger recognizes repeated failures from one host as
+      // the same line.
       this.#options.logger.warn(`TLS handshake failed: ${problem}`, { remote: from.host, listener: ADMIN_LISTENER }),
     )
   }

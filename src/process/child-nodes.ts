@@ -6,7 +6,7 @@ import type { NodeAddresses } from './ready-line.ts'
 /** While a shutdown waits for child processes to exit, it logs at this interval which of them are still running. */
 const REPORT_WAIT_MS = 10_000
 
-/** The only message from the parent to a child process. */
+/** The message that tells a child process which node to start. It is the only message that the parent sends. */
 export interface ChildOrder {
   readonly options: StartOptions
   readonly clusterId: string
@@ -47,7 +47,8 @@ export class ChildNodes {
   async #watch(child: ChildProcess, nodeId: number): Promise<void> {
     const failure = await new Promise<string | undefined>((resolve) => {
       child.on('error', ({ message }) => resolve(message))
-      // The terminal sends Ctrl+C to the children too, possibly before they have a handler for it.
+      // An exit by SIGINT counts as a normal exit, because the terminal sends Ctrl+C to the child processes too,
+      // possibly before they have a handler for it.
       child.once('exit', (code, signal) =>
         resolve(code === 0 || signal === 'SIGINT' ? undefined : (signal ?? `exit code ${code}`)),
       )

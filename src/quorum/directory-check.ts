@@ -27,7 +27,8 @@ export function ensureDirSupported(disk: Disk, dir: string): void {
   const segments = names.filter((name) => SEGMENT.test(name)).sort()
   const first = segments.findLastIndex((name) => Number.parseInt(name, 10) <= start)
   try {
-    // bootstrap.checkpoint is no longer read once there is a log, and may be from a release before 3.3.
+    // bootstrap.checkpoint is checked only if there is no log yet. Once there is a log, that file is never read again,
+    // and it may date from a Kafka release before 3.3.
     const hasLog = start > 0 || segments.some((name) => (disk.stat(path.join(logDir, name))?.size ?? 0) > 0)
     if (!hasLog && disk.exists(bootstrapFile(dir))) ensureSupported(disk.readFile(bootstrapFile(dir)))
     if (snapshot) ensureSupported(disk.readFile(path.join(logDir, snapshot)))

@@ -91,8 +91,8 @@ export class MetadataQuorum {
   readonly #leaderListeners: ((leader: QuorumLeader) => void)[] = []
   readonly #loaded: (() => void)[] = []
   /**
-   * True once the metadata image has all records below a high watermark that a leader has sent since startup. Until
-   * then, the log on disk may be out of date.
+   * True once this node has caught up: its metadata image has all records below a high watermark that a leader has sent
+   * since startup. Until then, the log on disk may be out of date.
    */
   #isLoaded = false
   readonly #appends: Append[] = []
@@ -227,7 +227,10 @@ export class MetadataQuorum {
     return this.#log.voterSet?.voters ?? this.#staticVoters
   }
 
-  /** Records that formatting has left for the first controller; empty once the log has a metadata.version. */
+  /**
+   * The initial records from bootstrap.checkpoint, which the cluster's first controller appends. The list is empty once
+   * the log has a metadata.version.
+   */
   get bootstrapRecords(): readonly MetadataRecord[] {
     if (this.loader.image.features.metadataVersion > 0) return []
     return readBootstrap(this.#options.environment.disk, this.#options.dir)

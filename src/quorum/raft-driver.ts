@@ -39,7 +39,7 @@ export interface DriverOptions {
   readonly onFailure: (cause: unknown) => void
 }
 
-/** Limit for the number of nodes for which a warning is logged. */
+/** A warning is logged for at most this many nodes that reject this node's requests. */
 const MAX_REJECTED_BY = 1000
 /**
  * The error codes with which another node will keep rejecting this node's requests until the configuration is changed,
@@ -219,7 +219,8 @@ export class RaftDriver {
     if (electionState) {
       const voters = log.voterSet?.voters ?? raft.staticVoters
       const quorum = { kraftVersion: log.kraftVersion, voterIds: voters.map(({ id }) => id) }
-      // No other node depends on the vote of a single voter. It is written before the first commit.
+      // A quorum's only voter need not sync its election state at once, because no other node depends on its vote. The
+      // state is written before the first commit.
       const isAlone = raft.endpoints.length === 0 && voters.length === 1 && voters[0]!.id === raft.local.id
       stateStore.write(electionState, quorum, !isAlone)
     }
@@ -282,14 +283,17 @@ export class RaftDriver {
       if (rejection !== undefined) this.#warnRejected(to, rejection)
       this.#turn((raft) => raft.handleResult({ requestId, body: response }))
     } catch (cause) {
-      // Any other failure means that the node was not reached.
+      // The request got no response, so Raft is given an error code in its place.
       const reason = cause instanceof Error ? cause.message : String(cause)
       environment.logger.debug('a request to a node of the quorum failed', { node: to.id, apiKey, reason })
       this.#turn((raft) => raft.handleResult({ requestId, error: errorOf(cause) }))
     }
   }
 
-  /** Logs a warning, once for each node. Otherwise the user would only see that the node does not join the cluster. */
+  /**
+   * Logs a warning that another node has rejected this node's request, once for each such node. Without it, the user
+   * would only see that this node does not join the cluster.
+   */
   #warnRejected({ id: node, host, port }: Peer, what: string): void {
     const { environment, raft } = this.#options
     const address = `${host}:${port}`
@@ -311,7 +315,8 @@ export class RaftDriver {
     } else if (reply.apiKey === API_KEY.FETCH && reply.logRead) {
       this.#options.log.read(reply.logRead).then(
         (records) => waiting.resolve(withRecords(reply.body, records)),
-        // The log was truncated or reset during the read. The next fetch gets the new state.
+        // If the read fails because the log was truncated or reset meanwhile, respond without records. The next fetch
+        // sees the new state of the log.
         () => waiting.resolve(reply.body),
       )
     } else {
@@ -332,8 +337,8 @@ export class RaftDriver {
   }
 
   /**
-   * Syncs the log on a controller, because a voter must sync before it fetches again. A broker does not sync, and
-   * fetches lost records again.
+   * Syncs the metadata log if this node is a controller, because a voter must sync before it fetches again. A broker
+   * does not sync: if it loses records, it fetches them again.
    */
   #sync(): void {
     const { log, raft, stateStore } = this.#options

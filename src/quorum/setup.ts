@@ -74,7 +74,7 @@ interface Node {
 const LAST_EPOCH = 2 ** 31 - 1
 
 interface Found {
-  /** Epoch of quorum-state or of the log, whichever is higher. */
+  /** The epoch in the quorum-state file or the last epoch of the log, whichever is higher. */
   readonly epoch: number
   /** Voters in the log; undefined under kraft.version 0. */
   readonly logged: VoterSet | undefined

@@ -87,7 +87,8 @@ export class SnapshotGenerator {
         next()
       } else {
         this.#running = false
-        // The log may have been reset to a snapshot of the leader in the meantime.
+        // Keep the new snapshot only if it does not end before the log's start. While it was being written, the log may
+        // have been reset to a newer snapshot from the leader.
         const isTaken = await writer.finish(() => id.offset >= log.startOffset)
         if (isTaken) logger.debug('took a snapshot of the metadata', { ...id })
       }

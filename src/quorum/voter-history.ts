@@ -12,7 +12,10 @@ export class VoterHistory {
   #sets: { readonly offset: Offset; readonly voters: VoterSet }[] = []
   #versions: { readonly offset: Offset; readonly version: 0 | 1 }[] = []
 
-  /** Starts again from the control records of a snapshot that ends at `offset`. */
+  /**
+   * Resets the history to the voter set and kraft.version level in the control records of a snapshot that ends at
+   * `offset`.
+   */
   restart(records: readonly ControlRecord[], offset: Offset): void {
     this.#sets = []
     this.#versions = []

@@ -13,7 +13,7 @@ type QuotaName = (typeof QUOTA_NAMES)[number]
 /** One quota as it applies to a client. */
 export interface Limit {
   readonly perSecond: number
-  /** Key of the meter. Clients with the same key share the quota. */
+  /** The key of the rate meter that measures the usage of this quota. Clients with the same key share the quota. */
   readonly meter: string
 }
 

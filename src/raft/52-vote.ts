@@ -126,9 +126,9 @@ export function handleVoteResponse(
 }
 
 /**
- * Shortens the wait for the next election if a vote is rejected while the leader is unreachable. The rejecting voter
- * has not noticed the leader's failure yet, or is a candidate itself. Both states end sooner than an election timeout
- * (ADR 10).
+ * Brings the next election forward after a rejected vote, if the leader is unreachable. The voter that rejected it
+ * either has not noticed the leader's failure yet, or is a candidate itself. Neither lasts as long as an election
+ * timeout, so an early retry can succeed (ADR 10).
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
   if (role.attempts > 0) role.electionAtMs = Math.min(role.electionAtMs, quorum.drawAttemptAtMs(role.attempts))

@@ -36,7 +36,10 @@ export function handleBeginQuorumEpochRequest(
 
 const refusal = (errorCode: ErrorCode): BeginQuorumEpochResponse => ({ errorCode, topics: [], nodeEndpoints: [] })
 
-/** Becomes a follower of the sender. As in Apache Kafka, the request's voter key is checked only afterwards. */
+/**
+ * Makes this node a follower of the leader that sent the request. As in Apache Kafka, it checks only afterwards whether
+ * the request was addressed to this voter.
+ */
 function follow(
   quorum: QuorumState,
   body: BeginQuorumEpochRequest,

@@ -107,7 +107,8 @@ export function handleFetchSnapshotResponse(quorum: QuorumState, response: Fetch
   if (role.name !== 'follower' || role.download === undefined) return outcome !== 'failed'
   if (outcome === 'current') return accept(quorum, role, role.download, partition)
   if (outcome === 'failed' && partition.errorCode === ErrorCode.SNAPSHOT_NOT_FOUND) {
-    // The leader has a newer snapshot by now. The next Fetch response names it.
+    // Drop the download, because the leader has replaced this snapshot with a newer one. The next Fetch response names
+    // the new snapshot.
     quorum.effects.snapshot({ step: 'drop', id: role.download.id })
     role.download = undefined
     role.resetFetchTimeout(quorum)

@@ -21,7 +21,7 @@ import { includes, voterOf } from './voters.ts'
 
 /** AddRaftVoter: an observer that has caught up and supports the current kraft.version becomes a voter (KIP-853). */
 
-/** Client name and version in the ApiVersions request. */
+/** The fields of the ApiVersions request that the leader sends to a new voter. */
 const SOFTWARE = { clientSoftwareName: 'odradek', clientSoftwareVersion: 'raft', clusterId: null, nodeId: -1 }
 const FEATURE = 'kraft.version'
 
@@ -111,7 +111,8 @@ function add(
     leader.endChange(ErrorCode.REQUEST_TIMED_OUT, `${notAdded}: it has not caught up with the metadata log`)
   } else {
     leader.appendChange(quorum, [...quorum.voters, { id, directoryId, endpoints, kRaftVersionFeature: range }])
-    // A controller that adds itself learns from the log that it is a voter.
+    // Answer before the commit if the request asks for that. A controller that adds itself does so, and later learns
+    // from the log that it is a voter.
     if (!ackWhenCommitted) leader.change?.answer(ErrorCode.NONE)
   }
 }

@@ -89,7 +89,10 @@ export function handleUpdateRaftVoterResponse(
   return outcome === 'current' ? accept(quorum) : outcome === 'moved'
 }
 
-/** Notes a successful update, which counts as contact with the leader. */
+/**
+ * Records that the leader has accepted this voter's UpdateRaftVoter request. The response also counts as contact with
+ * the leader.
+ */
 function accept(quorum: QuorumState): boolean {
   if (quorum.role.name === 'follower') {
     quorum.role.hasReported = true

@@ -58,8 +58,8 @@ export function pauseFetches(quorum: QuorumState, role: Follower): void {
 }
 
 /**
- * Handles a refused connection. Compares addresses, not ids: the leader may be one of the bootstrap servers, whose node
- * ids are unknown.
+ * Handles a refused connection, which may show that the leader is down. It compares addresses and not node ids, because
+ * the leader may have been contacted as a bootstrap server, whose id is unknown.
  */
 export function connectionRefused(quorum: QuorumState, { host, port }: Peer): void {
   const { role } = quorum

@@ -32,7 +32,10 @@ export class Leader implements RoleState {
   readonly replicas = new Replicas()
   /** Time of the last BeginQuorumEpoch request, by voter id. */
   readonly lastBeginMs = new Map<number, number>()
-  /** Static voters as they have described themselves with UpdateRaftVoter, by id. */
+  /**
+   * The endpoints and supported versions that statically configured voters have reported with UpdateRaftVoter, by node
+   * id.
+   */
   readonly reported = new Map<number, Voter>()
   highWatermark: Offset = UNKNOWN_OFFSET
   change: VoterChange | undefined
@@ -40,7 +43,10 @@ export class Leader implements RoleState {
   candidate: { readonly request: AddRaftVoterRequest; isSent: boolean } | undefined
   #voters: VoterSet
   #checkQuorumAtMs: number
-  /** The ids of the voters that have contacted this leader in the current period of the check for a majority. */
+  /**
+   * The ids of the voters that have contacted this leader since it last confirmed that it is in contact with a
+   * majority.
+   */
   readonly #contacted = new Set<number>()
 
   constructor(candidate: Candidate, quorum: QuorumState) {
@@ -139,7 +145,10 @@ export class Leader implements RoleState {
     this.#checkQuorumAtMs = quorum.nowMs + CHECK_QUORUM * quorum.config.fetchTimeoutMs
   }
 
-  /** Records contact with a voter. Contact with a majority restarts the quorum check. */
+  /**
+   * Records that a voter has contacted this leader. Once a majority has done so, it restarts the timeout after which a
+   * leader without contact resigns.
+   */
   recordContact(key: ReplicaKey, quorum: QuorumState): void {
     if (this.replicas.voter(key) === undefined) return
     this.#contacted.add(key.id)

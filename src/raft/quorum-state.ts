@@ -112,7 +112,7 @@ export class QuorumState {
     if (!this.options.controllerRole) return false
     if (this.isVoter) return true
     const { voterSet, previousVoters = [] } = this.log
-    // The constructor reads this property before it sets `role`.
+    // `role` may still be undefined here, because the constructor calls this getter before it sets `role`.
     const highWatermark = this.role?.highWatermark ?? UNKNOWN_OFFSET
     const isCommitted = voterSet === undefined || voterSet.offset < highWatermark
     return !isCommitted && isVoter(previousVoters, this.local)
@@ -234,7 +234,7 @@ export class QuorumState {
     this.#persist()
   }
 
-  /** @param successors preferred next leaders, best first */
+  /** Makes this node a resigned leader. `successors` lists the preferred next leaders, best first. */
   becomeResigned(successors: readonly ReplicaKey[]): void {
     this.#enter(new Resigned(this.role.epoch, successors, this))
   }
@@ -288,7 +288,7 @@ export class QuorumState {
     this.effects.electionState = this.#persisted
   }
 
-  /** Returns the role at startup, which follows from quorum-state and the last epoch of the log. */
+  /** Returns this node's role at startup, which follows from the quorum-state file and the last epoch of the log. */
   #restored(): Role {
     const { log, local } = this
     this.#persisted = this.options.stored

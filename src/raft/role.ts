@@ -15,10 +15,13 @@ export interface RoleState {
   readonly epoch: number
   readonly leaderId: number
   readonly leaderEndpoints: readonly VoterEndpoint[]
-  /** Candidate that got this node's vote in this epoch; on disk before the vote is sent. */
+  /** The candidate that this node has voted for in this epoch. The vote is stored on disk before it is sent. */
   readonly votedKey: ReplicaKey | undefined
   readonly highWatermark: Offset
-  /** @param isUpToDate whether the candidate's log is at least as complete as the log of this node */
+  /**
+   * Returns whether this node votes for the candidate. `isUpToDate` says whether the candidate's log is at least as
+   * complete as this node's log.
+   */
   grantsVote(candidate: ReplicaKey, isUpToDate: boolean): boolean
   grantsPreVote(isUpToDate: boolean): boolean
 }

@@ -16,13 +16,12 @@ import type { Random } from '../base/random.ts'
 import type { Clock } from '../base/time.ts'
 
 /**
- * Consensus as an object without I/O. After each input the driver (src/quorum) takes `ready()` and carries it out, in
- * the order of the fields of `Ready`, before the next input.
- *
- * Inputs: `receive` for a request, `handleResult` for the response to a request of this node, `tick` at
- * `nextDeadlineMs`, `logChanged` after an append, truncation or sync, `snapshotInstalled`, `resign`, `shutdown`,
- * `upgradeKRaftVersion`. If data of the leader is damaged, `appendFailed` takes the place of `logChanged`, and
- * `snapshotFailed` that of `snapshotInstalled`.
+ * This file defines the inputs and outputs of the Raft state machine, which does no I/O itself. After each input, the
+ * driver (src/quorum) calls `ready()` and carries out the returned actions in the order of the fields of `Ready`. Only
+ * then does it give the next input. The driver calls `receive` for a request, `handleResult` for a response, `tick` at
+ * `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are `snapshotInstalled`,
+ * `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, it calls `appendFailed` instead
+ * of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`.
  */
 
 /**
@@ -124,9 +123,12 @@ export interface RaftOptions {
   readonly clusterId: string
   /** Whether the node has the controller role. Other nodes never vote, and fetch without syncing the log before. */
   readonly controllerRole: boolean
-  /** controller.quorum.voters, with zero directory ids; empty if not set. */
+  /**
+   * The voters from controller.quorum.voters, whose directory ids are all zeros. The set is empty if that key is not
+   * set.
+   */
   readonly staticVoters: VoterSet
-  /** controller.quorum.bootstrap.servers. */
+  /** The addresses from controller.quorum.bootstrap.servers. */
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[]
   readonly config: RaftConfig
   readonly log: LogView
@@ -277,10 +279,9 @@ export interface Leadership {
 }
 
 /**
- * Actions for the driver, to be carried out in this order. An undefined field or an empty list means nothing to do.
- *
- * `logChanged` follows each change of the log (truncateTo, beginEpoch, append, controls), each append by the driver
- * itself, and each sync.
+ * The actions that the driver must carry out, in the order of these fields. An undefined field or an empty list needs
+ * no action. The driver must call `logChanged` after each action that changes the log (truncateTo, beginEpoch, append,
+ * controls), after each append of its own, and after each sync.
  */
 export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */
@@ -292,14 +293,20 @@ export interface Ready {
   readonly highWatermark: Offset | undefined
   /** Set if the leader has changed. Pending appends fail when this node loses leadership. */
   readonly leadership: Leadership | undefined
-  /** Truncate the log to this offset, together with voter sets and levels of kraft.version. */
+  /**
+   * The offset to which the driver must truncate the log. Voter sets and kraft.version levels in the removed records
+   * are discarded too.
+   */
   readonly truncateTo: Offset | undefined
   /**
    * The new epoch in which this node has become the leader. The driver must record in the log's epoch history that it
    * starts at the current end of the log, before it appends anything.
    */
   readonly beginEpoch: number | undefined
-  /** Batches of the leader, appended unchanged at the end of the log. Batches of a higher epoch are skipped. */
+  /**
+   * Batches fetched from the leader, which the driver must append to the log unchanged. It skips batches whose epoch is
+   * above `leaderEpoch`.
+   */
   readonly append: { readonly records: Buffer; readonly leaderEpoch: number } | undefined
   /** Control records to append at the end of the log; each list is one batch of the current epoch. */
   readonly controls: readonly (readonly ControlRecord[])[]

@@ -82,7 +82,10 @@ export function appendVoters(quorum: QuorumState, voters: VoterSet): void {
   quorum.isLogPending = true
 }
 
-/** Ends a change that is committed or has timed out. After a timeout it may still be committed. */
+/**
+ * Ends the pending voter change if it is committed or has timed out. A change that has timed out may still be committed
+ * later.
+ */
 export function settleChange(quorum: QuorumState, leader: Leader): void {
   const { change } = leader
   if (change === undefined) return

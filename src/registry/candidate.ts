@@ -99,7 +99,10 @@ export class Candidate {
     this.content = content
   }
 
-  /** How the client counts the nested messages of a Protobuf schema; undefined if that makes no difference. */
+  /**
+   * How the client numbers a Protobuf schema's nested messages in the message indexes of its records. It is undefined
+   * if all ways of numbering give the same result for this schema.
+   */
   get counting(): ClientCounting | undefined {
     const { printed, request } = this.#options
     return printed.hasShiftedIndexes && request.schema ? countingOf(request.schema, request.client) : undefined
@@ -115,7 +118,10 @@ export class Candidate {
     return rounded?.keepsSpelling ? undefined : rounded
   }
 
-  /** @throws RegistryError if the compiler of the format would refuse the schema, unless it has an id already */
+  /**
+   * Throws a RegistryError if the format's own compiler, such as protoc, would refuse the schema. A schema that already
+   * has an id is accepted anyway.
+   */
   checkCompiles(): void {
     const { objection } = this.#options.printed
     if (objection !== undefined && this.sameContent() === undefined) throw invalidSchema(objection)
@@ -137,7 +143,8 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // Compare the stored text as it is first: printing it again would reorder numeric keys such as "404" in Avro.
+      // An older record may store the schema with rounded numbers. Compare that text as it is stored, because printing
+      // it again would reorder numeric keys such as "404" in Avro.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')

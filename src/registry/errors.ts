@@ -29,8 +29,8 @@ export const CODE = {
 } as const
 
 /**
- * An error of the REST API. The tests of clients match the start of some messages, such as "Subject … not found" and
- * "Invalid schema".
+ * An error of the registry's REST API. Some messages must keep their beginning, such as "Subject … not found" and
+ * "Invalid schema", because the test suites of clients match it.
  */
 export class RegistryError extends ExpectedError {
   override name = 'RegistryError'

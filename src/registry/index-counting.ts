@@ -1,4 +1,5 @@
-// Remembers how the clients of a Protobuf schema count nested messages, since a record does not say so.
+// A Protobuf record names its message type by indexes, and clients differ in whether those count the hidden entry types
+// of maps. This file remembers how each schema's clients count, because a record does not say so.
 import { isSerialized } from './formats/protobuf/files.ts'
 import type { IndexCounting } from './formats/schema.ts'
 import type { RegistryState, Version } from './state.ts'
@@ -12,7 +13,8 @@ export type ClientCounting = IndexCounting | 'unknown'
  * @param client the header Confluent-Client-Version, such as `python/2.16.2`, or else the header User-Agent
  */
 export function countingOf(schema: string, client = ''): ClientCounting {
-  // Confluent's serializers for Python and JavaScript send the same descriptor, but count differently.
+  // Confluent's serializers for Python and JavaScript send the same descriptor, but only Python's counts map entry
+  // types in its message indexes.
   if (isSerialized(schema))
     return client.startsWith('python/')
       ? 'withMapEntries'
@@ -21,7 +23,8 @@ export function countingOf(schema: string, client = ''): ClientCounting {
         : 'unknown'
   // The Go serializer takes its indexes from a descriptor whose order cannot be told from the schema text it sends.
   if (/^go[/-]/i.test(client)) return 'unknown'
-  // Other clients count the messages of their text, which may declare the entry types.
+  // Other clients number the messages that their schema text declares. So they count map entry types only if the text
+  // declares those explicitly.
   return /\boption\s+map_entry\b/.test(schema) ? 'withMapEntries' : 'withoutMapEntries'
 }
 

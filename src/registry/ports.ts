@@ -2,7 +2,10 @@ import type { Job, Outcome } from './jobs/jobs.ts'
 
 export const SCHEMAS_TOPIC = '_schemas'
 
-/** A place in the log of `_schemas`. A topic that was deleted and created again has another id. */
+/**
+ * A position in the log of `_schemas`. It includes the topic id, which changes if the topic is deleted and created
+ * again.
+ */
 export interface Position {
   readonly topicId: string
   readonly offset: number

@@ -11,7 +11,9 @@ import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
 /** How long a change is retried. It is longer than the controller takes to replace a broker that no longer answers. */
 const GIVE_UP_MS = 15_000
-/** How long a read waits for the leader before it tries the copy of this node. */
+/**
+ * How long a read waits for the leader of `_schemas` before it falls back on this node's copy, which may be outdated.
+ */
 const STALE_AFTER_MS = 2000
 const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
@@ -71,8 +73,9 @@ export class Store {
   }
 
   /**
-   * Reads from a state that has every change that any node has acknowledged. While the leader does not answer, it reads
-   * this node's copy instead, but only for results that are found: the copy cannot prove that something is missing.
+   * Calls `look` with a registry state that includes every change acknowledged by any node. If the leader of `_schemas`
+   * does not answer, it uses this node's possibly outdated copy instead. That copy may answer only for items that it
+   * has, because it cannot prove that an item does not exist.
    *
    * @throws RegistryError
    */
@@ -195,7 +198,10 @@ export class Store {
     return decision
   }
 
-  /** Runs a step that needs the leader. After a failure that may pass, it pauses and returns undefined. */
+  /**
+   * Runs a step that needs the leader of `_schemas`. After a failure that may be temporary, it pauses and returns
+   * undefined.
+   */
   async #orPause<T>(write: Write<unknown>, step: () => Promise<T>): Promise<T | undefined> {
     try {
       return await step()

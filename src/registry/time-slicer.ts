@@ -30,8 +30,8 @@ export class TimeSlicer {
   }
 
   /**
-   * Pauses the registry's work for as long as that work has exceeded its allowed time, so that large schemas leave half
-   * of the time to Kafka clients.
+   * Pauses the registry's work. The pause lasts as long as the work has overrun its time slice, so that Kafka clients
+   * get half of the time even with large schemas.
    */
   #pause(): void {
     const ms = Math.min(Math.ceil(this.#usedMs - SLICE_MS), LONGEST_PAUSE_MS)

@@ -10,7 +10,7 @@ import type { TransactionTracker } from './transaction-tracker.ts'
 
 export interface FilterOptions {
   readonly keys: KeyOffsets
-  /** The offset up to which `keys` covers the log. Later records are kept. */
+  /** The offset up to which the log's keys were read into the table `keys`. Records from this offset on are kept. */
   readonly keysEnd: number
   readonly transactions: TransactionTracker
   readonly producers: ReadonlyMap<number, ProducerEntry>
@@ -68,7 +68,10 @@ function isSuperseded(batch: BatchView, { keys, keysEnd }: FilterOptions): boole
   return !keys.mayHaveNewest(batch.baseOffset, batch.lastOffset)
 }
 
-/** Returns whether no later record of the range has the same key. Records without a key are removed. */
+/**
+ * Returns whether the record is the newest one with its key in the range that is being compacted. Returns false for a
+ * record without a key, so that compaction removes it.
+ */
 function isNewest({ offset, keyBytes: bytes, keyStart: start, keyEnd: end }: RecordView, keys: KeyOffsets): boolean {
   return bytes !== null && offset >= keys.get(bytes, start, end)
 }

@@ -25,7 +25,7 @@ export interface Pace {
  */
 const READ_BYTES = 128 * 1024
 const MAX_READ_BYTES = 8 * 1024 * 1024
-/** The cleaner works longer between pauses when it is behind: one more time slice for each backlog of this size. */
+/** For every this many bytes that wait to be compacted, the cleaner works for one more time slice before it pauses. */
 const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
 
@@ -77,8 +77,8 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      // Other work runs while the next read is awaited. While there is a backlog, the cleaner makes no other pause,
-      // unless its I/O limit requires one.
+      // Pause only if the cleaner has no backlog, or if its I/O limit requires a pause. Otherwise other work gets to
+      // run only while the cleaner waits for its next read.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true

@@ -20,7 +20,7 @@ import { TransactionTracker } from './transaction-tracker.ts'
 export interface CompactionPlan {
   /** First offset that has not been compacted. */
   readonly from: number
-  /** Base offset of the first segment that stays as it is. */
+  /** The end of the range to compact, which is the base offset of the first segment that is left unchanged. */
   readonly to: number
   /** Bytes below `to` that have not been compacted. */
   readonly dirtyBytes: number
@@ -95,14 +95,14 @@ export class Compaction {
     reader.ensureUnchanged()
     const keysEnd = await this.#readKeys(reader, keys, from, to)
     await this.#copy(reader, { keys, keysEnd, end: to })
-    // A power failure must not bring old segments back after the checkpoint says that they are compacted. The next
-    // compaction would remove their tombstones, but keep the deleted values.
+    // Sync the directory before the checkpoint marks this range as compacted. Otherwise a power failure could bring the
+    // old segments back, and the next compaction would remove their tombstones but keep the deleted values.
     await this.#flusher.flushNames()
     reader.ensureUnchanged()
     this.#log.compactedTo = keysEnd
   }
 
-  /** Makes a compaction under way throw CompactionCancelled. */
+  /** Cancels the running compaction, which then throws CompactionCancelled. */
   cancel(): void {
     this.#log.layoutVersion++
   }
@@ -208,7 +208,8 @@ export class Compaction {
       await this.#flusher.flushNames()
       reader.ensureUnchanged()
     }
-    // Retention uses the file's modification time if the records have no timestamps.
+    // The new segment gets the modification time of the last old segment, because retention uses that time if the
+    // records have no timestamps.
     environment.disk.setModified(target.path, group.at(-1)!.modifiedMs)
   }
 

@@ -3,8 +3,9 @@ const ROUNDS = 12
 const NO_SUBKEY = new Int32Array(4)
 
 /**
- * Chaskey-12 (ISO/IEC 29192-6), a MAC of 128 bits that needs only 32-bit arithmetic. Two keys with the same hash
- * cannot be found without the secret. An MD5 of node:crypto takes ten times as long for a short key.
+ * Hashes record keys with Chaskey-12 (ISO/IEC 29192-6), a keyed 128-bit hash that needs only 32-bit arithmetic. Without
+ * the secret, nobody can find two record keys with the same hash. MD5 from node:crypto would take ten times as long for
+ * a short key.
  */
 export class KeyHash {
   /** The result of the last `compute`. */
@@ -56,7 +57,10 @@ export class KeyHash {
   }
 }
 
-/** Returns the little-endian word at `at` of a message that is padded from `end` on: with the byte 1, then zeros. */
+/**
+ * Returns the little-endian 32-bit word at position `at`. The message ends at `end`, and is treated as if the byte 1
+ * and then zeros followed it.
+ */
 function wordAt(bytes: Buffer, at: number, end: number): number {
   if (at + 4 <= end) return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
   if (at > end) return 0

@@ -25,6 +25,8 @@ export class KeyOffsets {
   #count = 0
 
   /**
+   * Creates an empty table of at most `maxBytes` for the keys and their offsets.
+   *
    * @param records upper limit of the number of keys that will be added; a small one saves memory
    * @param loadFactor share of the slots that may be used
    * @param secret 16 random bytes

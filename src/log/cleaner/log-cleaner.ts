@@ -25,7 +25,10 @@ export interface CleanerMetrics {
   /** Bytes in closed segments that wait for a compaction. */
   dirtyBytes: number
   maxDirtyRatio: number
-  /** Logs with damaged records, and their dirty bytes, by log directory. */
+  /**
+   * For each log directory, the number of logs that cannot be compacted because of damaged records, and their
+   * uncompacted bytes.
+   */
   readonly uncleanable: Map<string, { partitions: number; bytes: number }>
 }
 

@@ -18,6 +18,8 @@ export class TransactionTracker {
   readonly #onKept: (transaction: AbortedTxn) => void
 
   /**
+   * Creates a tracker for the offset range that is being compacted.
+   *
    * @param aborted all aborted transactions with records in the range
    * @param onKept called for each aborted transaction whose marker must stay with its batches
    */

@@ -18,9 +18,9 @@ const LAST_REGISTRATION_RETRY_MS = 1000
 /** A controlled shutdown is given up if no controller answers for this long. */
 const NO_CONTROLLER_MS = 3000
 /**
- * During a controlled shutdown heartbeats are sent more often, so that the broker stops soon after the controller
- * allows it. Their interval doubles from the first to the last value, because the controller searches all partitions
- * for each heartbeat. Apache Kafka returns to broker.heartbeat.interval.ms after the first 50 ms.
+ * The first and the last heartbeat interval of a controlled shutdown. Short intervals let the broker stop soon after
+ * the controller allows it. The interval doubles with each heartbeat, because the controller searches all partitions
+ * for each of them. Apache Kafka returns to broker.heartbeat.interval.ms after the first 50 ms.
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
 const LAST_SHUTDOWN_INTERVAL_MS = 500
@@ -131,7 +131,10 @@ export class BrokerLifecycle {
     await caughtUp
   }
 
-  /** Asks to be unfenced and resolves when it is. The broker must have applied its metadata image before. */
+  /**
+   * Asks the controller to unfence this broker, and resolves when it has done so. The broker must have applied its
+   * metadata image first.
+   */
   async unfence(): Promise<void> {
     this.#isReady = true
     const unfenced = new Promise<void>((resolve) => {
@@ -274,8 +277,8 @@ export class BrokerLifecycle {
         this.#onUnfenced?.()
       }
     }
-    // If the shutdown began during this heartbeat, the next one follows without a timer: timers are unreferenced, so the
-    // process could end before it fires.
+    // If the shutdown began while this heartbeat was in flight, send the next heartbeat at once. A timer would not keep
+    // the process alive, so the process could end before it fires.
     if (this.#state === BROKER_STATE.PENDING_CONTROLLED_SHUTDOWN && !wantedShutDown) void this.#report()
     else this.#timer = this.#options.system.timers.after(this.#nextIntervalMs(tookMs), () => void this.#report())
   }

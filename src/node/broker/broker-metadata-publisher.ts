@@ -75,9 +75,9 @@ export class BrokerMetadataPublisher {
   }
 
   /**
-   * Must be called before the logs are closed. Of the waiting changes it applies only the deletions, because at its
-   * next start the broker could not tell the logs of a deleted topic from stray logs, which it keeps. The other changes
-   * are applied at that next start.
+   * Stops applying metadata, and must be called before the logs are closed. Waiting deletions are still applied,
+   * because at its next start the broker would take the logs of a deleted topic for stray logs, and keep them. All
+   * other waiting changes are applied at the next start.
    */
   close(): void {
     this.#isClosed = true

@@ -11,7 +11,8 @@ export function topicDirectory(image: () => MetadataImage): TopicDirectory {
   const revision = () => {
     const { topics, cluster } = image()
     if (topics === seen.topics && cluster === seen.cluster) return changes
-    // Brokers are fenced and unfenced far more often than their racks change.
+    // Drop the cached topic hashes only if the racks of the brokers have changed. Other broker changes, such as
+    // fencing, are far more frequent and do not affect the hashes.
     if (!seen.cluster || racksOfBrokers(cluster) !== racksOfBrokers(seen.cluster)) hashes = new WeakMap()
     seen = { topics, cluster }
     return ++changes

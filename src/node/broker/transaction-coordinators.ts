@@ -37,8 +37,9 @@ export interface TransactionCoordinatorsOptions {
 }
 
 /**
- * Sends AddPartitionsToTxn to transaction coordinators, for the partition leaders on this broker. Transactions that
- * arrive while a broker has MAX_IN_FLIGHT requests share the next request.
+ * Sends AddPartitionsToTxn to transaction coordinators, on behalf of the partition leaders on this broker. While
+ * MAX_IN_FLIGHT requests to a coordinator are in flight, further transactions wait, and are then sent together in one
+ * request.
  */
 export class TransactionCoordinators implements TransactionPartitions {
   readonly #options: TransactionCoordinatorsOptions

@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import type { BrokerConfig } from './config.ts'
 
 /**
- * Returns the cluster id of new nodes that have none from CLUSTER_ID or `storage format`. Nodes start separately and
- * must have the same id, so it is a hash of controller.quorum.voters or controller.quorum.bootstrap.servers. Returns
- * undefined if neither is set: such a node takes a random id.
+ * Derives a cluster id for new nodes that get none from CLUSTER_ID or `storage format`. The id is a hash of
+ * controller.quorum.voters or controller.quorum.bootstrap.servers, so that nodes which start separately get the same
+ * id. Returns undefined if neither key is set, and the node then takes a random id.
  */
 export function clusterIdByConfig(config: BrokerConfig): string | undefined {
   const voters = config['controller.quorum.voters']

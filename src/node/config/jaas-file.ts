@@ -13,7 +13,8 @@ const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)[
 export function jaasFileIn(javaOptions = ''): JaasFile | undefined {
   const options = [...javaOptions.matchAll(SYSTEM_PROPERTY)]
   const properties = new Map(options.map(([, name, double, single, bare]) => [name!, double ?? single ?? bare!]))
-  // Java also takes a file: URL, and a second equals sign, with which the file replaces the JVM's own JAAS files.
+  // Strip two prefixes that Java accepts before the path: `file:` of a URL, and an extra `=`, which makes the file
+  // replace the JVM's own JAAS files.
   const path = properties.get(JAAS_PROPERTY)?.replace(/^=?(file:(\/\/(?=\/))?)?/, '')
   if (!path) return undefined
   const name = `the JAAS file ${path}`

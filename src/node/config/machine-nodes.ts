@@ -24,7 +24,10 @@ export interface MachineNodes {
   readonly unused: readonly string[]
 }
 
-/** Derives the nodes of `start --processes` from the configuration of the first node (ADR 12). Throws ConfigError. */
+/**
+ * Derives the configurations of all nodes that `start --processes` runs on this machine from the configuration of the
+ * first node (ADR 12). Throws ConfigError.
+ */
 export function machineNodes(options: StartOptions, count: number): MachineNodes {
   const configured = setUp(options)
   check(configured)

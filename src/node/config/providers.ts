@@ -1,5 +1,6 @@
-// Apache Kafka's config providers (KIP-297). Only static settings are resolved: a dynamic config comes from a client,
-// which must not be able to read the files or variables of a node.
+// This file implements Apache Kafka's config providers (KIP-297), which supply config values from files or environment
+// variables. Only static settings may use them, because a dynamic config comes from a client, which must not be able to
+// read a node's files or variables.
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, join, relative, sep } from 'node:path'
 import { parseJavaProperties } from '../../../protocol/checkpoint/java-properties.ts'

@@ -32,8 +32,9 @@ export interface BrokerWatchOptions {
 }
 
 /**
- * Notices that the process of a broker has ended (ADR 11): keeps an idle connection to each unfenced broker, and
- * connects again when that closes. Runs on standby controllers too, since the broker may be the active controller.
+ * Detects that a broker's process has ended (ADR 11). It keeps an idle connection to each unfenced broker, and
+ * reconnects when that connection closes: a refused connection is the sign. It runs on standby controllers too, because
+ * the process that ends may be the active controller.
  */
 export class BrokerWatch {
   readonly #options: BrokerWatchOptions

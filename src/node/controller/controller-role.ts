@@ -35,13 +35,16 @@ export class ControllerRole {
     return this.#controller !== undefined
   }
 
-  /** @throws ProtocolError NOT_CONTROLLER */
+  /** The active controller. Throws a ProtocolError with NOT_CONTROLLER if this node is not the active controller. */
   get controller(): Controller {
     if (this.#controller === undefined) throw new ProtocolError(ErrorCode.NOT_CONTROLLER)
     return this.#controller
   }
 
-  /** Must be called when this node leads the quorum and has applied all metadata records of earlier epochs. */
+  /**
+   * Creates and activates a Controller for this epoch. It must be called when this node leads the quorum and has
+   * applied all metadata records of earlier epochs.
+   */
   async claim(epoch: number): Promise<void> {
     const controller = this.#options.make()
     this.#controller = controller

@@ -39,7 +39,10 @@ export function refuseSingleNode(dir: string): void {
     )
 }
 
-/** Lists a directory. If it cannot be read, the list is empty: the node creates or reports it when it opens it. */
+/**
+ * Returns the names in a directory, or an empty list if it cannot be read. The node later creates a missing directory,
+ * or reports the error, when it opens the directory.
+ */
 function namesIn(dir: string): string[] {
   try {
     return readdirSync(dir)

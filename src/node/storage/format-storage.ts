@@ -68,9 +68,9 @@ export function storageInfo({ disk }: Pick<System, 'disk'>, config: BrokerConfig
 }
 
 /**
- * Formats directories as `kafka-storage format` does: writes meta.properties, bootstrap.checkpoint with the records
- * that the first controller of a cluster appends first, and the checkpoint with the first voters into the metadata
- * directory. Returns the directories that it formatted. Throws ConfigError.
+ * Formats directories as `kafka-storage format` does, and returns the directories that it has formatted. Each gets a
+ * meta.properties. It also writes bootstrap.checkpoint, which holds the first records that the cluster's first
+ * controller appends, and a checkpoint with the initial voters into the metadata directory. Throws ConfigError.
  */
 export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>, options: FormatOptions): string[] {
   const { config, clusterId, ignoreFormatted } = options

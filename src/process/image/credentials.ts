@@ -19,7 +19,10 @@ export interface Credentials {
   readonly scramUsers?: Settings
 }
 
-/** @throws ConfigError */
+/**
+ * Returns the TLS and SASL settings that follow from the environment variables and mounted files of other Kafka Docker
+ * images. Throws a ConfigError if they are invalid.
+ */
 export function imageCredentials(environment: Environment, setting: Setting, files: ContainerFiles): Credentials {
   const protocols = setting('listener.security.protocol.map') ?? DEFAULT_PROTOCOLS
   const names = entriesOf(setting('listeners') ?? '').map((listener) => listener.split(':')[0]!)

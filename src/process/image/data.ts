@@ -65,7 +65,8 @@ function isOfZooKeeper(dir: string, files: ContainerFiles): boolean {
   try {
     return decodeMetaProperties(files.read(metaFile(dir))).version === 0
   } catch {
-    // The directory is new, or the node reports the damaged file when it opens the directory.
+    // meta.properties is missing or damaged. A new directory does not have it yet, and the node reports a damaged file
+    // when it opens the directory.
     return false
   }
 }

@@ -8,7 +8,10 @@ export interface ContainerFiles {
   isMountPoint(path: string): boolean
   /** Returns the names in a directory; none if it cannot be read. */
   list(dir: string): string[]
-  /** @throws Error whose message continues "cannot be read: " */
+  /**
+   * Returns the text of a file. On failure it throws an Error whose message gives only the reason, so that the caller
+   * can put "cannot be read: " in front of it.
+   */
   read(path: string): string
 }
 

@@ -35,7 +35,10 @@ export class Budget {
   #steps = 0
   #depth = 0
 
-  /** @param error creates the error from the rest of a sentence, such as "takes more than 1000 steps" */
+  /**
+   * Creates a budget of `steps`. When a limit is exceeded, `error` is called with the end of a sentence, such as "takes
+   * more than 1000 steps", and returns the error to throw.
+   */
   constructor(steps: number, error: (excess: string) => Error) {
     this.#limit = steps
     this.#error = error

@@ -1,4 +1,4 @@
-// Exact arithmetic for the numbers of JSON, which a double may be too coarse for.
+// This file provides exact arithmetic for JSON numbers, which may have more digits than a double can hold.
 import { isNumber, type Json, type JsonNumber, SpelledNumber } from './json.ts'
 
 /** Limit for the digits of a whole number that becomes a bigint, and for the digits that `toPrecision` prints. */

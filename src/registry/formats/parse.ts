@@ -33,7 +33,7 @@ export interface SchemaTexts {
 export const parseSchema = (source: SchemaSource, find: FindReference = () => undefined): Schema =>
   parseTexts(textsOf(source, find))
 
-/** @throws SchemaError */
+/** Parses a schema whose references have already been collected. Throws a SchemaError if it is invalid. */
 export function parseTexts({ type, text, dependencies }: SchemaTexts): Schema {
   try {
     return new FORMATS[type](text, dependencies)
@@ -70,7 +70,10 @@ export function memoryWhenParsed({ type, text, dependencies }: SchemaTexts): num
   return 4 * all.length + parts
 }
 
-/** Refuses a schema that exceeds the size limit. In the error message, `when` follows the number of bytes. */
+/**
+ * Throws if a schema exceeds the size limit. `when` is a phrase such as " when printed", which the error message puts
+ * after the number of bytes.
+ */
 export function checkSize(texts: SchemaTexts, when = ''): void {
   const bytes = sizeOf(texts)
   if (bytes <= MAX_SCHEMA_BYTES) return

@@ -71,7 +71,8 @@ const usesIn = (state: RegistryState, call: Call): Version[] =>
 const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)]
 
 function subjectsIn(state: RegistryState, { query }: Call): string[] {
-  // `:*:` means all contexts, and `:.:` the default context.
+  // A context is a namespace for subjects. The prefix `:*:` selects all contexts, and `:.:` selects the default
+  // context.
   const isDefaultContext = query.get('subjectPrefix')?.startsWith(':.:')
   const prefix = (query.get('subjectPrefix') ?? '').replace(/^:[*.]:/, '')
   const onlyDeleted = flag(query, 'deletedOnly')

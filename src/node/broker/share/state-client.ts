@@ -93,8 +93,8 @@ export class ShareStateClient implements ShareStates {
   }
 
   #isWorthRetrying(name: Name, { topicId }: ShareKey, result: StateResult): boolean {
-    // Initialize and delete are not repeated. If the first attempt arrived after the second, it would undo what members
-    // have done in between.
+    // An initialize or delete request that got no response is not retried. If the first attempt arrived after the
+    // retry, it would undo what the group's members have done in between.
     if (result === NO_RESPONSE) return name !== 'initialize' && name !== 'delete'
     if (result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return NOT_READY.has(result.errorCode)
     // Retry if this broker knows the topic, because the coordinator may get the metadata of a new partition later than
@@ -177,7 +177,8 @@ function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   const [one, other] = [earlier.request, later.request] as [StateRequests['write'], StateRequests['write']]
   if (one.stateEpoch !== other.stateEpoch || one.leaderEpoch !== other.leaderEpoch) return undefined
   if (one.stateBatches.length + other.stateBatches.length > MAX_MERGED_BATCHES) return undefined
-  // The later write does not always have the newer progress: it may be the retry of an old write.
+  // The merged write takes its progress from the write with the higher start offset. That is not always the later
+  // write, which may be the retry of an old write.
   const newest = one.startOffset > other.startOffset ? one : other
   const stateBatches = combineBatches([...one.stateBatches, ...other.stateBatches], newest.startOffset)
   const resolve = (result: StateResult) => {

@@ -173,7 +173,8 @@ class Encoder {
   #union(union: UnionType, value: Json, isDefault: boolean): Misfit | undefined {
     this.#budget.spend(union.branches.length >> 2)
     const plain = union.branches.map((type, index) => ({ type, index, value, isNamed: false }))
-    // A string that could be a date goes to a branch for strings, if the union has such a branch.
+    // For a string, the union's date and time branches are tried last, so that a string which looks like a date goes to
+    // a string branch if there is one.
     if (typeof value === 'string') plain.sort((a, b) => Number(isTime(a.type)) - Number(isTime(b.type)))
     const [only, ...others] = isObject(value) && !isDefault ? Object.entries(value) : []
     this.#budget.spend(others.length)

@@ -105,7 +105,7 @@ class Inclusion {
     return writer.type === 'object' ? this.#object(reader, writer) : numberProblems(reader, writer)
   }
 
-  /** True if no value of the writer fits `node`. */
+  /** Returns true if it can prove that none of the writer's values matches the subschema `node`. */
   #avoids(writer: Case, node: Node): boolean {
     const isExcluded = (overlap: Case) =>
       writer.excluded.some((excluded) => this.#ofCase(excluded, { ...overlap, excluded: [] }).length === 0)
@@ -114,8 +114,8 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // Two object schemas without additional properties may both allow `{}`. A writer whose `oneOf` has both schemas
-      // never writes that value, since it would match two branches.
+      // An overlap does no harm if the writer excludes all its values. For example, two object branches of a `oneOf`
+      // may both allow `{}`, but the writer never writes that value, because it would match both branches.
       overlaps.every(isExcluded)
     )
   }

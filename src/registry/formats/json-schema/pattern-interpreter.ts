@@ -161,7 +161,8 @@ const repetitionOf =
     for (let count = 0; count < least && newest.size > 0; count++) newest = part(newest, text, budget)
     budget.spend(1 + newest.size * STEPS_PER_POSITION)
     const ends = new Set(newest)
-    // Each round continues only from new positions: a position that fewer repetitions have reached leads nowhere new.
+    // Each further repetition continues only from newly reached text positions. A position that was already reached
+    // with fewer repetitions cannot lead to a new match.
     for (let count = least; count < most && newest.size > 0; count++) {
       newest = new Set([...part(newest, text, budget)].filter((end) => !ends.has(end)))
       for (const end of newest) ends.add(end)

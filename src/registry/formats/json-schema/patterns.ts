@@ -5,7 +5,10 @@ import type { Budget } from '../limits.ts'
 import { ValueError } from '../schema.ts'
 import { interpret } from './pattern-interpreter.ts'
 
-/** Limit for the sum of the sizes of the patterns that a thread keeps. The unit is one instruction of RE2. */
+/**
+ * The limit for the total size of the compiled patterns that a thread caches, counted in instructions of the regular
+ * expression engine RE2.
+ */
 const MAX_COMPILED_SIZE = 100_000
 /** A fixed size that is added to each pattern's instructions, so that the cache keeps at most 200 small patterns. */
 const SIZE_PER_PATTERN = 500

@@ -35,9 +35,9 @@ export interface HasOptions {
  */
 export interface OptionStatement {
   readonly owner: HasOptions
-  /** The type of `owner.options`. */
+  /** The message type of the options that this statement sets, such as FieldOptions for an option of a field. */
   readonly schema: DescMessage
-  /** The full name of the declaration around the owner, without the package. */
+  /** The full name, without the package, of the scope that contains the declaration with this option. */
   readonly scope: string
   /** The parts of the option's dotted name. The name of an extension is in parentheses. */
   readonly name: readonly string[]

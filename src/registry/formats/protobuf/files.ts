@@ -16,7 +16,10 @@ import { checkWire } from './wire.ts'
 
 /** A registered schema has no file name, so its descriptor gets this name, as in Confluent's clients. */
 const FILE_NAME = 'default'
-/** A declaration of a descriptor takes about this many steps of `checkWire`. */
+/**
+ * The approximate number of work steps that `checkWire` spends on one declaration when it checks a serialized
+ * descriptor.
+ */
 const STEPS_PER_DECLARATION = 40
 const META_FILE = 'confluent/meta.proto'
 /** The encoded tag of field 1088, which is the number of the options in confluent/meta.proto. */

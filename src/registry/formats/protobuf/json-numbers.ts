@@ -11,7 +11,10 @@ import {
 } from '../json.ts'
 import { SCALAR_NAMES } from './descriptors.ts'
 
-/** @param scalar the name of the field's scalar type, such as `int64`; empty for enums and unknown fields */
+/**
+ * A function that returns the replacement for a number in a message. `scalar` is the name of the field's scalar type,
+ * such as `int64`, and is empty for enums and unknown fields.
+ */
 type Replace = (number: JsonNumber, scalar: string) => Json
 
 /** Matches the well-known Protobuf types that can hold arbitrary JSON. All numbers in them are doubles. */

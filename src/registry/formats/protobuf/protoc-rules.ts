@@ -1,5 +1,5 @@
-// Rules of protoc that reading and writing records does not depend on. They apply only to new schemas, so that a
-// schema which is stored already stays usable.
+// This file checks those rules of the compiler protoc that do not matter for reading and writing records. They apply
+// only to new schemas, so that a schema which is already stored stays usable.
 import type { DescEnum, DescExtension, DescField, DescFile, DescMessage } from '@bufbuild/protobuf'
 import type { FieldDescriptorProto } from '@bufbuild/protobuf/wkt'
 import { DeclarationError, jsonNameOf, Label, SCALAR_NAMES, Type } from './descriptors.ts'
@@ -16,7 +16,10 @@ export function protocObjection(file: DescFile): DeclarationError | undefined {
   return scopeProblems(file, file.messages, file.enums, file.extensions, new Map()).next().value
 }
 
-/** @param extensionNames the extensions seen so far, by extended message and number */
+/**
+ * Yields the errors that protoc would report for the messages, enums and extensions of one scope and its nested scopes.
+ * `extensionNames` holds the extensions seen so far, by extended message and field number.
+ */
 function* scopeProblems(
   file: DescFile,
   messages: readonly DescMessage[],

@@ -37,7 +37,9 @@ export function updateProblems(reader: Side, writer: Side, budget: Budget): Inco
 class Update {
   readonly #budget: Budget
   readonly #problems: Incompatibility[] = []
-  /** The writer's messages to compare. Fields add the imported messages that they use. */
+  /**
+   * The writer's message types that must be compared. An imported message type is added when a compared field uses it.
+   */
   readonly #messages: Set<DescMessage>
   readonly #file: DescFile
 

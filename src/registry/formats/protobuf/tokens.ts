@@ -126,7 +126,7 @@ export class Tokens {
   /** Reads adjacent string literals, and returns their concatenated bytes. */
   bytes(): Buffer {
     if (!this.isString) throw this.expected('a string')
-    // Each character of `bytes` is one byte.
+    // The bytes are collected in a Latin-1 string, with one character for each byte.
     let bytes = ''
     for (; this.isString; this.next())
       bytes += asBytes(this.current.slice(1, -1)).replace(ESCAPE, (_, code: string) => this.#unescaped(code))

@@ -31,8 +31,9 @@ interface Layout {
 const layouts = new WeakMap<DescMessage, Layout>()
 
 /**
- * Checks that bytes are a message of a type, within a budget. The reader of Protobuf-ES has no budget, and takes a field
- * of the wrong wire type for a value. Unknown fields are allowed, as everywhere in Protobuf.
+ * Checks that the bytes are a valid encoding of this message type, and limits the work by a budget. The decoder of
+ * Protobuf-ES cannot do this: it has no such limit, and accepts a field with the wrong wire type. Unknown fields are
+ * allowed, as everywhere in Protobuf.
  *
  * @param registry has the types that an `Any` may name
  * @returns whether a writer of this very type could have written the bytes: no field is unknown, and no bool is above 1
@@ -102,7 +103,10 @@ class Walk {
     return new ValueError(`${shortened(this.#path.join('.'), 300)}: ${problem}`)
   }
 
-  /** @param group the number of the field whose end tag ends the message */
+  /**
+   * Checks the encoded fields of one message, up to the position `end`. For a proto2 group, `group` is its field
+   * number, and the message ends at the end tag with that number.
+   */
   message(layout: Layout, end: number, group?: number): void {
     if (this.#path.length > MAX_NESTING) throw this.#error(`messages nest more than ${MAX_NESTING} levels deep`)
     // Each field of the type costs a step, since decoding creates all fields of a message, even those that are absent.
