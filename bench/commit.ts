@@ -12,7 +12,10 @@ export interface BuiltCommit {
   remove(): void
 }
 
-/** @param commit a commit, or the path of a clone that is built already */
+/**
+ * Builds another commit of this repository in a separate directory. `commit` may also be the path of a clone that is
+ * already built.
+ */
 export function buildCommit(commit: string): BuiltCommit {
   if (existsSync(join(commit, 'dist/program'))) return { binary: resolve(commit, 'bin/odradek.js'), remove() {} }
   const dir = join(mkdtempSync(join(tmpdir(), 'odradek-commit-')), 'odradek')

@@ -18,7 +18,10 @@ export interface LoadOptions {
   inFlight: number
   /** The rate of the load, or undefined to send as fast as possible. */
   perSecond?: number
-  /** How to decode the responses, to check them for errors; null for raw servers. */
+  /**
+   * The API and version with which responses are decoded and checked for errors. It is null for the baseline servers of
+   * raw.ts, which do not speak the Kafka protocol.
+   */
   check: { apiKey: 0 | 1; version: number } | null
 }
 

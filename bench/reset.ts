@@ -25,7 +25,8 @@ export async function reset({ rounds }: Settings): Promise<object> {
     await fill(broker)
     const resetMs = await timed(() => broker.reset())
     await broker.stop()
-    // The first round only fills the page cache.
+    // The first round is left out of the result, because it only serves to load the program's files into the page
+    // cache.
     if (i === 0) continue
     resets.push(resetMs)
     starts.push(startMs)

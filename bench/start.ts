@@ -24,7 +24,7 @@ export async function start({ rounds, commit }: Settings): Promise<object> {
     const nodeMs = performance.now() - nodeFrom
     rows.push({ nodeMs, ...(await withBroker(timesOf, TOPIC_ARGS)) })
   }
-  // The first round only fills the page cache.
+  // The first round is left out of the result, because it only serves to load the program's files into the page cache.
   const { nodeMs, readyMs, firstAckMs } = mediansOf(rows.slice(1))
   return {
     nodeMs: round(nodeMs, 1),

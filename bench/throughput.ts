@@ -40,7 +40,7 @@ async function run(target: Measured, load: Omit<LoadOptions, 'address'>, bytesPe
   const result = await runLoad<LoadResult>({ ...load, address: target.address })
   const after = cpuSeconds(target.pid)
   const bytes = result.answers * bytesPerRequest
-  // The target's CPU time includes the warm-up, so its bytes must be counted, too.
+  // The server's CPU time includes the warm-up requests, so their bytes are included in the total, too.
   const allGb = (bytes + load.warmUpRequests * bytesPerRequest) / 1e9
   return {
     mbPerSecond: bytes / 1e6 / result.seconds,
@@ -73,8 +73,8 @@ function summary(rows: readonly Row[]): object {
 }
 
 /**
- * Returns the median of each round's ratio. That is more stable than the ratio of the medians, because runs that are
- * close in time see the same speed of the machine.
+ * Compares the broker with the baseline server in each round, and returns the median of these ratios. That is more
+ * stable than the ratio of the medians, because the machine's speed changes little within a round.
  */
 function ratio(ours: readonly Row[], raw: readonly Row[]): number | null {
   return round(median(ours.map((row, index) => row.mbPerSecond / raw[index]!.mbPerSecond)), 3)
@@ -150,13 +150,15 @@ export async function produce(settings: Settings): Promise<object> {
   }
 }
 
-/** Converts the megabytes of a round to a number of requests. */
+/** Returns the load generator's options for one round, with as many requests as are needed to transfer `megabytes`. */
 function loadOf({ megabytes, connections, inFlight }: Settings, requestBytes: number) {
   const requests = Math.ceil((megabytes * 1e6) / requestBytes)
   return { requests, warmUpRequests: Math.ceil(requests / 4), connections, inFlight }
 }
 
-/** Fills an empty topic, and returns requests for its newest and its oldest batches with the size of their responses. */
+/**
+ * Fills an empty topic. Returns Fetch requests for its newest and its oldest batches, and the expected response size.
+ */
 export async function fillForFetch(broker: Measured, topic: string) {
   const batch = batchOf(BATCH_BYTES)
   const fill = produceRequest(topic, PARTITIONS, batch)

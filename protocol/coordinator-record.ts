@@ -4,8 +4,8 @@ import { Reader } from './wire/reader.ts'
 import { Writer } from './wire/writer.ts'
 
 /**
- * Records of the coordinators' topics (groups, transactions, share partitions): the key begins with the record type as
- * an int16, the value with its version as an int16; a null value is a tombstone.
+ * Defines one type of record in the internal topic of a group, transaction or share coordinator. The record's key
+ * begins with the record type, and its value begins with a version, each as an int16. A null value is a tombstone.
  */
 
 interface CoordinatorRecordType {
@@ -41,7 +41,7 @@ export interface KeyAndValue {
   readonly value: Buffer | null
 }
 
-/** Codec for the records of one topic. */
+/** Encodes and decodes the records of one coordinator topic, such as `__consumer_offsets`. */
 export class CoordinatorRecords<Types extends CoordinatorRecordTypes> {
   readonly #types: Types
   readonly #typeByPrefix: Map<number, keyof Types & string>

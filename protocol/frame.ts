@@ -6,8 +6,8 @@ import { Reader } from './wire/reader.ts'
 import { Writer } from './wire/writer.ts'
 
 /**
- * Frames: an int32 size, a header, and a body (protocol guide, "Network"). The encoders write the size; the decoders
- * take a frame without it.
+ * This file encodes and decodes requests and responses. On the wire each is a frame that consists of an int32 size, a
+ * header and a body. The encoders write the size, while the decoders expect a frame without it.
  */
 
 export interface RequestFrame {

@@ -5,8 +5,8 @@ import { int16, int32, string } from './schema/types.ts'
 /** Headers of requests and responses (protocol guide, "Headers"; KIP-482). */
 
 /**
- * v0 was only used by ControlledShutdown; v2 ends with tagged fields. The client id keeps its int16 length in v2, so
- * that a broker can parse the header of an ApiVersions request whose version it does not know.
+ * The header of a request. v0 was only used by ControlledShutdown, and v2 adds tagged fields. The client id keeps its
+ * int16 length in v2, so that a broker can parse the header of an ApiVersions request whose version it does not know.
  */
 export const RequestHeader = message(
   'RequestHeader',

@@ -40,7 +40,7 @@ interface Changes {
    * level and the level of a newly formatted cluster, where the two differ.
    */
   readonly features?: Readonly<Record<string, number | readonly [highest: number, fresh: number]>>
-  /** Configuration keys whose default changed, with the default until then. */
+  /** Maps each configuration key whose default changed in this release to the default that it had before. */
   readonly formerDefaults?: Readonly<Record<string, unknown>>
 }
 
@@ -114,7 +114,7 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
       'remote.log.manager.expiration.thread.pool.size': 10,
     },
   },
-  // KIP-896 removed old versions.
+  // Kafka 4.0 dropped the oldest versions of many APIs (KIP-896).
   '4.0': {
     apis: {
       PRODUCE: [3, 12], FETCH: [4, 17], LIST_OFFSETS: [1, 10], METADATA: 13, OFFSET_COMMIT: [2, 9],
@@ -137,7 +137,8 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
         'org.apache.kafka.coordinator.group.assignor.RangeAssignor',
       ],
       'group.consumer.migration.policy': 'disabled',
-      // The default in 3.8 and 3.9 is 10, but their coordinator of classic groups ignores it and writes at once.
+      // Kafka 3.8 and 3.9 declare a default of 10 ms, but their coordinator of classic groups ignores this setting and
+      // writes at once. The value -1 is used here to imitate that.
       'group.coordinator.append.linger.ms': -1,
       'group.coordinator.rebalance.protocols': ['classic'],
       'group.coordinator.threads': 1,

@@ -1,14 +1,17 @@
 import { DecodeError } from './errors.ts'
 
-/** Reads the gauges and sums of OpenTelemetry's MetricsData, the protocol buffer in which clients report (KIP-714). */
+/**
+ * This file reads the metrics that clients push to the broker (KIP-714). They arrive as MetricsData, a Protobuf message
+ * of OpenTelemetry. Only metrics of the types gauge and sum are read.
+ */
 
 type Attribute = readonly [key: string, value: string]
 
 export interface DataPoint {
   readonly name: string
-  /** True for a sum that only grows since the start of its client. */
+  /** True if the metric is a counter: a total since the client's start, which never decreases. */
   readonly isCounter: boolean
-  /** Attributes of the client as a whole. */
+  /** The labels that describe the client rather than one data point. OpenTelemetry calls them resource attributes. */
   readonly ofResource: readonly Attribute[]
   readonly attributes: readonly Attribute[]
   readonly value: number

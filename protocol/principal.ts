@@ -2,8 +2,8 @@ import { message } from './schema/message.ts'
 import { boolean, string } from './schema/types.ts'
 
 /**
- * Principal in an Envelope request, as Kafka's DefaultKafkaPrincipalBuilder serializes it: an int16 version, then this
- * message (KIP-590).
+ * The client's principal in an Envelope request (KIP-590). As in Kafka's DefaultKafkaPrincipalBuilder, it is serialized
+ * as an int16 version followed by this message.
  */
 
 export const DefaultPrincipalData = message(

@@ -11,7 +11,7 @@ export interface JavaResult {
   readonly p99: number
 }
 
-/** Apache Kafka's Java clients in a process that stays warm between measurements. */
+/** Runs Apache Kafka's Java clients in one JVM. The JVM is reused for all measurements, so its code stays compiled. */
 export class JavaLoad {
   readonly #program: Program
   #answers = 0
@@ -22,7 +22,7 @@ export class JavaLoad {
     this.#program = new Program({ command, args: [SOURCE] })
   }
 
-  /** Runs a command of Load.java. */
+  /** Sends a command to the Java load generator (Load.java), and returns the result that it has measured. */
   async run(...words: readonly (string | number)[]): Promise<JavaResult> {
     this.#program.child.stdin!.write(`${words.join('\t')}\n`)
     const at = this.#answers++

@@ -17,8 +17,8 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const members = (await Connection.openMany(address, count)).map((connection) => new Member(connection, groupId))
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
-  // One member forms the group alone first, because a group's first rebalance would not wait for the other members,
-  // which have a member id but have not joined yet.
+  // One member creates the group before the measurement starts. A group's very first rebalance cannot be measured,
+  // because it does not wait for members that have an id but have not joined yet.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []

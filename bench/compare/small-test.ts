@@ -1,6 +1,6 @@
-// node small-test.js [KFAKE]: runs a small test with kafkajs twice, as a test file would, and prints both times. If
-// KFAKE is given, that program is the broker. Otherwise the test calls `startBroker`, and the time to load the package
-// counts for the first run.
+// Runs a small kafkajs test twice, and prints the duration of each run. Usage: `node small-test.js [KFAKE]`. KFAKE is
+// the path of a program that runs franz-go's fake broker. Without it the test starts Odradek with `startBroker`, and
+// the first duration includes loading the package.
 import { strict as assert } from 'node:assert'
 import { createRequire } from 'node:module'
 import kafkajs from 'kafkajs'

@@ -3,10 +3,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 /** A benchmark case that checks how a cost grows. It is measured at the size `n` and at ten times that size. */
 export interface GrowthCase {
   readonly n: number
-  /** The highest allowed ratio of the cost at 10 N to the cost at N, or the longest allowed stall at 10 N. */
+  /**
+   * The condition for passing. `ratio` is the largest factor by which the cost may grow from the size `n` to ten times
+   * that size. `stallMs` is the longest time for which the event loop may be blocked at the larger size.
+   */
   readonly limit: { ratio: number } | { stallMs: number }
   /**
-   * If true, an unmeasured run at 10 N comes first. Otherwise V8's compile time would count at N, and lower the ratio.
+   * If true, the case first runs unmeasured at the larger size. Otherwise V8's compile time would be added to the cost
+   * at the smaller size, and the cost would seem to grow more slowly than it does.
    */
   readonly warmsUp?: boolean
   /** Does the work at the size `n`, and returns its cost in milliseconds. */

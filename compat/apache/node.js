@@ -1,4 +1,4 @@
-// A node whose directories and server.properties are used by Apache Kafka and by Odradek in turn.
+// Runs Apache Kafka and Odradek in turn as the same node, with the same data directories and server.properties.
 import { spawn } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -161,7 +161,7 @@ export class SharedNode {
   }
 }
 
-/** Runs a class of this folder, and resolves to its stdout. */
+/** Runs one of the Java programs in this folder, and resolves to its stdout. */
 export const java = (...args) => run([...JAVA, ...args])
 
 /** Resolves to the stdout of a command. Rejects with its whole output if it fails. */

@@ -36,8 +36,8 @@ async function ratesOf(program) {
       `producer_byte_rate=${QUOTA}`,
       `consumer_byte_rate=${QUOTA}`,
     )
-    // The truncated batch at the end of a Fetch response counts for the quota. Small batches keep that error small on
-    // both brokers.
+    // The batches are small to keep the measured rate accurate. A Fetch response may end in a truncated batch, which
+    // counts against the quota although the consumer discards it.
     await kcat('free', ['-P', '-t', 'read', '-X', 'batch.size=16384'], LINES)
     return await Promise.all([
       kcat('limited', ['-P', '-t', 'written'], LINES),

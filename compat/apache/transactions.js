@@ -1,4 +1,4 @@
-// Transactions in a cluster of one broker with Odradek and one with Apache Kafka, see Transactions.java.
+// Tests transactions in a cluster of one Odradek broker and one Apache Kafka broker. The client is Transactions.java.
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
 import { programsOf } from '../../dist/test/soak/apache-kafka.js'
 import { Nodes } from '../../dist/test/soak/nodes.js'

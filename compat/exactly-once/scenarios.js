@@ -16,7 +16,7 @@ import { CLIENTS, readOutput, Transformer } from './clients.js'
 
 const KILLS = Number(process.env.KILLS)
 const PARTITIONS = 3
-/** Longest time from a committed transaction to the next kill. */
+/** After a transaction is committed, the test waits at most this long before it kills the next process. */
 const PAUSE_MS = 200
 /**
  * A round kills all processes at once with a chance of 1 in this number. Otherwise it kills one process, taking each in

@@ -38,7 +38,10 @@ class Group {
     this.members = new Members(nodes.bootstrap)
   }
 
-  /** Waits until the group is stable with this type and size, and its members read. Returns the group's description. */
+  /**
+   * Waits until the group is stable with this type and number of members, and until the members consume new records.
+   * Returns the group's description.
+   */
   async settle(type, size) {
     let seen
     const isSettled = async () => {

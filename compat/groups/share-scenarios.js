@@ -1,4 +1,5 @@
-// Share groups (KIP-932). Each client has a group with two workers, and all groups read the one partition of `jobs`.
+// Tests share groups (KIP-932). Each client library has its own group of two consumers, called workers. All groups read
+// the only partition of the topic `jobs`.
 import assert from 'node:assert/strict'
 import { API_KEY } from '../../dist/protocol/api/index.js'
 import { SeededRandom } from '../../dist/src/testing/seeded-random.js'
@@ -119,15 +120,16 @@ class Queue {
   }
 
   /**
-   * Writes a record that workers release twice, and then hold while `change` runs. The next leader must know of the two
-   * earlier deliveries.
+   * Writes a record that each group releases twice, and keeps unacknowledged at its third delivery while `change` runs.
+   * Afterwards the partition's leader must still know of the first two deliveries.
    */
   async holdDuring(change) {
     const value = await this.write('release,release,hold')
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // Workers are resumed after a while: clients prefetch, so the record may go again to the worker that is holding it.
+    // The workers are told to stop holding records after HOLD_MS. Clients prefetch, so the record may be redelivered to
+    // the worker that still holds it, which would otherwise never report that delivery.
     const resumeAt = Date.now() + HOLD_MS
     const hasReturned = () => {
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()
@@ -135,8 +137,8 @@ class Queue {
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The count 3 may repeat, because the third delivery is recorded only if the client has closed its share session
-    // with the former leader.
+    // The delivery count 3 may be seen twice. The third delivery is stored only if the client has closed its share
+    // session with the former leader, so the new leader may count it again.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)
@@ -218,7 +220,8 @@ shareScenario('a share group moves to Apache Kafka and back with its state', MIX
     [APACHE, ODRADEK],
     [ODRADEK, APACHE],
   ]) {
-    // The share state that one kind of broker has written is loaded by the other kind, and read by the new leader.
+    // Moves the coordinators and the leader from Odradek to Apache Kafka, or the other way round. The new broker must
+    // load and use the share state that the other program has written.
     await queue.holdDuring(() => move(to, OFFSETS, STATE, 'jobs'))
     assert.deepEqual(await queue.describe(), before)
     // An Odradek leader now writes to a share coordinator of Apache Kafka, or the other way round.

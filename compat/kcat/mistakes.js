@@ -1,4 +1,5 @@
-// Misconfigures kcat, and checks that the findings report it. Each scenario starts its own broker, with a test clock.
+// Misconfigures kcat, and checks that the broker reports the mistake in a finding, which is a diagnosis of a client's
+// problem. Each scenario starts its own broker, with a test clock.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
@@ -7,7 +8,8 @@ import { eventually, run, scenario } from '../lib/runner.js'
 import { startKcat } from './client.js'
 
 /**
- * Runs kcat until the broker has a finding, and returns the findings. `step` is called before each check for findings.
+ * Runs kcat until the broker has diagnosed a problem, and returns these diagnoses (findings). `step` is called each
+ * time before the broker is polled for them.
  */
 async function findingsOf(options, { at, args, input }, step) {
   const broker = await startBroker(options)

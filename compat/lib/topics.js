@@ -28,7 +28,7 @@ export async function createTopic(bootstrap, topic, partitions = 1, config = {})
     int32(entries.length),
     ...entries.flatMap(([name, value]) => [string(name), string(String(value))]),
     int32(TIMEOUT_MS),
-    Buffer.from([0]), // validate_only = false
+    Buffer.from([0]), // validate_only is false, so the topic is really created.
   ])
   const colon = bootstrap.lastIndexOf(':')
   const socket = connect({ host: bootstrap.slice(0, colon), port: Number(bootstrap.slice(colon + 1)) })

@@ -1,8 +1,7 @@
-// Values that go both ways between Odradek's commands and Confluent's serializers.
-//
-// Each serializer is a program that gets a list of cases as JSON, and prints a list of results. For a case with `bytes`
-// the result is the decoded value. For any other case the program registers the schema, and the result is the encoded
-// value in Base64. Each program marks the Protobuf file with its own name, so that the two do not share an id.
+// Tests that Odradek's commands and Confluent's serializers can decode each other's values. Each serializer is a
+// program that gets a list of cases as JSON, and prints a list of results. For a case with `bytes` the result is the
+// decoded value. For any other case the program registers the schema, and the result is the encoded value in Base64.
+// Each program adds its own name to the Protobuf file, so that the two programs get different schema ids.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -23,7 +22,8 @@ const CASES = [
     message: 'shop.Basket',
     value: { taxes: { a: { rate: 7 } }, gift: { wrapped: true }, receipt: '/wA=' },
   },
-  // These two messages have the same bytes, so only their indexes tell them apart.
+  // These two Protobuf messages encode to the same bytes. Only the message index, a prefix that says which message type
+  // of the schema is meant, tells them apart.
   { type: 'PROTOBUF', message: 'shop.Basket.Tax', value: { rate: 1 } },
   { type: 'PROTOBUF', message: 'shop.Basket.Gift', value: { wrapped: true } },
   { type: 'JSON', schema: '{"type":"object"}', value: { total: 19.99, notes: { a: { b: 1 } } } },

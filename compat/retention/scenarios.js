@@ -54,7 +54,10 @@ async function firstOfKafkaJs(kafka, topic, fromBeginning) {
   }
 }
 
-/** Returns what the Java client reads after a seek to offset 0: see Reader.java. */
+/**
+ * Returns the first offset that the Java consumer reads after a seek to offset 0, or the text 'out of range'. `policy`
+ * is its offset reset policy.
+ */
 async function firstOfJava(bootstrap, topic, policy) {
   const reader = new Program({ command: ['java', QUIET, '-cp', CLASSES, 'Reader'], args: [bootstrap, topic, policy] })
   const { code } = await reader.exited

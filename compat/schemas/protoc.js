@@ -1,4 +1,4 @@
-// Compares the descriptors and texts of the registry with what protoc makes of the same files.
+// Checks that the schema registry parses and prints .proto files in agreement with protoc, the Protobuf compiler.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,10 @@ import { parseSchema } from '../../dist/src/registry/formats/parse.js'
 
 const WORK = 'target/protos'
 
-/** Returns protoc's descriptor of a text, and the registry that reads its options. */
+/**
+ * Compiles a .proto text with protoc. Returns the file's descriptor, and a registry of Protobuf types with which the
+ * descriptor's options can be decoded.
+ */
 function compile(name, text, imports) {
   rmSync(WORK, { recursive: true, force: true })
   for (const [path, each] of Object.entries({ ...imports, [name]: text })) {

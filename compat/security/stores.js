@@ -49,7 +49,10 @@ const PROVIDERS = 'org.apache.kafka.common.config.provider'
 const dir = mkdtempSync(join(tmpdir(), 'odradek-stores-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 
-/** Makes keytool's stores. Returns the names of the stores that Apache Kafka cannot load. */
+/**
+ * Runs a Java program that creates the stores that need keytool. Returns the names of the stores that Apache Kafka
+ * cannot load.
+ */
 function runJava({ stores, commands }) {
   const loads = Object.entries(stores).map(([name, settings]) => [
     'load',

@@ -1,7 +1,7 @@
 // Removes the accepted differences between the output of Odradek's command-line tools and that of Apache Kafka's tools,
 // so that the rest can be compared. compat/README.md lists these differences.
 
-/** A Java stack trace: the line of the exception, its frames, its causes, and an empty line after them. */
+/** Matches a Java stack trace: the line of the exception, its frames, its causes, and an empty line after them. */
 const STACK_TRACE = /^.*\n(?:\t(?:at |\.\.\. ).*\n|Caused by: .*\n)+\n?/gm
 const HELP_TEXT = /^(?:Option +Description|Usage of )[\s\S]*/m
 /**

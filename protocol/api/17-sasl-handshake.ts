@@ -2,7 +2,7 @@ import { message } from '../schema/message.ts'
 import { array, int16, string } from '../schema/types.ts'
 
 /**
- * SaslHandshake: selects the SASL mechanism (KIP-43). After a v0 handshake the SASL tokens are sent as bare frames.
+ * SaslHandshake selects the SASL mechanism (KIP-43). After a v0 handshake the SASL tokens are sent as bare frames.
  * After a v1 handshake they are sent in SaslAuthenticate requests (KIP-152).
  */
 

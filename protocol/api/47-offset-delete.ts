@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, string } from '../schema/types.ts'
 
-/** OffsetDelete: deletes offsets that a group has committed (KIP-496). */
+/** OffsetDelete deletes offsets that a group has committed (KIP-496). */
 
 export const OffsetDeleteRequest = message(
   'OffsetDeleteRequest',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, bytes, int8, int16, int32, string } from '../schema/types.ts'
 
-/** AlterUserScramCredentials: sets or removes SCRAM credentials (KIP-554). */
+/** AlterUserScramCredentials sets or removes SCRAM credentials (KIP-554). */
 
 export const AlterUserScramCredentialsRequest = message(
   'AlterUserScramCredentialsRequest',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16, int32, string } from '../schema/types.ts'
 
-/** UnregisterBroker: removes the registration of a broker that was taken out of service (KIP-631). */
+/** UnregisterBroker removes the registration of a broker that was taken out of service (KIP-631). */
 
 export const UnregisterBrokerRequest = message(
   'UnregisterBrokerRequest',

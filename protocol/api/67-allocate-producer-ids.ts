@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16, int32, int64 } from '../schema/types.ts'
 
-/** AllocateProducerIds: a broker requests a block of producer ids from the controller (KIP-730). */
+/** With AllocateProducerIds, a broker requests a block of producer ids from the controller (KIP-730). */
 
 export const AllocateProducerIdsRequest = message(
   'AllocateProducerIdsRequest',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, boolean, int16, int32, string, uint16, uuid } from '../schema/types.ts'
 
-/** ControllerRegistration: a controller registers with the active controller (KIP-919). */
+/** With ControllerRegistration, a controller registers with the active controller (KIP-919). */
 
 export const ControllerRegistrationRequest = message(
   'ControllerRegistrationRequest',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, int64, uuid } from '../schema/types.ts'
 
-/** AssignReplicasToDirs: a broker reports to the controller which log directory holds each replica (KIP-858). */
+/** With AssignReplicasToDirs, a broker reports to the controller which log directory holds each replica (KIP-858). */
 
 export const AssignReplicasToDirsRequest = message(
   'AssignReplicasToDirsRequest',

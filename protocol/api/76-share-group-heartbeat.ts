@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, int16, int32, string, struct, uuid } from '../schema/types.ts'
 
 /**
- * ShareGroupHeartbeat: joins a share group, keeps the member's session, and leaves the group (KIP-932).
- * v0 was early access and is not served.
+ * With ShareGroupHeartbeat, a member joins a share group, keeps its session alive, and leaves the group (KIP-932). v0
+ * was an early-access version and is not served.
  */
 
 export const ShareGroupHeartbeatRequest = message(

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, string, struct, uint16, uuid } from '../schema/types.ts'
 
-/** UpdateRaftVoter: updates a voter's endpoints and its supported range of kraft.version (KIP-853). */
+/** UpdateRaftVoter updates a voter's endpoints and its supported range of kraft.version (KIP-853). */
 
 export const UpdateRaftVoterRequest = message(
   'UpdateRaftVoterRequest',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
-/** InitializeShareGroupState: creates the state of share partitions in the share coordinator (KIP-932). */
+/** InitializeShareGroupState creates the state of share partitions in the share coordinator (KIP-932). */
 
 export const InitializeShareGroupStateRequest = message(
   'InitializeShareGroupStateRequest',

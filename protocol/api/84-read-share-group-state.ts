@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int8, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
-/** ReadShareGroupState: reads the full state of share partitions from the share coordinator (KIP-932). */
+/** ReadShareGroupState reads the full state of share partitions from the share coordinator (KIP-932). */
 
 export const ReadShareGroupStateRequest = message(
   'ReadShareGroupStateRequest',

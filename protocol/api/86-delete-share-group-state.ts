@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, string, uuid } from '../schema/types.ts'
 
-/** DeleteShareGroupState: removes the state of share partitions from the share coordinator (KIP-932). */
+/** DeleteShareGroupState removes the state of share partitions from the share coordinator (KIP-932). */
 
 export const DeleteShareGroupStateRequest = message(
   'DeleteShareGroupStateRequest',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
-/** AlterShareGroupOffsets: moves the start offsets of an empty share group (KIP-932). */
+/** AlterShareGroupOffsets moves the start offsets of an empty share group (KIP-932). */
 
 export const AlterShareGroupOffsetsRequest = message(
   'AlterShareGroupOffsetsRequest',

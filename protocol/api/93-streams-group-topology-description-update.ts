@@ -1,7 +1,9 @@
 import { message } from '../schema/message.ts'
 import { array, int8, int16, int32, string, struct } from '../schema/types.ts'
 
-/** StreamsGroupTopologyDescriptionUpdate: a member of a streams group sends the graph of its processors (KIP-1331). */
+/**
+ * With StreamsGroupTopologyDescriptionUpdate, a member of a streams group sends the graph of its processors (KIP-1331).
+ */
 
 const Node = {
   name: string,

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16, int32, string } from '../schema/types.ts'
 
-/** UnregisterController: removes the registration of a controller that was taken out of service (KIP-1312). */
+/** UnregisterController removes the registration of a controller that was taken out of service (KIP-1312). */
 
 export const UnregisterControllerRequest = message(
   'UnregisterControllerRequest',

@@ -7,9 +7,9 @@ export interface QuorumState {
   leaderId: number
   leaderEpoch: number
   votedId: number
-  /** Version 1 only: directory id of the candidate voted for. */
+  /** The directory id of the candidate that this node has voted for. Only version 1 of the file stores it. */
   votedDirectoryId: string
-  /** Version 0 only: ids of the static voters. With version 1 the voters are in the metadata log. */
+  /** The ids of the voters. Only version 0 of the file stores them. With version 1 they are in the metadata log. */
   currentVoters: readonly number[]
 }
 

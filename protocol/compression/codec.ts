@@ -15,7 +15,10 @@ export interface Decoding {
   readonly strict: boolean
 }
 
-/** Values of `compression.type` without `producer`, which keeps the producer's codec. Kafka does not accept `none`. */
+/**
+ * The values of `compression.type` that name a codec, which are all values except `producer`. Kafka calls the absence
+ * of compression `uncompressed` here, and does not accept `none`.
+ */
 export type CompressionType = 'uncompressed' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
 const NAMES = ['uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'] as const

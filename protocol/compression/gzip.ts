@@ -15,15 +15,20 @@ const PIECE_BYTES = 256 * 1024
 /** The value of zlib's `windowBits` that selects the gzip format with a window of 32 KiB. */
 const GZIP_WINDOW_BITS = 31
 
-/** The trailer of an empty member, and the beginning of the next member. */
+/**
+ * The bytes that show an empty gzip member: its all-zero trailer, followed by the start of the next header. A member is
+ * one of the complete gzip streams that may be concatenated in gzip data.
+ */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**
- * The most empty gzip members that strict decoding accepts. Java's GZIPInputStream recurses for each empty member, and
- * overflows its stack after a few thousand.
+ * Strict decoding accepts at most this many empty members (concatenated gzip streams). Java's GZIPInputStream recurses
+ * for each empty member, and overflows its stack after a few thousand.
  */
 const MAX_EMPTY_MEMBERS = 1000
 
-/** Writes all data as a single gzip member, because librdkafka reads only the first member. */
+/**
+ * Compresses all data into a single gzip stream. librdkafka would read only the first of several concatenated streams.
+ */
 export class GzipEncoder {
   readonly #level: number
   #crc = 0
@@ -50,8 +55,8 @@ export class GzipEncoder {
 
 /** Decompresses one or more concatenated gzip members. Each yielded buffer may overwrite the previous buffer. */
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
-  // In strict mode, data that may have empty gzip members bypasses Node's zlib. They must be counted, and zlib does not
-  // report where members end.
+  // Strict mode must count the empty members (concatenated gzip streams), but Node's zlib does not report where a
+  // member ends. So zlib is not used for data that may contain an empty member.
   const whole = strict && data.includes(AFTER_EMPTY_MEMBER) ? undefined : inflateAtOnce(data)
   if (whole !== undefined) yield whole
   else yield* inflateInPieces(data, strict)
@@ -60,7 +65,8 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
 /** Decompresses with Node's zlib in one call. Returns undefined if the result would be too large for that. */
 function inflateAtOnce(data: Buffer): Buffer | undefined {
   if (data.length < HEADER.length + TRAILER_BYTES) throw undecodable('gzip', 'truncated member')
-  // The trailer has the size of the last member. That is only a hint, but it lets zlib allocate one buffer that fits.
+  // The last 4 bytes of gzip data declare the decompressed size of its last stream. That is only a hint, but it usually
+  // lets zlib allocate a single buffer of the right size.
   const declared = Math.min(data.readUInt32LE(data.length - 4), data.length * MAX_EXPANSION)
   if (declared > MAX_BYTES_AT_ONCE) return undefined
   const chunkSize = Math.max(declared + 1, MIN_CHUNK_BYTES)
@@ -91,7 +97,7 @@ function* inflateInPieces(data: Buffer, strict: boolean): Generator<Buffer, void
     if (status === pako.Z_OK) continue
     if (strict && stream.total_out === 0 && ++emptyMembers > MAX_EMPTY_MEMBERS)
       throw undecodable('gzip', `more than ${MAX_EMPTY_MEMBERS} empty members`)
-    // As in Node's zlib, zeros after a member are padding.
+    // Zeros after the end of a gzip stream are ignored as padding, as Node's zlib does.
     if (!data[stream.next_in]) return
     pako.zlibInflateReset(stream)
   }

@@ -23,13 +23,19 @@ const BLOCK_DESCRIPTOR = 0x40
 const STORED_BLOCK = 0x80000000
 /** A block decompresses to at most 255 times its size, as each byte of a match length stands for up to 255 bytes. */
 const MAX_EXPANSION = 255
-/** Extra bytes on top of the maximum expansion, which allow for the token before a match length. */
+/**
+ * These bytes are added to the upper bound for a block's decompressed size. They allow for the part of a copy length
+ * that LZ4 stores in the first byte of a sequence (the token).
+ */
 const EXPANSION_SLACK = 64
 const MATCH_OFFSET_BYTES = 2
 const MIN_MATCH_BYTES = 4
-/** The LZ4 format requires that a block ends with at least this many literals. */
+/** The LZ4 format requires that a block ends with at least this many literals, which are bytes stored uncompressed. */
 const LAST_LITERALS = 5
-/** The LZ4 format requires that the last match begins at least this many bytes before the end of its block. */
+/**
+ * The LZ4 format requires that the last match (a copy of earlier output) begins at least this many bytes before the end
+ * of the decompressed block.
+ */
 const LAST_MATCH_DISTANCE = 12
 
 const FLAG_DICTIONARY = 0x01
@@ -39,7 +45,10 @@ const FLAG_CONTENT_SIZE = 0x08
 const FLAG_BLOCK_CHECKSUM = 0x10
 const FLAG_INDEPENDENT = 0x20
 
-/** The WebAssembly fallback has an older release of the native package's library, which needs a block's exact size. */
+/**
+ * The WebAssembly package that is used if the native LZ4 package is missing. It contains an older release of the same
+ * library, which must be told the exact decompressed size of a block.
+ */
 const FALLBACK = {
   packageName: 'lz4-wasm-nodejs',
   adapt: (wasm: Record<'compress' | 'decompress', (data: Uint8Array) => Uint8Array>): Lz4Package => ({
@@ -51,14 +60,18 @@ const FALLBACK = {
   }),
 }
 
-/** The decompressed size of a block and the position of its last match, which is undefined if it has only literals. */
+/**
+ * The decompressed size of an LZ4 block, and the position of its last match (a copy of earlier output). The position is
+ * undefined if the block has no match.
+ */
 interface BlockLayout {
   size: number
   lastMatch: { start: number; end: number } | undefined
 }
 
 /**
- * Computes the layout of a block by adding up the lengths of its literals and matches. It does not validate the block.
+ * Returns the decompressed size of an LZ4 block, and the position of its last match (a copy of earlier output). It only
+ * adds up the lengths in the block, and does not validate them.
  */
 function measure(block: Buffer): BlockLayout {
   let at = 0

@@ -6,13 +6,16 @@ const SCRATCH_BYTES = 8 * 1024 * 1024
 const MAX_BLOCK_BYTES = 4 * 1024 * 1024
 /** Spare bytes after the input and the output, because the decoders read and write a little beyond their limits. */
 const SLACK_BYTES = 64
-/** Position to which a compressed block is copied. The decompressed bytes are at the start of the same memory. */
+/**
+ * The address in the WebAssembly memory to which a compressed block is copied for decoding. The decompressed bytes are
+ * written to the start of that memory.
+ */
 const BLOCK_AT = SCRATCH_BYTES + SLACK_BYTES
 
 /** The functions of block-decoders.wat. */
 type Decoders = Record<'lz4' | 'snappy', (start: number, end: number, outStart: number, outEnd: number) => number>
 
-/** A buffer that collects the decompressed records of a batch, and is reused for the next batch (ADR 18). */
+/** A buffer that collects the decompressed records of a batch, and is reused for the next batch. */
 export class Scratch {
   readonly #memory: Buffer
   /**

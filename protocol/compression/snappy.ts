@@ -24,7 +24,7 @@ const XERIAL_BLOCK_BYTES = 32 * 1024
  */
 const MAX_EXPANSION = 32
 
-/** The WebAssembly fallback, which has the same library as the native package. */
+/** The WebAssembly package that is used if the native snappy package is missing. Both contain the same library. */
 const FALLBACK = {
   packageName: 'snappy-wasm',
   adapt: (wasm: Record<'compress_raw' | 'decompress_raw', (data: Uint8Array) => Uint8Array>): SnappyPackage => ({
@@ -35,7 +35,7 @@ const FALLBACK = {
 
 const snappyPackage = (): SnappyPackage => loadPackage('snappy', 'snappy', FALLBACK)
 
-/** Writes one stream with xerial framing. */
+/** Compresses one stream in the format of the Java library snappy-java: a header, then length-prefixed blocks. */
 export class SnappyEncoder {
   #hasHeader = false
 
@@ -61,7 +61,10 @@ function xerialHeader(): Buffer {
   return header
 }
 
-/** Decompresses snappy data with xerial framing. Also accepts a single raw block, which some clients send. */
+/**
+ * Decompresses data in the block format of the Java library snappy-java. It also accepts a single raw snappy block,
+ * which some clients send.
+ */
 export function* snappyBlocks(data: Buffer, strict: boolean, scratch?: Scratch): Generator<Buffer, void, void> {
   if (isXerial(data)) yield* xerialBlocks(data, strict, scratch)
   else yield decompressBlock(data, scratch)
@@ -104,7 +107,10 @@ function decompressBlock(block: Buffer, scratch: Scratch | undefined): Buffer {
   }
 }
 
-/** A raw block begins with its decompressed length: an unsigned varint of at most 32 bits. */
+/**
+ * Reads the decompressed length with which a raw snappy block begins, an unsigned varint of at most 32 bits. Returns
+ * that length and the position after it.
+ */
 function readPreamble(block: Buffer): { length: number; elementsAt: number } {
   let length = 0
   for (let index = 0; index < 5; index++) {

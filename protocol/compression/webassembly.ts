@@ -12,7 +12,7 @@ export const compileWasm = (bytes: Uint8Array): object => new WebAssembly.Module
 export const instantiateWasm = (module: object, imports: object): { exports: unknown } =>
   new WebAssembly.Instance(module, imports)
 
-/** Returns memory that cannot grow, so that its buffer stays the same. */
+/** Creates a WebAssembly memory of fixed size. It cannot grow, so views of its buffer always stay valid. */
 export function createWasmMemory(minBytes: number): { buffer: ArrayBuffer } {
   const pages = Math.ceil(minBytes / PAGE_BYTES)
   return new WebAssembly.Memory({ initial: pages, maximum: pages })

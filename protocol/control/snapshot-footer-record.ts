@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16 } from '../schema/types.ts'
 
-/** Last record of a snapshot (KIP-630). */
+/** This control record ends a metadata snapshot (KIP-630). */
 
 export const SnapshotFooterRecord = message(
   'SnapshotFooterRecord',

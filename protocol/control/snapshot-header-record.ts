@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16, int53 } from '../schema/types.ts'
 
-/** First record of a snapshot (KIP-630). */
+/** This control record begins a metadata snapshot (KIP-630). */
 
 export const SnapshotHeaderRecord = message(
   'SnapshotHeaderRecord',

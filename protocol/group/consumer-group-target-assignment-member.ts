@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int32, string, uuid } from '../schema/types.ts'
 
-/** Target assignment of a consumer group's member (KIP-848). */
+/** This record stores the target assignment of a consumer group's member (KIP-848). */
 
 export const ConsumerGroupTargetAssignmentMemberKey = message(
   'ConsumerGroupTargetAssignmentMemberKey',

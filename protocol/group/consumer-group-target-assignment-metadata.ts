@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int32, int53, string } from '../schema/types.ts'
 
-/** Epoch of a consumer group's target assignment (KIP-848). */
+/** This record stores the epoch of a consumer group's target assignment (KIP-848). */
 
 export const ConsumerGroupTargetAssignmentMetadataKey = message(
   'ConsumerGroupTargetAssignmentMetadataKey',

@@ -2,9 +2,9 @@ import { message } from '../schema/message.ts'
 import { exactInt53, int32, int53, string, uuid } from '../schema/types.ts'
 
 /**
- * A committed offset. Only v1 has an expire timestamp; v3 adds the leader epoch (KIP-320); v4 is flexible and may have
- * the topic id. Written as v3, unless it has an expire timestamp or a topic id. Old releases wrote key type 0, with the
- * same fields.
+ * This record stores a committed offset. Only v1 has an expire timestamp. v3 adds the leader epoch (KIP-320). v4 is
+ * flexible and may have the topic id. Odradek writes v3, unless the offset has an expire timestamp or a topic id. Old
+ * Kafka releases wrote the same key fields under record type 0, which is the legacy key.
  */
 
 export const LegacyOffsetCommitKey = message(

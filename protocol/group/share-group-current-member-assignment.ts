@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int8, int32, string, uuid } from '../schema/types.ts'
 
-/** Partitions assigned to a share group's member (KIP-932). */
+/** This record stores the partitions assigned to a share group's member (KIP-932). */
 
 export const ShareGroupCurrentMemberAssignmentKey = message(
   'ShareGroupCurrentMemberAssignmentKey',

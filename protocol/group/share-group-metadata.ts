@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int32, int64, string } from '../schema/types.ts'
 
-/** Epoch of a share group, and a hash of its topics' metadata (KIP-932). */
+/** This record stores the epoch of a share group, and a hash of its topics' metadata (KIP-932). */
 
 export const ShareGroupMetadataKey = message(
   'ShareGroupMetadataKey',

@@ -1,7 +1,10 @@
 import { message } from '../schema/message.ts'
 import { array, int32, string, uuid } from '../schema/types.ts'
 
-/** Partitions whose share-group state is initialized, being initialized, or to be deleted (KIP-932). */
+/**
+ * This record stores the partitions whose share-group state is initialized, being initialized, or to be deleted
+ * (KIP-932).
+ */
 
 const TopicPartitionsInfo = { topicId: uuid, topicName: string, partitions: array(int32) }
 

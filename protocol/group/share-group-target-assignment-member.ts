@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int32, string, uuid } from '../schema/types.ts'
 
-/** Target assignment of a share group's member (KIP-932). */
+/** This record stores the target assignment of a share group's member (KIP-932). */
 
 export const ShareGroupTargetAssignmentMemberKey = message(
   'ShareGroupTargetAssignmentMemberKey',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int32, int53, string } from '../schema/types.ts'
 
-/** Epoch of a share group's target assignment (KIP-932). */
+/** This record stores the epoch of a share group's target assignment (KIP-932). */
 
 export const ShareGroupTargetAssignmentMetadataKey = message(
   'ShareGroupTargetAssignmentMetadataKey',

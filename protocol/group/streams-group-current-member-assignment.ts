@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int8, int32, string } from '../schema/types.ts'
 
-/** Tasks that a streams group's member owns, and those it still has to revoke (KIP-1071). */
+/** This record stores the tasks that a streams group's member owns, and those it still has to revoke (KIP-1071). */
 
 const TaskIds = {
   subtopologyId: string,

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int32, int53, string } from '../schema/types.ts'
 
-/** Epoch of a streams group's target assignment (KIP-1071). */
+/** This record stores the epoch of a streams group's target assignment (KIP-1071). */
 
 export const StreamsGroupTargetAssignmentMetadataKey = message(
   'StreamsGroupTargetAssignmentMetadataKey',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int16, int32, string } from '../schema/types.ts'
 
-/** Topology of a streams group (KIP-1071). */
+/** This record stores the topology of a streams group (KIP-1071). */
 
 const TopicConfig = { key: string, value: string }
 

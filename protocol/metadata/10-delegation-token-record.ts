@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int53, string } from '../schema/types.ts'
 
-/** A delegation token, without its secret (KIP-900). */
+/** This record stores a delegation token, without its secret (KIP-900). */
 
 export const DelegationTokenRecord = message(
   'DelegationTokenRecord',

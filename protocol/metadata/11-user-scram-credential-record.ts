@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { bytes, int8, int32, string } from '../schema/types.ts'
 
-/** A SCRAM credential of a user (KIP-900). */
+/** This record stores a SCRAM credential of a user (KIP-900). */
 
 export const UserScramCredentialRecord = message(
   'UserScramCredentialRecord',

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
-/** The next producer id to be allocated to a broker (KIP-730). */
+/** This record stores the first producer id that has not yet been allocated to any broker (KIP-730). */
 
 export const ProducerIdsRecord = message(
   'ProducerIdsRecord',

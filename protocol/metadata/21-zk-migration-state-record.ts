@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int8 } from '../schema/types.ts'
 
-/** State of the migration from ZooKeeper (KIP-866). */
+/** This record stores the state of the cluster's migration from ZooKeeper (KIP-866). */
 
 export const ZkMigrationStateRecord = message(
   'ZkMigrationStateRecord',

@@ -31,8 +31,9 @@ import { ClearElrRecord } from './28-clear-elr-record.ts'
 import { UnregisterControllerRecord } from './29-unregister-controller-record.ts'
 
 /**
- * Records of `__cluster_metadata` and its snapshots (KIP-631). On disk: frame version (always 1), record type and
- * record version as uvarints, then the record in its flexible encoding.
+ * This file encodes and decodes the records of `__cluster_metadata` and its snapshots (KIP-631). Each record value
+ * begins with three unsigned varints: the frame version (always 1), the record type and the record version. The
+ * record's fields follow in the flexible encoding.
  */
 
 const FRAME_VERSION = 1

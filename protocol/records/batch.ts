@@ -3,13 +3,16 @@ import type { Magic } from '../compression/codec.ts'
 import { corrupt } from './failures.ts'
 import { type Int64, readInt16, readInt32, readInt64, writeInt32, writeInt64 } from './integers.ts'
 
-/** Bytes of the offset and size fields, with which every entry of a log begins, in all record formats. */
+/** The combined size of the offset field and the size field, with which every batch and legacy message begins. */
 export const LOG_OVERHEAD = 12
-/** Bytes up to and including the magic byte, which has the same position in all formats. */
+/** The number of bytes from the start of a batch up to and including its magic byte. It is the same in all formats. */
 export const HEADER_UP_TO_MAGIC = 17
 /** Size of a v2 batch's header, after which the records begin. */
 export const BATCH_OVERHEAD = 61
-/** Size of a legacy message of magic 0 and 1, without offset and size fields, key and value. */
+/**
+ * The fixed size of a legacy message in bytes, indexed by its magic (0 or 1). It does not count the key, the value, or
+ * the offset and size fields before the message.
+ */
 export const MESSAGE_OVERHEAD = [14, 22] as const
 export const MAX_SEQUENCE = 0x7fffffff
 
@@ -239,7 +242,7 @@ export class BatchView {
     writeBatchCrc(this.buffer, this.start, this.end)
   }
 
-  /** Makes this the batch of a producer that is neither idempotent nor transactional. */
+  /** Removes the producer's identity from the batch, so that it is neither idempotent nor transactional. */
   clearProducer(): void {
     if (!this.hasProducerId) return
     const attributes = this.attributes & ~Attribute.TRANSACTIONAL

@@ -90,8 +90,8 @@ function readLegacyEntry(entry: BatchView, budget: ConversionBudget): Iterable<L
 }
 
 /**
- * Runs `decompress`. If it fails, the maximum cost of a batch is taken from the budget, because it may have done that
- * much work.
+ * Runs `decompress` and returns its result. A failed call is charged to the conversion budget at the highest cost that
+ * a batch may have, because it is unknown how much work it did before it failed.
  */
 function charged<T>(budget: ConversionBudget, decompress: () => T): T {
   try {

@@ -6,7 +6,7 @@ import { Cursor } from './varint.ts'
 export interface LazyRecord extends Omit<DecodedRecord, 'headers'> {
   readonly sizeInBytes: number
   readonly headerCount: number
-  /** The encoded headers, for `headersOf`. */
+  /** The record's headers, still encoded. `headersOf` decodes them. */
   readonly headerBytes: Buffer
 }
 

@@ -114,7 +114,9 @@ export interface MessageSetInput {
    */
   codec?: Codec
   level?: number | undefined
-  /** Default CreateTime. With LogAppendTime, every message gets the timestamp `logAppendTimeMs`. */
+  /**
+   * The timestamp type, by default CreateTime. With LogAppendTime, every message gets the timestamp `logAppendTimeMs`.
+   */
   timestampType?: TimestampType
   logAppendTimeMs?: number
   records: readonly LegacyInput[]

@@ -2,9 +2,15 @@ import type { Steps } from '../steps.ts'
 import { invalidRecord } from './failures.ts'
 import { Cursor } from './varint.ts'
 
-/** The most decompressed bytes that one step reads. A larger buffer from the codec is read in several steps. */
+/**
+ * At most this many decompressed bytes are read before the generator yields to its caller. A larger buffer from the
+ * codec is read in several steps.
+ */
 const MAX_STEP_BYTES = 256 * 1024
-/** A step counts as at least this many bytes of work, because even a tiny buffer costs a call of the codec. */
+/**
+ * At each yield, the generator reports at least this many bytes of work to its caller, because even a tiny buffer costs
+ * a call of the codec.
+ */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
 
@@ -23,7 +29,7 @@ export class PieceInput {
   readonly #pieces: Iterator<Buffer>
   /** The buffer of decompressed bytes that the codec has returned last. */
   #piece = EMPTY
-  /** The position in the codec's last buffer at which the current step ends. */
+  /** The position in the most recently decompressed buffer up to which bytes are read before the next yield. */
   #stepEnd = 0
   /**
    * The position in the codec's last buffer up to which bytes have been passed to the cursor. It lags behind `#stepEnd`
@@ -43,7 +49,7 @@ export class PieceInput {
     return this.cursor.end - this.cursor.at
   }
 
-  /** Bytes read so far. */
+  /** The number of decompressed bytes that have been read so far. */
   get position(): number {
     return this.#earlierBytes + this.#taken - this.available
   }

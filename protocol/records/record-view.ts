@@ -17,9 +17,12 @@ export class RecordView {
   timestamp = NO_TIMESTAMP
   /** The exact timestamp, set only if `timestamp` may have been rounded. */
   largeTimestamp: bigint | undefined = undefined
-  /** True if the batch or message says that its timestamp is LogAppendTime. */
+  /** True if the timestamp type is LogAppendTime, which means that a broker has set the timestamp. */
   isStamped = false
-  /** The key is in [keyStart, keyEnd) of these bytes, which are valid only during the visit. Null without a key. */
+  /**
+   * The buffer that holds the record's key in the range [keyStart, keyEnd), or null if the record has no key. It is
+   * valid only while the visitor callback runs.
+   */
   keyBytes: Buffer | null = null
   keyStart = 0
   keyEnd = 0

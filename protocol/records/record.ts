@@ -79,7 +79,10 @@ function readHeaders(cursor: Cursor, count: number): RecordHeader[] {
   return headers
 }
 
-/** Facts needed to validate a produced batch, collected without decoding its records into objects. */
+/**
+ * A summary of a produced batch's records, with which the batch is validated. It is collected without decoding the
+ * records into objects.
+ */
 export interface RecordScan {
   /** Largest timestamp of the records in ms; -1 if none has one. */
   maxTimestamp: number

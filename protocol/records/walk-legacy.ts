@@ -28,7 +28,8 @@ export function* walkMessages(entry: BatchView, visit: RecordVisitor, verify: bo
   const walk = () => new MessageWalk(entry, wrapped, verify)
   // Old producers (librdkafka before 0.9.2) left the wrapper's offset at 0.
   if (entry.magic === 0 || entry.lastOffset === 0) return yield* walk().run(visit)
-  // Magic 1: the messages have relative offsets, and the wrapper has the absolute offset of the last message.
+  // With magic 1 the inner messages have relative offsets, and their compressed wrapper has the absolute offset of the
+  // last message. A first pass finds the last relative offset, from which the base offset follows.
   let last = 0
   yield* walk().run(({ offset }) => {
     last = offset

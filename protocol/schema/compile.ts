@@ -46,7 +46,8 @@ export function compileEncoder(layout: Layout): Encoder<unknown> {
     try {
       write(writer, value)
     } catch (error) {
-      // Encodes again with the interpreter, which throws the same error but adds the name of the field.
+      // The generated encoder does not say which field is invalid. So the value is encoded again with the interpreting
+      // encoder, which throws the same error and names the field.
       interpretEncoder(layout)(new Writer(), value)
       throw error
     }

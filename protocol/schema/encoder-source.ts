@@ -52,7 +52,10 @@ w.tagged(${spec.tag}, t)
     return [...given, `w.uvarint(${count || '0'})`, ...fields]
   }
 
-  /** Returns the statement that writes the expression `x` to the variable `writer`. */
+  /**
+   * Returns the source code of a statement that encodes one field. `x` is the source of the field's value, and `writer`
+   * is the name of the variable that holds the Writer.
+   */
   #write(writer: string, x: string, spec: FieldSpec, flexible: boolean): string {
     const nullable = this.nullable(spec)
     const compact = flexible && !spec.neverCompact

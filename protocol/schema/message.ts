@@ -8,7 +8,7 @@ import { type Fields, type InputOf, StructType, type ValueOf } from './types.ts'
 export type Decoder<T> = (reader: Reader) => T
 export type Encoder<In> = (writer: Writer, value: In) => void
 
-/** One version of a message: the input for creating its codec. */
+/** Describes the wire format of one version of a message. The encoder and the decoder are created from it. */
 export interface Layout {
   readonly name: string
   readonly struct: StructType
@@ -27,9 +27,9 @@ export interface MessageOptions {
 }
 
 /**
- * All versions of a message. A decoded value has the fields of every version, with defaults for the fields that the
- * decoded version lacks. Encoding fails if a field that the version lacks has a non-default value, unless the field is
- * ignorable.
+ * Encodes and decodes all versions of a message. A decoded value has the fields of every version, with defaults for the
+ * fields that the decoded version lacks. Encoding fails if a field that the version lacks has a non-default value,
+ * unless the field is ignorable.
  */
 export class Message<F extends Fields> {
   declare readonly T: ValueOf<F>
@@ -70,7 +70,10 @@ export class Message<F extends Fields> {
     encoder(writer, value)
   }
 
-  /** Encodes elements of the array of structs `field`, for an `EncodedArray`. */
+  /**
+   * Encodes the given elements of the array field named `field` ahead of the rest of the message. The bytes can later
+   * be inserted into the message through an `EncodedArray`.
+   */
   encodeElements(field: string, version: number, elements: readonly unknown[]): Buffer {
     const key = `${field} ${version}`
     let encoder = this.#elementEncoders.get(key)

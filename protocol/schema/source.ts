@@ -2,8 +2,8 @@ import type { Layout } from './message.ts'
 import { defaultOf, type FieldSpec, isPresent, type NamedField, type StructType, type Type } from './types.ts'
 
 /**
- * Source text of generated codecs. Its only variable parts are names, which `identifier` checks, and default values,
- * which `literal` checks.
+ * This file has the helpers that build the JavaScript source of generated encoders and decoders. Only names and default
+ * values are inserted into that source. `identifier` checks the names, and `literal` checks the values.
  */
 
 /** Checks a name, so that it can be inserted into the source. */
@@ -44,8 +44,8 @@ export abstract class Source {
   }
 
   /**
-   * Returns the name of the function for this type and purpose. The first call adds it; `body` returns its parameters
-   * and body.
+   * Returns the name of the generated function for this type and purpose. If the function does not exist yet, it is
+   * added to the source, and the callback `body` supplies its parameters and code.
    */
   protected function(purpose: 'struct' | 'array' | 'isDefault', type: Type, body: () => string): string {
     const names = this.#names[purpose]

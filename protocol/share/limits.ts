@@ -31,11 +31,14 @@ export const TOO_MANY_SHARE_PARTITIONS = `The broker serves ${MAX_SHARE_PARTITIO
  * Limits on how many offset ranges, each with its own delivery state, partition leaders and share coordinators keep.
  */
 export const STATE_RANGES = {
-  /** Limit for one share partition. It is close to the most that fits in a record of `__share_group_state`. */
+  /**
+   * The most offset ranges with their own delivery state that one share partition may have. Not many more would fit in
+   * a record of `__share_group_state`.
+   */
   ofPartition: 50_000,
   /**
-   * Limit for all share partitions of a broker together. The ranges that it keeps as a partition leader and as a share
-   * coordinator are counted separately.
+   * The most offset ranges with their own delivery state that a broker keeps for all share partitions together. The
+   * limit applies separately to its roles as partition leader and as share coordinator.
    */
   ofBroker: 250_000,
   /** A share partition may have this many ranges even when others have used up the limit of the broker. */

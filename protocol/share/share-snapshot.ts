@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int8, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
-/** Full state of a share partition in `__share_group_state` (KIP-932). */
+/** This record of `__share_group_state` stores the full state of a share partition (KIP-932). */
 
 export const ShareSnapshotKey = message(
   'ShareSnapshotKey',

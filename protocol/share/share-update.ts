@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, int8, int16, int32, int53, string, uuid } from '../schema/types.ts'
 
-/** Change to the state of a share partition since its last snapshot or update (KIP-932). */
+/** This record stores how the state of a share partition has changed since its last snapshot or update (KIP-932). */
 
 export const ShareUpdateKey = message(
   'ShareUpdateKey',

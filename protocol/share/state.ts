@@ -1,12 +1,18 @@
 import { ErrorCode, errorMessage } from '../errors.ts'
 
-/** States of a record in a share group (KIP-932). ACQUIRED is never stored. ARCHIVING: see KIP-1191. */
+/**
+ * The delivery states of a record in a share group (KIP-932). ACQUIRED is never stored. ARCHIVING means that the record
+ * is being copied to a dead-letter topic (KIP-1191).
+ */
 export const DELIVERY_STATE = { AVAILABLE: 0, ACQUIRED: 1, ACKNOWLEDGED: 2, ARCHIVING: 3, ARCHIVED: 4 } as const
 
 export const isDone = (state: number): boolean =>
   state === DELIVERY_STATE.ACKNOWLEDGED || state === DELIVERY_STATE.ARCHIVED
 
-/** The ways in which a member acknowledges an offset. GAP: the offset has no record. RENEW: see KIP-1222. */
+/**
+ * The ways in which a member acknowledges an offset. GAP says that the offset has no record. RENEW extends the member's
+ * lock on the record (KIP-1222).
+ */
 export const ACKNOWLEDGE_TYPE = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
 
 /** Start offset of a share partition that has not been read yet. `share.auto.offset.reset` decides where it begins. */
@@ -87,7 +93,7 @@ export const stateResult = (errorCode: ErrorCode, message = errorMessage(errorCo
   stateBatches: [],
 })
 
-/** Summary of a share partition that has no state. */
+/** The share coordinator's answer when it is asked for the summary of a share partition that has no stored state. */
 export const NO_STATE: StateResult = { ...stateResult(ErrorCode.NONE), startOffset: NO_START_OFFSET }
 
 /** The two share session epochs that open and close a session. */

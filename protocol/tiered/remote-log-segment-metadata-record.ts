@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { array, boolean, bytes, int8, int32, int53, string, struct, uuid } from '../schema/types.ts'
 
-/** A log segment that is being copied, or has been copied, to remote storage (KIP-405). */
+/** This record describes a log segment that is being copied, or has been copied, to remote storage (KIP-405). */
 
 export const RemoteLogSegmentMetadataRecord = message(
   'RemoteLogSegmentMetadataRecord',

@@ -2,7 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, boolean, bytes, int8, int32, int53, uuid } from '../schema/types.ts'
 
 /**
- * A remote log segment in a broker's snapshot file (KIP-405). The file's directory identifies the partition.
+ * This record describes a remote log segment in a broker's snapshot file (KIP-405). It does not name the partition,
+ * which follows from the file's directory.
  */
 
 export const RemoteLogSegmentMetadataSnapshotRecord = message(

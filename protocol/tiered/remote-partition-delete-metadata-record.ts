@@ -1,7 +1,9 @@
 import { message } from '../schema/message.ts'
 import { int8, int32, int53, string, struct, uuid } from '../schema/types.ts'
 
-/** State of the deletion of a partition's remote segments: marked, started or finished (KIP-405). */
+/**
+ * This record stores the state of the deletion of a partition's remote segments: marked, started or finished (KIP-405).
+ */
 
 export const RemotePartitionDeleteMetadataRecord = message(
   'RemotePartitionDeleteMetadataRecord',

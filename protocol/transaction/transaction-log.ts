@@ -2,8 +2,9 @@ import { message } from '../schema/message.ts'
 import { array, int8, int16, int32, int53, int64, string } from '../schema/types.ts'
 
 /**
- * State of a transactional id in `__transaction_state` (KIP-98). v1 is flexible and may have the previous and next
- * producer id and the client's transaction version (KIP-890), and the next producer epoch (KIP-939).
+ * This record of `__transaction_state` stores the state of a transactional id (KIP-98). v1 is flexible. It adds tagged
+ * fields for the previous and the next producer id, the client's transaction version (KIP-890), and the next producer
+ * epoch (KIP-939).
  */
 
 export const TransactionLogKey = message(
@@ -24,7 +25,8 @@ export const TransactionLogValue = message(
     nextProducerId: int64.default(-1n).tag(1, 1),
     producerEpoch: int16,
     nextProducerEpoch: int16.default(-1).tag(3, 1),
-    // This field is Odradek's own. Apache Kafka skips unknown tags (KIP-915), and its own tags have much lower numbers.
+    // The producer's epoch before its last bump. Only Odradek writes this tagged field. Apache Kafka skips unknown tags
+    // (KIP-915), and its own tags have much lower numbers.
     lastProducerEpoch: int16.default(-1).tag(10_000, 1),
     transactionTimeoutMs: int32,
     transactionStatus: int8,

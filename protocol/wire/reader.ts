@@ -32,7 +32,7 @@ export const tooManyInOnePiece = ({ pieceElements }: ElementLimits): DecodeError
  */
 export class Reader {
   readonly buffer: Buffer
-  /** Next byte to be read. */
+  /** The position in the buffer of the next byte to be read. */
   position: number
   /** One past the last byte that may be read. */
   readonly end: number
@@ -41,8 +41,8 @@ export class Reader {
   /** Limits that are checked at each array length, before the elements are read. */
   limits: ElementLimits | undefined
   /**
-   * The element count at which the current uninterrupted stretch of decoding began. Infinity turns off the limit for
-   * such a stretch.
+   * The value of `elements` when decoding last resumed after yielding to other work. The limit `pieceElements` is
+   * counted from here. Infinity turns that limit off.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0

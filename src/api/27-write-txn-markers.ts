@@ -43,7 +43,7 @@ export const writeTxnMarkers = (services: Services) =>
     async handle({ markers }, context) {
       if (!mayOnCluster(services, context, 'ALTER')) demand(services, context, 'CLUSTER_ACTION', 'CLUSTER')
       const results = await Promise.all(markers.map((marker) => write(services, marker)))
-      // Transaction coordinators expect the response to have one entry for each producer id.
+      // The results are grouped by producer id, because transaction coordinators expect one response entry for each id.
       const byProducer = groupBy(results, (_, index) => markers[index]!.producerId)
       return { markers: [...byProducer].map(([producerId, same]) => ({ producerId, topics: topicsOf(same.flat()) })) }
     },

@@ -112,7 +112,7 @@ function show(entry: ConfigEntry, request: DescribeConfigsRequest, apiVersion: n
     name: entry.name,
     value: entry.value,
     readOnly: entry.readOnly,
-    // Only responses of v0 have this field.
+    // The field `isDefault` exists only in v0 of the response.
     isDefault: apiVersion === 0 && entry.source === CONFIG_SOURCE.DEFAULT,
     configSource: entry.source,
     isSensitive: entry.sensitive,

@@ -5,7 +5,7 @@
  * - The controller elects the preferred replica (KIP-183) or, as an unclean election, any live one (KIP-460).
  *
  * Version notes
- * - v0 elects only preferred replicas, and has no top-level error: each partition returns it.
+ * - v0 elects only preferred replicas, and has no top-level error code, so errors are set on each partition.
  */
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../protocol/api/43-elect-leaders.ts'
 import { ErrorCode, errorMessage } from '../../protocol/errors.ts'

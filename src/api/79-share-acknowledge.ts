@@ -9,7 +9,7 @@
  * - Requires READ on the group and on each topic.
  *
  * Version notes
- * - v2 renews locks (KIP-1222).
+ * - v2 can renew the locks on acquired records (KIP-1222).
  */
 import { ShareAcknowledgeRequest, ShareAcknowledgeResponse } from '../../protocol/api/79-share-acknowledge.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

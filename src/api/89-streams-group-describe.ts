@@ -45,7 +45,7 @@ export const streamsGroupDescribe = (services: Services) =>
     refuse: (request, errorCode) => withoutAssignors(refuseModernGroups(request, errorCode)),
   })
 
-/** Sets the assignor name of each group to null, which this API uses in place of an empty name after an error. */
+/** Returns the response with each group's assignor name set to null, as this API requires for a group with an error. */
 const withoutAssignors = ({ groups, ...response }: Response): Response => ({
   ...response,
   groups: groups.map((group) => ({ ...group, assignorName: group.assignorName || null })),

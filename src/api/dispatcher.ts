@@ -142,7 +142,10 @@ export class Dispatcher {
     return reply
   }
 
-  /** Closes the connection without a response, as Apache Kafka does. */
+  /**
+   * Handles a request for an API or version that is not served. As in Apache Kafka, the connection is closed without a
+   * response.
+   */
   #notServed(incoming: IncomingRequest, versions: Handler['versions'] | undefined): Reply {
     const { apiKey, apiVersion, clientId } = incoming.header
     const requested = `${apiByKey(apiKey)?.name ?? `API ${apiKey}`} v${apiVersion}`
@@ -190,14 +193,17 @@ export class Dispatcher {
     return handleForwarded(frame, connection, this.#handlers, this.#run, this.#services.quotas)
   }
 
-  /** Checks `requiredClusterAccess` and runs the handler. All requests pass here. */
+  /** Checks that the client has the cluster permission that the API requires, and then runs the API's handler. */
   readonly #run = (handler: Handler, request: unknown, context: RequestContext): Answer<unknown> => {
     const { requiredClusterAccess: operation } = handler
     if (operation !== 'per resource' && operation !== 'none') demand(this.#services, context, operation, 'CLUSTER')
     return handler.handle(request, context)
   }
 
-  /** Responds in the v0 format, which clients of every version can decode. */
+  /**
+   * Answers an ApiVersions request of an unsupported version. The response has the v0 format, which every client can
+   * decode.
+   */
   #unsupportedApiVersions(correlationId: number, [minVersion, maxVersion]: Handler['versions']): Reply {
     const handler = this.#handlers.get(ApiVersionsResponse.key)!
     const apiKeys = [{ apiKey: handler.key, minVersion, maxVersion }]

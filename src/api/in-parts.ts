@@ -47,7 +47,7 @@ interface Part {
   readonly bytes: Buffer
 }
 
-/** Counts the bytes of all responses that are being built in parts. */
+/** Holds the total size of the responses to large requests that are currently being built incrementally. */
 interface Building {
   bytes: number
 }
@@ -65,18 +65,22 @@ export function inParts(respond: Respond, services: Services): Respond {
     const division = DIVISIONS[handler.request.name]!
     const isSmall =
       asked.length <= Math.max(division[2], MAX_UNDIVIDED) && incoming.body.elements <= REQUEST_LIMITS.pieceElements
-    // While faults are injected, no request is divided: a fault merges its answers with the handler's decoded answers.
+    // Large requests are not split while a test has injected faults. Fault injection must edit the response as an
+    // object, but the response to a split request is already encoded.
     if (isSmall || services.faults?.isEmpty === false) return respond(decoded)
     const build = (answer: Respond) => new DividedResponse(services, decoded, division, building).build(answer, asked)
     return build(respond).catch((error) => {
       if (!(error instanceof ProtocolError)) throw error
-      // An error response has an entry for each element too, so it is also built in parts.
+      // An error response also has an entry for each element of the request, so it too is built and encoded
+      // incrementally.
       return build((part) => handler.refuse(part.request, error.code, part.context))
     })
   }
 }
 
-/** Returns the array by which a request can be divided, if it has one. */
+/**
+ * Returns the array along which a large request can be split into smaller requests, if the request has such an array.
+ */
 export function dividedArray({ request: { name } }: Handler, request: unknown): readonly unknown[] | null | undefined {
   const division = DIVISIONS[name]
   return division && ((request as Struct)[division[0]] as unknown[] | null)
@@ -163,8 +167,8 @@ class DividedResponse {
 }
 
 /**
- * Adds the brokers of earlier parts to a Metadata response. A broker that an earlier part names as leader must stay in
- * the list, even if it was fenced meanwhile.
+ * Merges the broker lists of a Metadata response that is built in several parts. A broker that an earlier part names as
+ * a leader must stay in the list, even if it was fenced meanwhile.
  */
 function withBrokersOf(earlier: Struct, response: Struct): Struct {
   if (earlier.brokers === undefined) return response

@@ -17,8 +17,9 @@ const ALSO_OF_NODES: readonly number[] = [
 type Rights = Pick<Services, 'authorizer'>
 
 /**
- * Returns whether another node has sent the request, as far as that is known before it is decoded. Without an
- * authorizer any client can claim the software name of a node, so that name is trusted only for APIs that nodes use.
+ * Returns whether a request comes from another node of the cluster, judging only by its API and its connection. Nodes
+ * identify themselves by their client software name, which any client can imitate if there is no authorizer. So that
+ * name is trusted only for APIs that nodes use.
  */
 export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
   const isForNodes =

@@ -41,7 +41,8 @@ export class ReleaseLimits {
       finalizedFeatures: finalizedFeatures
         .map(({ name, maxVersionLevel }) => ({ name, level: highest(name, maxVersionLevel) }))
         .flatMap(({ name, level }) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : [])),
-      // A broker with ZooKeeper has no features, and reports the version of its empty znode as the epoch.
+      // If the imitated release has no features, the epoch is 0. Such a release runs with ZooKeeper, and reports the
+      // version of its empty ZooKeeper node for features.
       finalizedFeaturesEpoch: this.#features.size === 0 ? 0n : finalizedFeaturesEpoch,
     }
   }

@@ -99,7 +99,10 @@ export interface Services {
   readonly shareCoordinator: ShareCoordinator
   readonly sharePartitions: SharePartitions
   readonly producerIds: ProducerIdManager
-  /** The controller on this node. @throws ProtocolError NOT_CONTROLLER if it is not active */
+  /**
+   * The controller on this node. Reading this property throws a ProtocolError with NOT_CONTROLLER if the controller is
+   * not active.
+   */
   readonly controller: Controller
   isActiveController(): boolean
   /** Handles requests between nodes of the metadata quorum. */

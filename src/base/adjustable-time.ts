@@ -69,8 +69,8 @@ export class AdjustableTime implements Clock, Timers {
 
   ageMs(timestampMs: number): number {
     const realMs = this.#clock.wallMs()
-    // Producers stamp records with the real time, so their timestamps are corrected by the clock shift of that moment.
-    // A timestamp in the real future came from the broker's shifted clock and needs no correction.
+    // Finds how far the test clock was ahead when the record was created, because producers stamp records with the real
+    // time. A timestamp later than the real time must come from the test clock itself, and needs no correction.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }

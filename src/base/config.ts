@@ -49,7 +49,10 @@ interface KeyOptions<T> {
   inert?: boolean
   /** If true, a change must be made in the file and needs a restart, although Apache Kafka applies it at runtime. */
   needsRestart?: boolean
-  /** Returns what is wrong with a value of valid type and range, as the end of a sentence; undefined if it is valid. */
+  /**
+   * An extra check that runs after the type and the range of a value have been checked. It returns undefined for a
+   * valid value, and otherwise a phrase that completes the error message.
+   */
   validate?: (value: T) => string | undefined
 }
 
@@ -81,7 +84,7 @@ export interface ConfigKey<T = unknown> {
   readonly needsRestart: boolean
   /** True for a secret. DescribeConfigs returns null instead of its value, and error messages omit the value. */
   readonly sensitive: boolean
-  /** Description of accepted values for messages: "a whole number, at least 1". */
+  /** Describes the accepted values in error messages, for example "a whole number, at least 1". */
   readonly accepts: string
   /** Accepted words, for an enumeration or a list of them. */
   readonly values: readonly string[] | undefined
@@ -336,7 +339,10 @@ export type ParsedValue =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly error: string }
 
-/** Parses one value. An error is one sentence with key, value (unless secret) and what is accepted. */
+/**
+ * Parses the text of one config value. If it is invalid, returns an error message that names the key, the value (unless
+ * it is secret) and the accepted values.
+ */
 export function parseValue(table: ConfigTable, name: string, raw: string): ParsedValue {
   const key = keyOf(table, name)
   if (key === undefined) return { ok: false, error: unknownKey(table, name) }

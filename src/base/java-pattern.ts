@@ -55,7 +55,8 @@ export class JavaPattern {
     try {
       if (this.#translation.isRegular) return compilePattern(this.#translation.source)
     } catch (error) {
-      // RE2 refuses counts above 1,000 and very large patterns, which Java allows.
+      // If the linear-time engine RE2 refuses the pattern, JavaScript's RegExp is used instead. RE2 refuses very large
+      // patterns and repetition counts above 1,000, which Java allows.
       if (!(error instanceof ProtocolError)) throw error
     }
     return (text) => this.#whole.test(text)

@@ -5,7 +5,9 @@
 export interface Metric {
   readonly name: string
   readonly help: string
-  /** A counter never decreases while the process runs. */
+  /**
+   * The Prometheus type of the metric. A gauge can rise and fall, but a counter never decreases while the process runs.
+   */
   readonly type: 'gauge' | 'counter'
   readonly samples: readonly Sample[]
 }

@@ -1,4 +1,7 @@
-/** Runs the tasks of each key in order. The callers limit the number of waiting tasks. */
+/**
+ * Runs asynchronous tasks that have the same key one after the other. The queues are unbounded, so callers must limit
+ * the number of waiting tasks.
+ */
 export class OrderedTasks<Key> {
   /** The last task of each key; resolves when it has ended. */
   readonly #last = new Map<Key, Promise<void>>()

@@ -6,9 +6,15 @@ import { Programs, re2 } from './patterns/programs.ts'
 const MAX_LENGTH = 50_000
 /** A pattern whose estimated cost (see `patternCost`) is above this limit is refused. */
 const MAX_COST = 40_000
-/** Limit for the cost of a pattern times the length of a text. Every pattern may run on the longest topic name. */
+/**
+ * Limits the work of one match, which is the pattern's estimated cost multiplied by the length of the text. The limit
+ * is high enough for any accepted pattern to be matched against the longest possible topic name.
+ */
 const MAX_MATCH_COST = MAX_COST * 250
-/** Above this cost, RE2's optimizations take longer than they save. */
+/**
+ * A pattern whose estimated cost is above this value counts as large. For large patterns, the optimizations of the
+ * regular expression engine RE2 take more time than they save.
+ */
 const SMALL_COST = 500
 
 const programs = new Programs()
@@ -27,7 +33,8 @@ export function compilePattern(pattern: string): (text: string) => boolean {
           `its size of ${cost} times that length is above the limit of ${MAX_MATCH_COST}`,
       )
     }
-    // A large pattern uses `matcher`, because `testExact` builds an automaton whose states would be expensive.
+    // RE2's `testExact` builds an automaton while it matches, which is too expensive for a large pattern. So large
+    // patterns are run with `matcher` instead.
     return run((program) => (cost > SMALL_COST ? program.matcher(text).matches() : program.testExact(text)))
   }
 }
@@ -66,7 +73,8 @@ function compile(pattern: string, translate = (text: string): string => text): C
       `the pattern is too large: with its repetitions and classes written out, its size is above ${MAX_COST}`,
     )
   }
-  // RE2's analysis of a pattern that begins with ^ takes cubic time. An empty group in front switches it off.
+  // An empty group is put in front of a large pattern. This stops RE2 from running its analysis of patterns that begin
+  // with ^, which takes cubic time.
   const source = cost > SMALL_COST && !/^[*+?{]/.test(translated) ? `()${translated}` : translated
   const run: Compiled['run'] = (use) => programs.run(source, cost, use)
   return { cost, run, size: orInvalid(() => run((program) => program.programSize())) }

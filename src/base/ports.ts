@@ -3,7 +3,10 @@ import type { Network } from './network.ts'
 import type { Random } from './random.ts'
 import type { Clock, Timers } from './time.ts'
 
-/** All access to the outside world, passed as a parameter so that a simulator can replace it. */
+/**
+ * Bundles the interfaces through which the broker reaches the outside world, such as the disk, the network and the
+ * clock. It is passed as a parameter, so that a simulator can replace them.
+ */
 export interface System {
   clock: Clock
   timers: Timers

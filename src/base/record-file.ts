@@ -11,8 +11,8 @@ const MAX_DEPTH = 1000
 const NEEDS_EXACT_PARSER = /\d[.eE]|\d{16}|-0[\s,\]}]|[{,]\s*"(?:\d|\\u003)/
 
 /**
- * A record with its place in the input, such as `orders.jsonl, line 3`. Errors that appear only when the record is
- * produced name that place.
+ * A record together with its location in the input, such as `orders.jsonl, line 3`. The location is shown in the error
+ * message if producing the record fails.
  */
 export interface PlacedRecord extends NewRecord {
   readonly place: string

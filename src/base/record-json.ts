@@ -189,7 +189,8 @@ function unicode(text: string, field: string): string {
 }
 
 function jsonText(json: unknown, field: string): string {
-  // A record may have 100,000 such headers, and JSON.stringify with a replacer is slow.
+  // Booleans and integers take a fast path. A record may have 100,000 headers with such values, and JSON.stringify with
+  // a replacer is slow.
   if (typeof json === 'boolean' || Number.isSafeInteger(json)) return String(json)
   const refuse = (what: string) =>
     new RecordJsonError(`"${field}" has ${what}, which JSON cannot hold; write "${field}" as a string`)

@@ -2,7 +2,9 @@ import type { Clock, Timers } from './time.ts'
 import { endOfTurn, pause } from './time.ts'
 
 const DEFAULT_SLICE_MS = 2
-/** A turn of the event loop that takes longer than this has done other work. */
+/**
+ * If a turn of the event loop takes longer than this, the loop is assumed to have other work, such as client requests.
+ */
 const IDLE_TURN_MS = 0.05
 /** After other work was noticed, the event loop counts as busy for this long. */
 const BUSY_MS = 100
@@ -13,8 +15,8 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * A factor for the duration of a time slice. If it is above 1, `rest` yields for only one turn of the event loop, and
-   * never sleeps.
+   * Multiplies the length of each time slice, so that urgent work gets more CPU time. If it is above 1, `rest` also
+   * yields for only one turn of the event loop, and never sleeps.
    */
   urgency = 1
   #startMs: number

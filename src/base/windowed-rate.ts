@@ -42,8 +42,9 @@ export class WindowedRate {
   }
 
   /**
-   * Returns the time since the start of the oldest window. As in Kafka's Rate, whole windows are added until it covers
-   * the configured number of windows minus one. So the first values count as if empty windows had preceded them.
+   * Returns the time span by which the sum is divided to get a rate: the time since the oldest window began. As in
+   * Kafka's Rate class, a short span is extended by whole windows, until it covers all configured windows but one. This
+   * keeps the first few values from giving a very high rate.
    */
   paddedSpanMs(nowMs: number): number {
     const elapsedMs = this.#elapsedMs(nowMs)

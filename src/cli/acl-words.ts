@@ -72,7 +72,8 @@ export function resourcesOf(args: ResourceArguments): Resource[] {
 /** Returns the ACLs named by the arguments: those that --producer and --consumer imply, or one for each --operation. */
 export function bindingsOf(args: EntryArguments): { resource: Resource; entries: Entry[] }[] {
   const { producer, consumer, idempotent, operation } = args
-  // --idempotent adds the cluster to the resources. Without --producer, the ACL could then cover all operations on it.
+  // --idempotent is refused without --producer. It adds the cluster to the resources, so on its own it could create an
+  // ACL for all operations on the cluster.
   if (idempotent && !producer) throw new CommandError('--idempotent needs --producer.')
   const resources = resourcesOf({ ...args, cluster: args.cluster || idempotent })
   if (resources.length === 0)

@@ -56,7 +56,7 @@ export const producers =
     })
   }
 
-/** Returns consumers that commit offsets for one group. */
+/** Returns a function that sets up consumers, all of which commit offsets for the same group. */
 export const committers =
   (count: number): Clients =>
   async (cluster) => {

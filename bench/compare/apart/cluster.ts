@@ -6,16 +6,18 @@ import { Connection } from '../../connection.ts'
 import { createTopic } from '../../workload.ts'
 
 const TIMEOUT_MS = 30_000
-/** The pause of Apache Kafka's Java producer after CONCURRENT_TRANSACTIONS. */
+/**
+ * The pause before a failed request is retried. Apache Kafka's Java producer waits as long after
+ * CONCURRENT_TRANSACTIONS.
+ */
 const RETRY_MS = 20
 const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * The id of the node that acts as group coordinator, transaction coordinator, share coordinator and partition leader.
- * Roles that send requests to each other are on different nodes, so that both programs have the network delay for these
- * requests. Otherwise only Apache Kafka would have it, because it sends even requests to itself through the delaying
- * proxy.
+ * Maps each role (the three coordinators and the partition leader) to the id of its node. Roles that send requests to
+ * each other are on different nodes, so that these requests are delayed for Odradek and Apache Kafka alike. On a shared
+ * node only Apache Kafka's would be delayed, because it sends even requests to itself through the delaying proxy.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 

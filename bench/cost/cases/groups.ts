@@ -88,7 +88,10 @@ async function membersWithManyTopics(connection: Connection): Promise<string> {
   return repeat(1000, (index) => heartbeat(`member-${index}`))
 }
 
-/** One member gets the tasks of 1,000 subtopologies. Then nine more join, and each join computes an assignment. */
+/**
+ * Lets one member of a streams group get the tasks of 1,000 subtopologies. Then makes nine more members join, each of
+ * which causes a new assignment to be computed.
+ */
 async function streamsGroup(connection: Connection): Promise<string> {
   const topology = namesOf(1000, (index) => `${index}:wide`).join(';')
   const epochs = new Map<number, number>()
@@ -105,7 +108,7 @@ async function streamsGroup(connection: Connection): Promise<string> {
   return `${first}; then ${await repeat(20, (index) => heartbeat(index % 10))}`
 }
 
-/** Sixty members join, each subscribed to topic names that no other member has. */
+/** Makes sixty members join consumer groups. Each subscribes to topic names that no other member has. */
 const joinWithNames = (connection: Connection, groupOf: (member: number) => string) =>
   repeat(60, (member) => {
     const subscribedTopicNames = namesOf(99_000, (index) => `${member}-${index}`)
@@ -113,7 +116,7 @@ const joinWithNames = (connection: Connection, groupOf: (member: number) => stri
     return connection.call(API_KEY.CONSUMER_GROUP_HEARTBEAT, 1, request)
   })
 
-/** Members join classic groups, each with metadata that names 90,000 topics. */
+/** Makes members join classic groups. The subscription of each member names 90,000 topics. */
 function classicGroups(connection: Connection): Promise<string> {
   const names = namesOf(90_000, (index) => `\0\x08${String(index).padStart(8)}`)
   const metadata = Buffer.from(`\0\0\0\0\0\0${names.join('')}`)

@@ -4,7 +4,7 @@ import { buildBatch, type RecordInput } from '../../../protocol/records/build.ts
 import type { StartedBroker } from '../../child.ts'
 import { type CostCase, errorOfRequest, tally } from '../case.ts'
 
-/** HTTP requests with large bodies, and records that are expensive for the console to show. */
+/** These benchmark cases send HTTP requests with large bodies, and make the web console show expensive records. */
 
 const MIB = 1024 * 1024
 const flags = ['--topic', 't:4', '--console', '0', '--controls', '0', '--schema-registry', '0']
@@ -31,7 +31,10 @@ const listOf = (count: number, item: string): string => `[${times(count, item).j
 const toConsole = (record: string): Post => ['console', '/api/topics/t/records', `{"record":${record}}`]
 const toControls = (records: string): Post => ['controls', '/topics/t/messages', `{"records":${records}}`]
 
-/** Writes one gzip batch, and then searches, downloads and replays it in the console, all at once. */
+/**
+ * Returns a case that writes one gzip batch, and then makes the web console search, download and replay it at the same
+ * time.
+ */
 const shownInConsole = (records: () => Partial<RecordInput>[]): CostCase => ({
   flags,
   prepare: ({ address }) => {

@@ -1,7 +1,7 @@
 import type { StartedBroker } from '../../child.ts'
 import { type CostCase, tally } from '../case.ts'
 
-/** Requests to the schema registry that would fill the heap of the broker. */
+/** These benchmark cases try to fill the broker's heap with requests to the schema registry. */
 
 const flags = ['--schema-registry', '0']
 /** The euro sign makes V8 store the whole text with two bytes for each character. */

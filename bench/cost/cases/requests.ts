@@ -7,7 +7,7 @@ import { REQUEST_LIMITS } from '../../../protocol/request-limits.ts'
 import { Connection } from '../../connection.ts'
 import { type CostCase, errorOfRequest, type Load } from '../case.ts'
 
-/** Single Kafka requests that are small on the wire, and expensive to check or to answer. */
+/** These benchmark cases send Kafka requests that are small on the wire, but expensive to check or to answer. */
 
 const MIB = 1024 * 1024
 const COMPACTION_MS = 2000
@@ -85,7 +85,7 @@ function unknownTopics(count: number): Load {
   }
 }
 
-/** Sends a ListOffsets request with the most partitions that the broker handles in one go, while other clients wait. */
+/** Sends a ListOffsets request for as many partitions as the broker processes without yielding to other clients. */
 function listOffsets(address: string): Promise<string> {
   const partitions = Array.from({ length: REQUEST_LIMITS.pieceElements - 1 }, (_, partitionIndex) => ({
     partitionIndex,

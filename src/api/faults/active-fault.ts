@@ -42,7 +42,7 @@ interface Definition {
   readonly options: FaultOptions
 }
 
-/** One injected fault: it decides which requests it affects, and counts its hits. */
+/** A fault that a test has injected. It decides which requests it affects, and counts them. */
 export class ActiveFault implements Fault {
   readonly id: number
   readonly description: string
@@ -88,14 +88,15 @@ export class ActiveFault implements Fault {
   partsOf(handler: Handler, request: unknown, nameOf: NameOf): Parts | undefined {
     if (!this.isForPartitions(handler)) return { meant: request, rest: undefined }
     const split = (part: unknown) => splitRequest(part, this.#isFor, nameOf)
-    // From v8 on, OffsetFetch nests its topics in groups. The request stays whole: the error is written into the
-    // response.
+    // From v8 on, OffsetFetch nests its topics in groups. Such a request is not split into affected and unaffected
+    // topics. It is handled whole, and the injected error is then written into its response.
     const { groups = [] } = handler.key === OffsetFetchRequest.key ? (request as OffsetFetchRequest) : {}
     return groups.some(split) ? { meant: request, rest: undefined } : split(request)
   }
 
   /**
-   * Wraps `run`, so that the error is written into its response if the response has a topic or partition that matches.
+   * Wraps the request handler `run`. The wrapper writes the injected error into those topics or partitions of the
+   * response that the fault matches.
    */
   marking(run: Run, code: ErrorCode, nameOf: NameOf): Run {
     return async (handler, request, context) => {
@@ -130,7 +131,7 @@ export class ActiveFault implements Fault {
   readonly #isFor = (topic: string, partition: number | undefined): boolean =>
     (this.#options.topic ?? topic) === topic && (this.#options.partition ?? partition) === partition
 
-  /** Returns whether the fault affects this request, and counts it. */
+  /** Decides whether the fault affects a request that matches its filters. If so, counts a hit and returns true. */
   strike(): boolean {
     const { probability = 1, times = Number.POSITIVE_INFINITY } = this.#options
     if (this.#nextRandom() >= probability) return false

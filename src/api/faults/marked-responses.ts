@@ -59,7 +59,7 @@ function markMetadata(response: Metadata, { request, isMeant, nameOf, code }: Ma
     const meant = topic.partitions.filter(({ partitionIndex }) => isMeant(name, partitionIndex))
     if (meant.length === 0 && !isMeant(name, undefined)) return topic
     found = true
-    // These errors belong to a partition: the topic itself is still known.
+    // These two errors are set on the matching partitions, not on the topic, because the topic itself is still known.
     if (code === LEADER_NOT_AVAILABLE || code === LISTENER_NOT_FOUND) {
       const withoutLeader = { errorCode: code, leaderId: -1 }
       const partitions = topic.partitions.map((one) => (meant.includes(one) ? { ...one, ...withoutLeader } : one))

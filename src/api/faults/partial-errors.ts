@@ -162,8 +162,8 @@ export const isAllOrNothing = ({ key }: Handler, { apiVersion }: RequestContext)
   key === AddPartitionsToTxnRequest.key && apiVersion < FROM_BROKERS_SINCE
 
 /**
- * Returns an error response with the error in the field where Apache Kafka would put it. If `isForTopic` is true, any
- * error is put at the partitions.
+ * Returns a response that has the injected error in the field where Apache Kafka would put it. `isForTopic` says that
+ * the fault is restricted to a topic. The error is then set on the partitions, whatever its code is.
  */
 export function refuseAsKafka(
   handler: Handler,

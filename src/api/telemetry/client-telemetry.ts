@@ -127,7 +127,8 @@ export class ClientTelemetry {
       client_source_address: connection.remote.host,
       client_source_port: String(connection.remote.port),
     })
-    // Each broker computes the same id, so that a client can report to any of them.
+    // The subscription id is a checksum, so that all brokers compute the same id and a client can report to any of
+    // them.
     const subscriptionId = crc32c(Buffer.from(JSON.stringify([id, wanted]))) | 0
     const known = this.#clients.get(id)
     const isSame = known?.subscriptionId === subscriptionId && !isGone(known, nowMs)
@@ -158,7 +159,7 @@ export class ClientTelemetry {
     try {
       const metricsData = decompress(request.compressionType, request.metrics, { maxBytes })
       for (const point of dataPoints(metricsData, (name) => isWanted(client.wanted, name))) {
-        // Java clients report NaN for an average without samples.
+        // Values of NaN are skipped. Java clients report NaN for an average that has no samples.
         if (Number.isNaN(point.value)) continue
         const series = freeBytes > 0 ? seriesOf(point, ofClient) : undefined
         freeBytes -= series?.bytes ?? 0
@@ -190,8 +191,8 @@ export class ClientTelemetry {
 }
 
 /**
- * Returns whether a client's report can be dropped. The final report of a client that has shut down stays until it
- * expires. Any other client whose connection has closed will report to another broker.
+ * Returns whether a client's stored metrics can be dropped: they have expired, or the client has disconnected and will
+ * report to another broker. The final metrics of a client that has shut down are kept until they expire.
  */
 const isGone = ({ expiresMs, connection, isTerminating }: Client, nowMs: number): boolean =>
   nowMs >= expiresMs || (connection.isOpen === false && !isTerminating)

@@ -1,7 +1,10 @@
 import type { DataPoint } from '../../../protocol/otlp-metrics.ts'
 import type { Metric, Sample } from '../../base/metrics.ts'
 
-/** Most labels that a metric may have over all clients. The time to render a series grows with the number of labels. */
+/**
+ * A metric may have at most this many different labels, counted over all clients. The limit bounds the time that it
+ * takes to format the metric for Prometheus.
+ */
 const MAX_LABELS = 32
 /** Estimated memory of a series, not counting its strings. */
 const SERIES_BYTES = 200

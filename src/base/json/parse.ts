@@ -1,6 +1,9 @@
 import { type Json, type JsonNumber, objectOf, SpelledNumber } from './value.ts'
 
-/** Limit for the characters of a number, and for its exponent. Exact arithmetic takes quadratic time in both. */
+/**
+ * A JSON number may have at most this many characters, and its exponent may be at most this large. The time for exact
+ * arithmetic grows quadratically with both.
+ */
 const MAX_NUMBER_SIZE = 1000
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const EXPONENT = /e[+-]?(\d+)/i
@@ -112,7 +115,10 @@ class Parser {
     throw this.#error(`has the number ${text.replace(/^(.{60}).+/, '$1...')}, ${why}`)
   }
 
-  /** Moves past what the sticky pattern matches here, and returns whether it has matched. */
+  /**
+   * Tries `pattern`, which must have the flag `y`, at the current position. If it matches, skips the matched text and
+   * returns true.
+   */
   #skip(pattern: RegExp): boolean {
     pattern.lastIndex = this.#at
     if (!pattern.test(this.#text)) return false

@@ -22,7 +22,7 @@ export function complement(set: CodePoints): CodePoints {
 export const intersection = (one: CodePoints, other: CodePoints): CodePoints =>
   complement(union(complement(one), complement(other)))
 
-/** Returns the set that a text of single characters and ranges stands for, such as `a-z_`. */
+/** Parses the content of a character class, such as `a-z_`, into a set of code points. */
 export const codePointsOf = (ranges: string): CodePoints =>
   union([...ranges.matchAll(/(.)(?:-(.))?/gs)].map(([, first, last]) => [codeOf(first!), codeOf(last ?? first!)]))
 
@@ -73,7 +73,10 @@ export function withBothCases(set: CodePoints, letters: CodePoints): CodePoints 
   return union(set, added)
 }
 
-/** Writes a set in the syntax that RE2 and JavaScript with the flag `u` have in common. */
+/**
+ * Formats a set of code points as a character class that is valid both in RE2 and in a JavaScript RegExp with the flag
+ * `u`.
+ */
 export function classOf(set: CodePoints): string {
   // Surrogate code points are left out, because two adjacent surrogates would be read as one character.
   const ranges = intersection(set, complement([[SURROGATES.first, SURROGATES.last]]))

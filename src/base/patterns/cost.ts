@@ -12,8 +12,9 @@ const UNICODE_CLASS = { parse: 200, copy: 20 }
 /** The cost of parsing a named class such as `\W` or `[:alpha:]`. */
 const NAMED_CLASS = 8
 /**
- * The cost of `(?i)`: the parser looks up the other case of each character in a range. Few characters above
- * `lastCodePoint` have another case.
+ * Parameters for the cost of a character range in a case-insensitive pattern. RE2 looks up the other case of each
+ * character in the range, which costs one unit per `charactersPerUnit` characters. Characters above `lastCodePoint` are
+ * not counted, because hardly any of them has another case.
  */
 const FOLDING = { charactersPerUnit: 10, lastCodePoint: 0x1e943 }
 /** The highest repetition count, as in `{1000}`. RE2 refuses higher counts with a message of its own. */
@@ -112,7 +113,10 @@ class CostScanner {
     this.#add(Math.min(cost, Number.MAX_SAFE_INTEGER), true)
   }
 
-  /** Reads the rest of a character class, and returns the cost of one copy. */
+  /**
+   * Reads a character class up to its closing bracket. Returns the cost of its compiled form, which is incurred again
+   * for each repetition.
+   */
   #classCost(): number {
     let cost = 1
     let [beforeLast, last] = ['', '']
@@ -129,7 +133,10 @@ class CostScanner {
     return cost
   }
 
-  /** Notes the cost of parsing a character or a named class, and returns the cost of one copy. */
+  /**
+   * Adds the one-time cost of parsing a character or a named class such as `\W` to the total. Returns the cost of its
+   * compiled form, which is incurred again for each repetition.
+   */
   #copyCost(token: string): number {
     if (/^(?:\\[DSW]|\[)/.test(token)) this.#parseCost += NAMED_CLASS
     if (!/^\\[pP]/.test(token)) return 1

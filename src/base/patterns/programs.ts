@@ -22,8 +22,9 @@ export function re2(): typeof Re2 {
 }
 
 /**
- * The compiled programs of patterns. Users of a pattern keep only its text, so this cache bounds the memory of all of
- * them. The program that was unused for the longest time is dropped first, and is compiled again when it is needed.
+ * A cache of compiled regular expressions with a memory limit. Callers keep only the text of a pattern, so the limit
+ * covers all compiled patterns. The least recently used pattern is dropped first, and is compiled again when it is
+ * needed.
  */
 export class Programs {
   /** The compiled programs, with the least recently used first. */
@@ -52,7 +53,8 @@ export class Programs {
   }
 
   #keep(source: string, entry: Entry): void {
-    // A program builds the states of its automaton while it matches, up to 8 MiB of them.
+    // The memory of a compiled pattern is measured again after use, because RE2 caches up to 8 MiB of automaton states
+    // while it matches.
     const automaton = entry.program.re2().lazyDFA
     const bytes = entry.fixedBytes + (automaton ? automaton.stateBudget - automaton.memBudget : 0)
     this.#bytes += bytes - entry.bytes

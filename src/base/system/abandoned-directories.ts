@@ -5,7 +5,10 @@ import { basename, dirname, join } from 'node:path'
 import { type Lock, takeLock } from './lock.ts'
 
 export const TEMPORARY_PREFIX = 'odradek-'
-/** The marker file of Odradek 0.2.0. That release removes every temporary directory that contains this file. */
+/**
+ * The name of the file with which Odradek 0.2.0 marks a directory as temporary. That release deletes any temporary
+ * directory in which it finds this file.
+ */
 const OLD_MARKER = '.odradek-temporary'
 const WRITABLE_BY_OTHERS = 0o022
 

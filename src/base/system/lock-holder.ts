@@ -12,7 +12,9 @@ export interface Holder {
   host: string
   /** The pid namespace of the process. Its pid can be looked up only from within the same namespace. */
   pids?: string
-  /** Random id of the process, since the pid in a container is always 1. */
+  /**
+   * A random id that identifies the process. The pid is not enough for that, because in a container it is usually 1.
+   */
   id?: string
   /** True if the process also has a kernel lock on the file. */
   kernel?: boolean
@@ -63,8 +65,8 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
     // may have reused the pid. Lock files without an id offer no other check, so their pid is trusted.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
-  // A lock file without an id was written by Odradek 0.1.0, which never refreshes the file. Watching it would reveal
-  // nothing, so its holder counts as gone.
+  // A lock file without an id was written by Odradek 0.1.0, which never updates the file's modification time. Waiting
+  // for an update could not show whether that process is alive, so it is assumed to have ended.
   return holder.id === undefined ? 'gone' : 'unknown'
 }
 
@@ -97,8 +99,8 @@ export function isAlive(pid: number): boolean {
 }
 
 /**
- * Returns the start time, field 22 of /proc/<pid>/stat; the second field is the program name in brackets and may
- * contain spaces. Empty for a zombie, which has ended but was not yet reaped by its parent.
+ * Returns the start time of a process, which is field 22 of /proc/<pid>/stat. Returns an empty string for a zombie
+ * process. Fields are counted from the last closing parenthesis, because the program name before it may contain spaces.
  */
 function startOf(pid: number): string {
   const stat = procFile(`/proc/${pid}/stat`)

@@ -17,7 +17,10 @@ export interface Lock {
 
 const REFRESH_MS = 2000
 
-/** Time without a refresh after which a holder on another machine counts as gone. */
+/**
+ * A process on another machine that holds the lock is assumed to have ended if it has not updated the lock file's
+ * modification time for this long.
+ */
 export const HOLDER_GONE_AFTER_MS = 10_000
 
 /**
@@ -29,7 +32,10 @@ const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 /** How often taking the lock is tried while other processes are taking or clearing the same lock. */
 const MAX_ATTEMPTS = 8
 
-/** A lock file is overwritten, so a symbolic link in its place is refused. Windows has no such flag. */
+/**
+ * The flags for opening a lock file. O_NOFOLLOW refuses a symbolic link, whose target would otherwise be overwritten.
+ * Windows does not have that flag.
+ */
 const OPEN_FLAGS = fs.constants.O_RDWR | fs.constants.O_CREAT | (fs.constants.O_NOFOLLOW ?? 0)
 
 /**
@@ -171,7 +177,7 @@ function link(from: string, to: string): boolean {
     if (code === 'EEXIST') return false
     if (code !== 'EPERM' && code !== 'ENOTSUP' && code !== 'EOPNOTSUPP' && code !== 'ENOSYS') throw error
   }
-  // Some file systems have no hard links, such as FAT and some network volumes.
+  // The file is copied instead on file systems without hard links, such as FAT and some network volumes.
   try {
     fs.copyFileSync(from, to, fs.constants.COPYFILE_EXCL)
     return true

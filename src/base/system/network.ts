@@ -147,7 +147,8 @@ class SystemListening implements Listening {
   }
 
   close(): Promise<void> {
-    // The callback of net.Server would also wait for all connections to end; the port is free once close() returns.
+    // The close callback of net.Server is not awaited, because it would wait for all connections to end. The port is
+    // free as soon as close() returns.
     this.#server.close()
     return Promise.resolve()
   }

@@ -9,7 +9,9 @@ const DOCUMENT_LIMITS = { timeoutMs: 5000, maxBytes: 1024 * 1024 }
 
 export interface HttpExchange {
   readonly method: string
-  /** Replaces the path and the query of the URL. It is sent as it is, so a part of it may be `..`. */
+  /**
+   * If set, this is sent in place of the URL's path and query. It is not normalized, so it can contain a `..` segment.
+   */
   readonly path?: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string | undefined

@@ -36,7 +36,8 @@ export function removeDirectory(dir: string): void {
   try {
     fs.rmSync(dir, { recursive: true, force: true })
   } catch (error) {
-    // On Windows a removed file stays in its directory until it is closed.
+    // On Windows a removed file stays in its directory until it is closed. So ENOTEMPTY means that a file is still in
+    // use, and is reported as EBUSY.
     if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error
     throw Object.assign(error as Error, { code: 'EBUSY' })
   }

@@ -20,7 +20,10 @@ let lastConnection = 0
 let wasBulk = false
 let sharedMs = Number.NEGATIVE_INFINITY
 
-/** Returns whether a large copy could delay another connection. */
+/**
+ * Returns whether several connections have been active recently, so that a large read or write could delay another
+ * client.
+ */
 export const isShared = (): boolean => performance.now() - sharedMs <= SHARED_MS
 
 /**

@@ -56,7 +56,8 @@ class SystemTimers implements Timers {
     try {
       while (done < tasks.length) tasks[done++]!()
     } finally {
-      // An exception ends the process, unless a handler prevents that; then the other tasks must still run.
+      // If a task has thrown, the remaining tasks are scheduled again. They must still run if an uncaughtException
+      // handler keeps the process alive.
       if (done < tasks.length) for (const task of tasks.slice(done)) this.soon(task)
     }
   }
@@ -70,8 +71,8 @@ export function loopTurn(): Promise<void> {
 }
 
 /**
- * Resolves when no promise reaction is left to run: Node runs its ticks when that queue is empty. The event loop does
- * not turn, so no external event happens meanwhile.
+ * Resolves when all pending promise callbacks have run, including those that they schedule. The event loop does not
+ * advance in that time, so no I/O event or timer is handled.
  */
 export function reactionsDone(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve))

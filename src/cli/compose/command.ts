@@ -12,7 +12,9 @@ interface ComposeArguments {
   image: string
 }
 
-/** `odradek compose FILE`: prints a compose file with Odradek in the place of its Kafka. */
+/**
+ * Implements `odradek compose FILE`, which prints a Docker Compose file with its Kafka services replaced by Odradek.
+ */
 export const composeCommand: CommandModule = {
   command: 'compose <file>',
   describe: 'print a compose file with Odradek in place of Kafka, ZooKeeper, schema registry and UI',

@@ -12,7 +12,10 @@ const isOfZooKeeper = (key: string): boolean => key.startsWith('zookeeper.')
 const ZOOKEEPER_FLAG = /--zookeeper[= ]+[\w.,:/-]+/g
 const USES_ZOOKEEPER = /--zookeeper|zk-ready|zookeeper-shell|:2181\b| 2181\b/
 
-/** Changes the content of a compose file in place, and collects sentences on what it has changed and what it has left. */
+/**
+ * Converts a parsed Docker Compose file in place. It also collects messages for the user about what was changed and
+ * what was left unchanged.
+ */
 export class Conversion {
   readonly changed: string[] = []
   readonly left: string[] = []
@@ -113,8 +116,8 @@ export class Conversion {
   }
 
   /**
-   * Replaces each schema registry service and web UI service by the brokers of the cluster that it refers to.
-   * Registries are handled first so that they keep their ports, which clients know.
+   * Makes the brokers take over the work of their cluster's schema registry and web UI services, since Odradek has both
+   * built in. Registries are handled first, so that they keep the ports to which clients connect.
    */
   #takeOver(clusters: readonly (readonly Service[])[]): void {
     const serving = clusters.filter((brokers) => brokers.length > 0)
@@ -157,7 +160,8 @@ export class Conversion {
     for (const { name } of removed) delete (this.#file.services as Mapping)[name]
     for (const service of this.#kept()) followSuccessors(service, this.#successors, brokers)
     removeUnusedVolumes(this.#file, removed, this.#kept())
-    // Services inherit from the blocks x-NAME through anchors. The blocks get the same changes, so that the anchors stay.
+    // Top-level blocks named x-NAME hold settings that services share through YAML anchors. These blocks are converted
+    // in the same way as the services, so that the anchors can be kept.
     for (const [name, block] of Object.entries(this.#file)) {
       if (!name.startsWith('x-') || block === '') continue
       const [asService, asVariables] = [
