@@ -56,7 +56,7 @@ export class RecordDecoder {
     return subject === undefined ? undefined : { subject, message }
   }
 
-  /** @throws CommandError if a value could not be decoded */
+  /** Reports decoding failures when consuming ends: throws a CommandError if any value was printed undecoded. */
   finish(): void {
     if (this.#failures > 0) throw new CommandError(`Values that were printed without decoding: ${this.#failures}.`)
   }

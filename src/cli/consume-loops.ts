@@ -1,4 +1,5 @@
-// Reads records into a Printer: alone, as a member of a consumer group, or as a member of a share group.
+// The loops that read and print records: without a group, as a member of a consumer group, or as a member of a share
+// group.
 import type { Client } from '../client/client.ts'
 import { GroupConsumer } from '../client/group-consumer.ts'
 import { describeGroup } from '../client/groups.ts'
@@ -17,7 +18,10 @@ interface Membership {
   readonly group: string
   /** Whether to commit offsets. If false, the consumer group's offsets stay unchanged. */
   readonly commits: boolean
-  /** Whether the user gave a start position. If so, a note says that committed offsets take precedence over it. */
+  /**
+   * Whether the user gave a start position. If so, the command tells the user that the group's committed offsets take
+   * precedence over it.
+   */
   readonly isStartNamed: boolean
 }
 

@@ -53,7 +53,10 @@ const bytesOf = (printed: ReturnType<Field>): Buffer =>
 
 export type RecordFormat = (record: DecodedRecord, source: Source) => Buffer
 
-/** Returns the function that prints a record: its bytes in a line or in a format, or JSON. Throws CommandError. */
+/**
+ * Returns the function that formats a record for output: as a line of raw bytes, by a format string, or as JSON. Throws
+ * CommandError if the options are invalid.
+ */
 export function recordFormat({ json, format, keySeparator }: OutputOptions): RecordFormat {
   if (format !== undefined && (json || keySeparator !== undefined))
     throw new CommandError(

@@ -55,7 +55,10 @@ function parseOffset(text: string): Start {
   throw new CommandError(`--offset ${text}: write beginning, end, an offset, or -5 for the last five records.`)
 }
 
-/** @param committed offsets of a group by partitionKey, which take precedence over the start */
+/**
+ * Returns the offsets at which reading starts and stops in each partition. `committed` holds a group's committed
+ * offsets, keyed by `partitionKey`. They take precedence over the start of the range.
+ */
 export async function startPositions(
   client: Client,
   partitions: readonly LedPartition[],

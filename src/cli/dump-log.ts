@@ -13,7 +13,10 @@ interface DumpArguments {
   verify: boolean
 }
 
-/** `odradek dump-log FILE...`: prints the files of logs, or with --verify what is wrong with them. */
+/**
+ * Defines `odradek dump-log FILE...`, which prints the contents of log files. With --verify, it reports damage in them
+ * instead.
+ */
 export const dumpLogCommand: CommandModule = {
   command: 'dump-log <files..>',
   describe: 'print the files of logs, or check them',

@@ -50,7 +50,7 @@ const DECODERS: readonly { readonly directory: RegExp; readonly decode: Decode }
   { directory: /^__transaction_state-\d+$/, decode: ({ key, value }) => key && decodeTransactionRecord(key, value) },
 ]
 
-/** Yields a line for each record, decoded if the file belongs to an internal topic. */
+/** Yields one output line for each record of the batch. Records of an internal topic are shown in decoded form. */
 export function* recordLines(file: string, batch: BatchView): Generator<Buffer> {
   const decoder = DECODERS.find(({ directory }) => directory.test(basename(dirname(file))))
   for (const record of readRecords(batch)) {

@@ -10,7 +10,7 @@ import { type BootstrapArguments, table } from './options.ts'
 import { targetOf } from './reset-target.ts'
 import { withClient } from './with-client.ts'
 
-/** States of a group without members. */
+/** The group states in which a group has no members, so that its offsets may be reset. */
 export const INACTIVE_STATES = ['Empty', 'Dead']
 
 export interface ResetArguments extends BootstrapArguments {

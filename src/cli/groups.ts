@@ -32,7 +32,10 @@ export const groupsCommand: CommandModule = {
   handler: () => {},
 }
 
-/** Requires at least one group, as an argument or with --group. Ids stay text, as a group may be called 007. */
+/**
+ * Makes a command require at least one group id, as an argument or with --group. Ids are parsed as strings, so that an
+ * id like 007 keeps its zeros.
+ */
 const groupNames = (yargs: Argv) =>
   yargs
     .positional('groups', { type: 'string', array: true, alias: 'group', describe: 'ids of groups' })

@@ -63,7 +63,7 @@ export async function findHanging(args: FindHangingArguments): Promise<void> {
 
 const ageMs = (timestamp: number): number => Date.now() - timestamp
 
-/** Returns the partitions to search, each with the broker to ask. */
+/** Returns the partitions to search for hanging transactions, each with the broker that is asked about it. */
 async function partitionsOf(
   client: Client,
   { topic, partition, brokerId }: FindHangingArguments,

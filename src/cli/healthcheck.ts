@@ -12,7 +12,10 @@ import { withClient } from './with-client.ts'
 /** The timeout of a health check. It is shorter than that of other commands, as health checks run every few seconds. */
 const TIMEOUT_MS = 5_000
 
-/** Exits with 0 if a broker answers, else with 1: for HEALTHCHECK in a Dockerfile and service_healthy in compose. */
+/**
+ * Defines `odradek healthcheck`, which exits with 0 if a broker answers and with 1 otherwise. It is meant for health
+ * checks in Docker and Docker Compose.
+ */
 export const healthcheckCommand: CommandModule = {
   command: 'healthcheck',
   describe: 'succeed if a broker answers',

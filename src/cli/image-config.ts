@@ -2,7 +2,10 @@ import type { CommandModule } from 'yargs'
 import { formatJavaProperties } from '../../protocol/checkpoint/java-properties.ts'
 import { resolveConfig } from '../node/config/config.ts'
 
-/** For the scripts of the Docker image: prints the settings with which `start` would run, as a properties file. */
+/**
+ * Defines a command that prints, as a properties file, the settings with which `odradek start` would run. The scripts
+ * of the Docker image use it.
+ */
 export const imageConfigCommand: CommandModule = {
   command: 'image-config',
   describe: false,

@@ -3,14 +3,17 @@ import { readTextFile } from './text-input.ts'
 
 /** A line of the CSV that kafka-consumer-groups writes with --export and reads with --from-file. */
 export interface FileOffset {
-  /** Group id, only in files with offsets of several groups. */
+  /** The group id. It is set only if the file holds the offsets of several groups. */
   readonly group: string | undefined
   readonly topic: string
   readonly partition: number
   readonly offset: number
 }
 
-/** A field of a line. Spreadsheets may write semicolons or tabs instead of commas, and quotes around fields. */
+/**
+ * Matches one field of a CSV line. It also accepts semicolons or tabs as separators, and quoted fields, as spreadsheets
+ * write them.
+ */
 const FIELD = /(?:^|[,;\t])\s*(?:"((?:[^"]|"")*)"|([^,;\t]*))/g
 
 export function readOffsetsCsv(path: string): FileOffset[] {

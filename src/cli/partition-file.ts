@@ -21,7 +21,8 @@ const COMMON_FIELDS: Readonly<Record<string, FieldRule>> = {
 }
 
 /**
- * Reads `{"partitions": [{"topic": …, "partition": …, …}]}`, the files of Apache Kafka's tools.
+ * Reads a JSON file that lists partitions, in the format of Apache Kafka's tools:
+ * `{"partitions": [{"topic": …, "partition": …, …}]}`.
  *
  * @param problem what to say of a file without that list, such as `is not a plan`
  * @throws CommandError that names the first wrong entry

@@ -11,7 +11,10 @@ export interface ViewOptions {
   readonly topics: readonly string[]
 }
 
-/** Reads brokers, replicas and their sizes as input for a plan. Fenced brokers lose replicas only if drained. */
+/**
+ * Fetches the input of the reassignment planner from the cluster: the brokers, the replicas and their sizes. Replicas
+ * are moved off a fenced broker only if it is listed in `drain`.
+ */
 export async function planView(client: Client, { drain, topics: wanted }: ViewOptions): Promise<PlanView> {
   const { brokers } = await clusterInfo(client)
   const topics = await topicInfos(client, null)
@@ -31,7 +34,8 @@ export async function planView(client: Client, { drain, topics: wanted }: ViewOp
     }),
   )
   const known = new Map(brokers.map((broker) => [broker.id, broker]))
-  // An unregistered broker may still have replicas.
+  // A broker to drain counts as unknown only if it has no replicas either, since an unregistered broker may still have
+  // some.
   const unknown = drain.find((id) => !known.has(id) && !partitions.some(({ replicas }) => replicas.includes(id)))
   if (unknown !== undefined) throw new CommandError(`Broker ${unknown} is not registered, and has no replicas.`)
   const ids = new Set([...known.keys(), ...drain])
@@ -43,7 +47,10 @@ function planBroker(id: number, broker: BrokerInfo | undefined, drain: readonly 
   return { id, rack: broker?.rack ?? null, role: drain.includes(id) ? 'drained' : live ? 'member' : 'kept' }
 }
 
-/** Returns the size of the largest replica of each partition in bytes, as far as brokers answer. */
+/**
+ * Returns the size in bytes of the largest replica of each partition. Replicas on brokers that do not answer are
+ * ignored.
+ */
 async function partitionSizes(client: Client): Promise<Map<string, number>> {
   const sizes = new Map<string, number>()
   await client.topics([])

@@ -6,9 +6,12 @@ import { warn } from './progress.ts'
 
 /** Turns the lines of standard input into records. */
 export interface LineParser {
-  /** Returns the records that this line completes. Throws an ExpectedError that names the line. */
+  /**
+   * Parses one input line, and returns the records that are ready to be sent as a result. If the line is invalid,
+   * throws an ExpectedError that names it.
+   */
   parse(line: Buffer): readonly PlacedRecord[]
-  /** Returns the records that were held back, at the end of the input. */
+  /** Called at the end of the input. Returns any records that `parse` has not returned yet. */
   finish(): readonly PlacedRecord[]
 }
 
@@ -43,12 +46,18 @@ export class TextLines implements LineParser {
   readonly #separator: Buffer | undefined
   readonly #skipsBlankLines: boolean
   #lineNumber = 0
-  /** Number of the last line that has become a record, or was skipped. The lines after it are empty. */
+  /**
+   * The line number of the last line that became a record or was skipped. All lines that were read after it are empty,
+   * and are held back in case the input ends with them.
+   */
   #lastRecord = 0
   #withoutKey = 0
   #firstHasCarriageReturn = false
 
-  /** @param skipsBlankLines whether lines of only white space are no records, as between JSON values */
+  /**
+   * Creates a parser. If `skipsBlankLines` is true, lines that contain only white space are skipped instead of becoming
+   * records.
+   */
   constructor(keySeparator: string | undefined, skipsBlankLines = false) {
     this.#skipsBlankLines = skipsBlankLines
     this.#separatorText = keySeparator

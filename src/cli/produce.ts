@@ -124,7 +124,10 @@ export const produceCommand: CommandModule = {
   },
 }
 
-/** Returns whether the value's schema refuses an empty line. A schema for strings or bytes accepts it. */
+/**
+ * Returns whether the schema for record values rejects an empty input line. A schema of type string or bytes accepts
+ * one.
+ */
 async function refusesEmptyValue(options: ProduceArguments): Promise<boolean> {
   if (options.valueSubject === undefined) return false
   // A missing registry or subject is not reported here, but when the first record is encoded.

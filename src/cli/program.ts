@@ -8,8 +8,8 @@ import { usageError } from './usage-error.ts'
 const NAME = 'odradek'
 
 /**
- * Returns the commands with their options. `parseAsync` runs the command in `args`, and throws CommandError for wrong
- * usage.
+ * Builds the yargs parser with the commands and their options. Its `parseAsync` method runs the command in `args`, and
+ * throws CommandError if the command line is invalid.
  *
  * @param addTools adds the commands after `start`
  */
@@ -27,7 +27,8 @@ export function createProgram(args: readonly string[], addTools?: (program: Argv
     .check(checkValues)
     .middleware(readBootstrap)
     .fail((message, error, usage) => {
-      // A YError comes from the parser of yargs, for example for an option without its value.
+      // Rethrow errors from the command itself. yargs names its own parsing errors YError (for example for a missing
+      // option value), and those become usage errors.
       if (error instanceof Error && error.name !== 'YError') throw error
       throw usageError(message, currentCommand(program, usage))
     })

@@ -5,7 +5,10 @@ import { type QuorumInfo, type QuorumReplica, quorumInfo } from '../client/quoru
 import { type BootstrapArguments, bootstrapServer, tabbedTable } from './options.ts'
 import { withClient } from './with-client.ts'
 
-/** `odradek quorum status|replication`, as kafka-metadata-quorum describe prints it. */
+/**
+ * Defines `odradek quorum status|replication`, which prints the state of the metadata quorum in the format of
+ * `kafka-metadata-quorum describe`.
+ */
 export const quorumCommand: CommandModule = {
   command: 'quorum',
   describe: 'show the leader, voters and observers of the metadata quorum',

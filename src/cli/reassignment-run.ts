@@ -15,7 +15,10 @@ const POLL_MS = 200
 export interface RunOptions {
   /** The maximum number of partitions that are copied at the same time. */
   readonly maxMoves: number
-  /** Bytes per second that each broker may send, and receive; undefined for no limit. */
+  /**
+   * The limit in bytes per second on the replica data that each broker sends, and on the data that it receives.
+   * Undefined means no limit.
+   */
   readonly throttle: number | undefined
 }
 
@@ -60,7 +63,8 @@ export async function unthrottle(client: Client, moves: readonly Move[]): Promis
 }
 
 /**
- * Takes moves from `waiting` until it has `free` moves that copy data. Moves that only reorder replicas do not count.
+ * Removes the next reassignments from `waiting` and returns them. At most `free` of them copy data; those that only
+ * reorder replicas do not count towards this limit.
  */
 function take(waiting: Move[], free: number): Move[] {
   let left = free

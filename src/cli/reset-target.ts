@@ -13,7 +13,10 @@ export interface TargetArguments {
   fromFile: string | undefined
 }
 
-/** Returns the target named by the options. Throws CommandError unless there is exactly one. */
+/**
+ * Returns the position to which the options say that offsets are to be reset. Throws CommandError unless they name
+ * exactly one position.
+ */
 export function targetOf(args: TargetArguments): ResetTarget {
   const targets: ResetTarget[] = []
   if (args.toEarliest) targets.push({ kind: 'earliest' })

@@ -176,7 +176,8 @@ async function remove(client: RegistryClient, { subject, number, permanent }: Ar
   // Resolve `latest` to a number first: after the soft deletion it would mean another version.
   const version = number === 'latest' ? (await client.request<Version>('GET', versionPath(subject))).version : number
   const path = version === undefined ? subjectPath(subject) : versionPath(subject, version)
-  // A permanent deletion needs a soft deletion first, which may have been made already.
+  // The registry requires a soft deletion before a permanent one. For a permanent deletion, ignore the errors that mean
+  // "already soft-deleted" (40404 and 40406).
   const soft = await client.request<number | number[]>('DELETE', path).catch((error) => {
     if (!permanent || ![40404, 40406].includes(error.errorCode)) throw error
   })

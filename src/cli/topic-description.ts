@@ -39,7 +39,10 @@ interface TopicDescription {
   readonly rows: string
 }
 
-/** Returns topics and partitions in the format of kafka-topics. With a filter, only the partitions. */
+/**
+ * Returns the text that describes topics and their partitions, in the format of kafka-topics. With a partition filter,
+ * the text has only the partition lines, and no topic headers.
+ */
 export async function describeTopics(
   client: Client,
   names: readonly string[] | null,

@@ -42,7 +42,10 @@ export const offsetsOptions = (yargs: Argv) =>
 
 type Row = Pick<LedPartition, 'topic' | 'partition'> & Readonly<Record<string, number | string | null>>
 
-/** `odradek topics offsets`: first and last offsets of partitions, for which kafka-get-offsets needs two runs. */
+/**
+ * Implements `odradek topics offsets`, which prints both the first and the last offset of each partition.
+ * kafka-get-offsets needs two runs for that.
+ */
 export async function showOffsets(args: unknown): Promise<void> {
   const { bootstrapServer, topics, time, internal, json } = args as OffsetsArguments
   const timestamp = time === undefined ? undefined : (NAMED_TIMES[time] ?? parseNumberOrTime(time))

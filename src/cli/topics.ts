@@ -38,7 +38,10 @@ export const topicsCommand: CommandModule = {
   handler: () => {},
 }
 
-/** Defines topics as arguments or with --topic. Names stay text, as a topic may be called 007. */
+/**
+ * Lets a command take topic names as arguments or with --topic. They are parsed as strings, so that a name like 007
+ * keeps its zeros.
+ */
 const topicNames = (yargs: Argv) =>
   yargs.positional('topics', { type: 'string', array: true, alias: 'topic', describe: 'names of topics' })
 
@@ -85,7 +88,7 @@ const deleteOptions = (yargs: Argv) =>
 async function remove({ bootstrapServer, topics: names, ifExists, allowInternal }: DeleteArguments): Promise<void> {
   const outcomes = await withClient(bootstrapServer, (client) => deleteTopics(client, names, { allowInternal }))
   const harmless: number[] = ifExists ? [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION] : []
-  // The command is silent if it succeeds. After a failure, the user must learn which of the topics are gone.
+  // If some deletions failed, print the topics that were deleted. If all succeeded, the command prints nothing.
   if (outcomes.some((outcome) => !hasSucceeded(outcome) && !harmless.includes(outcome.errorCode)))
     for (const { name } of outcomes.filter(hasSucceeded)) process.stdout.write(`Deleted topic ${name}.\n`)
   checkAll(outcomes, harmless)

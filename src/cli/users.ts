@@ -9,7 +9,10 @@ import { withClient } from './with-client.ts'
 
 type UserArguments = BootstrapArguments & { name: string; mechanism?: ScramMechanism }
 
-/** `odradek users list|set|remove`: the users of SCRAM, which are in the cluster's metadata (KIP-554). */
+/**
+ * Defines `odradek users list|set|remove`, which manages the SCRAM users that are stored in the cluster's metadata
+ * (KIP-554).
+ */
 export const usersCommand: CommandModule = {
   command: 'users',
   describe: 'list, set and remove users with SCRAM passwords',

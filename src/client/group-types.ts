@@ -28,7 +28,10 @@ export interface GroupInfo extends Outcome {
   /** The name of the group's assignor. It is empty for a streams group. */
   readonly assignor: string
   readonly members: readonly GroupMember[]
-  /** The topics of all members, or those of the topology of a streams group. */
+  /**
+   * The topics that the group reads: those to which any member subscribes or, for a streams group, those of its
+   * topology.
+   */
   readonly topics: readonly string[]
 }
 
@@ -72,7 +75,7 @@ const request = (groupIds: readonly string[]) => ({ groupIds, includeAuthorizedO
 async function classicGroups(coordinator: Connection, groupIds: readonly string[]): Promise<GroupInfo[]> {
   const { groups } = await coordinator.send(API_KEY.DESCRIBE_GROUPS, { groups: groupIds })
   return groups.map((group) => {
-    // Before version 6, a group that does not exist has the state Dead and no error.
+    // Before DescribeGroups v6, a broker reports a missing group with the state Dead and no error.
     const isMissing = group.errorCode === ErrorCode.NONE && group.groupState === 'Dead'
     const errorCode = isMissing ? ErrorCode.GROUP_ID_NOT_FOUND : group.errorCode
     return groupInfo({ ...group, errorCode }, { type: 'classic', assignor: group.protocolData }, (member) =>
@@ -87,7 +90,8 @@ async function consumerGroups(coordinator: Connection, groupIds: readonly string
   const { groups } = await coordinator.send(API_KEY.CONSUMER_GROUP_DESCRIBE, request(groupIds))
   return groups.map((group) =>
     groupInfo(group, { type: 'consumer', assignor: group.assignorName }, (member) => {
-      // The topics that a regular expression matches appear only in the assignment.
+      // Add the topics of the member's target assignment, because `subscribedTopicNames` omits topics that are
+      // subscribed to by regular expression.
       const assigned = member.targetAssignment.topicPartitions.map(({ topicName }) => topicName)
       const topics = [...new Set([...member.subscribedTopicNames, ...assigned])]
       return { topics, partitions: partitionsIn(member.assignment) }

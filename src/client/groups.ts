@@ -17,7 +17,10 @@ export interface ListedGroup extends Pick<GroupInfo, 'groupId' | 'type' | 'state
   readonly protocolType: string
 }
 
-/** Returns the groups that one broker coordinates. With an error, such as while it loads, some may be missing. */
+/**
+ * Returns the groups that one broker coordinates, and the error code of its response. If there is an error, for example
+ * because the broker is still loading groups, the list may be incomplete.
+ */
 export async function tryListGroups(broker: Connection): Promise<{ errorCode: number; groups: ListedGroup[] }> {
   const { errorCode, groups } = await broker.send(API_KEY.LIST_GROUPS, {})
   const listed = groups.map(({ groupId, groupType, groupState: state, protocolType }) => {
@@ -44,7 +47,10 @@ export async function listGroups(client: Client): Promise<ListedGroup[]> {
   return [...byId.values()]
 }
 
-/** Describes groups that this coordinator has listed, by group id. Groups of an unknown type are left out. */
+/**
+ * Describes groups that this coordinator has returned from ListGroups, and returns the descriptions by group id. Groups
+ * of an unknown type are left out.
+ */
 export async function describeGroups(
   client: Client,
   coordinator: Connection,

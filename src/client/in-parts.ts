@@ -1,6 +1,9 @@
 import type { Client } from './client.ts'
 
-/** The most partitions, topics or groups in one request. A client in a broker's process uses the smaller limit. */
+/**
+ * The maximum number of partitions, topics or groups in one request. A client that runs inside a broker's process uses
+ * the smaller limit.
+ */
 const PART_SIZE = { besideBroker: 50, elsewhere: 2000 }
 /**
  * The longest time that a queued request waits for the response to the previous request. It keeps an unresponsive

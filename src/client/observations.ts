@@ -23,7 +23,7 @@ export async function observationsOf<Question extends keyof Observations>(
   })
   const { errorCode = 0, errorMessage, configs = [] } = results[0] ?? {}
   check(errorCode, 'The history of clients and groups', errorMessage)
-  // Some brokers ignore the keys and return all configs.
+  // Keep only the requested config key, because some brokers ignore the keys in the request and return all configs.
   const json = configs.flatMap(({ name, value }) => (name === configurationKeys[0] ? value : [])).join('')
   if (json === '') throw new ClientError('Only Odradek brokers keep a history of clients and groups.')
   return JSON.parse(json) as Observations[Question]
@@ -62,7 +62,10 @@ export const seenClients = (client: Client) => gather(client, 'clients')
 /** Returns the requests of a client id, with an item for each broker and host. */
 export const clientRequests = (client: Client, clientId: string) => gather(client, 'requests', clientId)
 
-/** Returns the last joins and rebalances of a group, oldest first, also from its former coordinators. */
+/**
+ * Returns the most recent joins and rebalances of a group, oldest first. They include those that the group's former
+ * coordinators recorded.
+ */
 export async function groupEvents(client: Client, groupId: string) {
   const { items, unchecked } = await gather(client, 'events', groupId)
   return { items: items.toSorted((one, other) => one.atMs - other.atMs), unchecked }

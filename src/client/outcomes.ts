@@ -16,6 +16,8 @@ export interface Outcome {
 export const hasSucceeded = ({ errorCode }: Outcome): boolean => errorCode === ErrorCode.NONE
 
 /**
+ * Throws if any of the outcomes is a failure.
+ *
  * @param harmless error codes that count as success
  * @throws ClientError with a line for each failed item, and with the error code of the first
  */

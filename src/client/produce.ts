@@ -5,7 +5,7 @@ import { type GuardOptions, guardInternalTopics } from './internal-topics.ts'
 import type { Outcome } from './outcomes.ts'
 import { partitionText, type TopicPartition } from './topic-partitions.ts'
 
-/** A version of Produce that names topics. From version 13 on, requests have topic ids instead. */
+/** The Produce version that is used to address a topic by name. From v13 on, Produce addresses topics by id instead. */
 const VERSION_WITH_NAMES = 9
 
 export const ACKS = { NONE: 0, LEADER: 1, ALL: -1 } as const

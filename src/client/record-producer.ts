@@ -7,7 +7,9 @@ import { checkAll } from './outcomes.ts'
 import { type ProduceOptions, produceBatch } from './produce.ts'
 import { partitionKey } from './topic-partitions.ts'
 
-/** Approximate size of a batch. A larger record is sent alone. */
+/**
+ * The approximate maximum size of a batch, in bytes. A record that is larger than this is sent in a batch of its own.
+ */
 export const BATCH_BYTES = 256 * 1024
 /** An upper bound for the bytes that the lengths, offset and timestamp of a record or header take in a batch. */
 const OVERHEAD_BYTES = 32

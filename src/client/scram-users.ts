@@ -27,7 +27,7 @@ export async function setPassword(
   only?: ScramMechanism,
   iterations: number = SCRAM_ITERATIONS.min,
 ): Promise<void> {
-  // Apache Kafka refuses a request that names a user twice.
+  // Send a separate request for each mechanism, because Apache Kafka refuses a request that names a user twice.
   for (const mechanism of only === undefined ? MECHANISMS : [only]) {
     const salt = Buffer.from(randomText(client.system.random))
     const salted = saltedPassword(mechanism, password, salt, iterations)

@@ -21,7 +21,10 @@ type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
 /** Processes a partition's records, and returns how many it has finished. Unfinished records are released. */
 type Handle = (records: DecodedRecord[], source: { topic: string; partition: number }) => Promise<number>
 
-/** Member of a share group (KIP-932). Each fetch has a session of its own, so no record stays locked in between. */
+/**
+ * Consumes records as a member of a share group (KIP-932). Each fetch uses a share session of its own, so no record
+ * stays locked between fetches.
+ */
 export class ShareConsumer {
   readonly #client: Client
   readonly #identity: { readonly groupId: string; readonly memberId: string }

@@ -20,7 +20,10 @@ export interface NewTopic {
   readonly name: string
   readonly partitions?: number | undefined
   readonly replicationFactor?: number | undefined
-  /** The brokers of each partition. Give it instead of a partition count and a replication factor. */
+  /**
+   * The ids of the brokers that are to hold each partition. It is an alternative to giving a partition count and a
+   * replication factor.
+   */
   readonly assignments?: Assignments | undefined
   readonly configs?: Readonly<Record<string, string>>
 }
@@ -73,13 +76,15 @@ export async function deleteTopics(
   options?: GuardOptions,
 ): Promise<TopicOutcome[]> {
   guardInternalTopics('delete', names, options)
-  // Version 6 has replaced the list of names by a list of names or topic ids.
+  // Fill in both fields: DeleteTopics v6 replaces `topicNames` by `topics`, which takes names or topic ids.
   const request = { topicNames: names, topics: names.map((name) => ({ name, topicId: ZERO_UUID })) }
   const { responses } = await sender.send(API_KEY.DELETE_TOPICS, { ...request, timeoutMs: sender.timeoutMs })
   return responses.map(topicOutcome)
 }
 
 /**
+ * Adds partitions to a topic with a CreatePartitions request.
+ *
  * @param count the new number of partitions
  * @param options may name the brokers of each new partition
  * @throws ClientError

@@ -79,6 +79,6 @@ export async function fenceProducer(client: Client, transaction: TransactionInfo
   const { coordinatorId, transactionalId, transactionTimeoutMs } = transaction
   const coordinator = await client.broker(coordinatorId)
   const { errorCode } = await coordinator.send(API_KEY.INIT_PRODUCER_ID, { transactionalId, transactionTimeoutMs })
-  // This error says that the abort is under way.
+  // CONCURRENT_TRANSACTIONS counts as success here: it means that the coordinator has begun to abort the transaction.
   if (errorCode !== ErrorCode.CONCURRENT_TRANSACTIONS) check(errorCode, `Transactional id ${transactionalId}`)
 }

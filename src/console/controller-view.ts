@@ -17,8 +17,9 @@ const UNKNOWN: ControllerView = { quorum: undefined, moves: [] }
 const underWay = new WeakMap<Client, Promise<ControllerView>>()
 
 /**
- * Asks the active controller, with a short timeout. While there is no controller, a broker holds these requests, which
- * blocks all later requests on the same connection.
+ * Fetches the state of the quorum and the running reassignments from the active controller, with a short timeout. While
+ * there is no controller, a broker keeps these requests waiting, which blocks all later requests on the same
+ * connection.
  *
  * @param client has a connection for this purpose alone
  */

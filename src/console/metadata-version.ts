@@ -1,8 +1,9 @@
 import type { MetadataImage } from '../metadata/image.ts'
 
 /**
- * Returns a function whose result changes whenever one of these nodes may answer Metadata differently. The offset of
- * the metadata image cannot serve for this, since it also grows while nothing changes.
+ * Returns a function that gives a version number for the metadata of the given nodes. The number changes whenever a
+ * node's Metadata response may have changed. The metadata log offset is no substitute, since it also grows while
+ * nothing changes.
  */
 export function metadataVersion(images: () => readonly MetadataImage[]): () => number {
   let version = 0

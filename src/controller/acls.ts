@@ -139,7 +139,10 @@ export function deleteAcls(
   return { records, response: { throttleTimeMs: 0, filterResults } }
 }
 
-/** Returns a function that finds the entries of a filter. A request may hold thousands of filters. */
+/**
+ * Returns a function that looks up the ACLs that match a filter. It is built once for a request, which may hold
+ * thousands of filters.
+ */
 function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEntry[] {
   let all: readonly AclEntry[] | undefined
   let byPrincipal: ReadonlyMap<string, readonly AclEntry[]> | undefined
@@ -165,8 +168,8 @@ function aclLookup(image: MetadataImage): (filter: AclFilter) => readonly AclEnt
 }
 
 /**
- * Returns the ACLs that may match a filter that names a resource, a principal and a host. Tools send such a filter to
- * delete one ACL.
+ * Returns the candidate ACLs for an exact filter, which is a filter with a resource, a principal and a host. Tools send
+ * such a filter to delete one ACL. Returns undefined for other filters.
  */
 function exactCandidates({ security }: MetadataImage, filter: AclFilter): readonly AclEntry[] | undefined {
   const { resourceName, principal, host, patternType } = filter

@@ -148,8 +148,8 @@ function problemOfChanges(
   rules: ConfigRules,
 ): Refusal | undefined {
   if (resourceType === RESOURCE.BROKER && changes.has(MIN_ISR) && isElrEnabled(image)) {
-    // With ELR (KIP-966) min.insync.replicas decides which replicas are eligible leaders, so all brokers must agree on
-    // it.
+    // With eligible leader replicas (ELR, KIP-966), all brokers must use the same min.insync.replicas. So refuse a
+    // value for a single broker, and refuse to remove the cluster-wide default.
     const removed = resourceName === '' && changes.get(MIN_ISR) === null
     if (resourceName !== '' || removed) {
       return new Refusal(
@@ -159,7 +159,7 @@ function problemOfChanges(
     }
   }
   const cordons = resourceType === RESOURCE.BROKER && (changes.get(CORDONED_LOG_DIRS) ?? null) !== null
-  // Heartbeats carry cordoned directories only from this metadata.version on.
+  // Refuse to cordon log directories (KIP-1066) if metadata.version is too old for broker heartbeats to report them.
   if (cordons && image.features.metadataVersion < METADATA_VERSION.CORDONED_DIRS) {
     const needed = `${CORDONED_LOG_DIRS} requires metadata.version ${METADATA_VERSION.CORDONED_DIRS}`
     return new Refusal(ErrorCode.INVALID_CONFIG, needed)

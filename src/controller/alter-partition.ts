@@ -35,8 +35,8 @@ export function alterPartition(
     return { records: [], response: { throttleTimeMs: 0, errorCode: ErrorCode.STALE_BROKER_EPOCH, topics: [] } }
   const records: MetadataRecord[] = []
   /**
-   * New state of each partition that this request has changed. If the request names the partition again, that change is
-   * decided on this state.
+   * The new state of each partition that this request has changed so far. If the request names a partition twice, the
+   * second change is checked against this new state.
    */
   const changed = new Map<PartitionImage, PartitionImage>()
   const topics = request.topics.map(({ topicId, partitions }) => {

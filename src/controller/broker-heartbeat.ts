@@ -136,7 +136,10 @@ function directoryFailures(
   return logDirs.length === 0 ? changes : [...changes, registrationChange(broker, 2, { logDirs })]
 }
 
-/** Updates the directories that get no new replicas (KIP-1066); a heartbeat with null leaves them as they are. */
+/**
+ * Returns the metadata change that updates a broker's cordoned log directories, which get no new replicas (KIP-1066).
+ * If the heartbeat has null for this list, nothing changes.
+ */
 function cordonChange(
   image: MetadataImage,
   broker: BrokerImage,

@@ -41,7 +41,8 @@ export function registerBroker(
   const level = image.features.metadataVersion
   const response = { throttleTimeMs: 0, errorCode, brokerEpoch: BigInt(broker.epoch) }
   if (again || !old) return { records: [brokerRecord(broker, level)], response }
-  // After an unclean shutdown replicas of the former incarnation may lack committed records.
+  // The broker's last shutdown was clean if it reports the epoch of its previous registration. Otherwise its replicas
+  // may lack committed records.
   const clean = version >= PREVIOUS_EPOCH_SINCE && request.previousBrokerEpoch === BigInt(old.epoch)
   const elr = (image.features.levels.get(FEATURE.ELR_VERSION) ?? 0) > 0
   const changes = partitionChanges(image, old.id, clean || !elr ? 'LEAVES' : 'LOST_DATA', context.config)

@@ -45,7 +45,10 @@ export class ClusterSettings {
   readonly #run: Run
   readonly #quorum: () => QuorumFeatures
 
-  /** @param run calls `decide` with the newest image, and resolves when the records are committed */
+  /**
+   * `run` executes one controller operation on the newest metadata image, and resolves when its records are committed.
+   * `quorum` returns the Raft quorum.
+   */
   constructor(run: Run, quorum: () => QuorumFeatures) {
     this.#run = run
     this.#quorum = quorum
@@ -104,7 +107,10 @@ export class ClusterSettings {
     return this.#run((image, context) => createAcls(image, request, context))
   }
 
-  /** @throws ProtocolError INVALID_REQUEST if more entries match than one request may remove */
+  /**
+   * Deletes the ACLs that match the request's filters. Rejects with INVALID_REQUEST if more ACLs match than one request
+   * may delete.
+   */
   deleteAcls(request: DeleteAclsRequest): Promise<Input<typeof DeleteAclsResponse>> {
     return this.#run((image) => deleteAcls(image, request))
   }

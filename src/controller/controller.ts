@@ -76,7 +76,7 @@ export interface ControllerOptions {
   readonly image: MetadataImage
   readonly log: RecordLog
   readonly rules: ConfigRules
-  /** True if this node keeps logs on a disk that ignores case. */
+  /** True if this node keeps its logs on a file system with case-insensitive file names. */
   readonly ignoresCase?: boolean | undefined
   readonly config: DecisionConfig
   readonly system: Pick<System, 'clock' | 'timers' | 'random'>
@@ -170,7 +170,10 @@ export class Controller {
     this.#decisions.deactivate()
   }
 
-  /** Reports a failure of the log. The quorum reports a lost leadership as ProtocolError, which is not a failure. */
+  /**
+   * Reports a failure of the metadata log. A ProtocolError is not reported, since it only means that this node has lost
+   * the leadership of the quorum.
+   */
   #fault(cause: unknown): void {
     this.#tasks.stop()
     if (!(cause instanceof ProtocolError)) this.#options.onFault(cause)
@@ -208,7 +211,10 @@ export class Controller {
     }
   }
 
-  /** @param access rights of the client. Default: all, for operations of the broker itself */
+  /**
+   * Handles CreateTopics. `access` holds the client's permissions. The default permits everything, for topics that the
+   * broker creates itself.
+   */
   createTopics(request: CreateTopicsRequest, access = FULL_ACCESS): Promise<Input<typeof CreateTopicsResponse>> {
     return this.#decisions.withTimeout(
       request.timeoutMs,

@@ -23,7 +23,7 @@ export interface DecisionLogOptions {
   readonly image: MetadataImage
   readonly log: RecordLog
   readonly rules: ConfigRules
-  /** True if this node keeps logs on a disk that ignores case. */
+  /** True if this node keeps its logs on a file system with case-insensitive file names. */
   readonly ignoresCase?: boolean | undefined
   readonly config: DecisionConfig
   readonly system: Pick<System, 'timers' | 'random'>
@@ -31,7 +31,7 @@ export interface DecisionLogOptions {
   readonly counters: ControllerCounters
   /** Called once if an append fails, unless `deactivate` was called before. No further decision is possible. */
   readonly onFault: (cause: unknown) => void
-  /** Called if a decision throws an unexpected error. */
+  /** Called if a controller operation throws an unexpected error. */
   readonly onUnexpectedError?: () => void
 }
 
@@ -62,7 +62,7 @@ export class DecisionLog {
     return this.#image
   }
 
-  /** @throws ProtocolError NOT_CONTROLLER */
+  /** Throws a ProtocolError with NOT_CONTROLLER if this node is no longer the active controller. */
   ensureActive(): void {
     if (!this.#active) throw new ProtocolError(ErrorCode.NOT_CONTROLLER)
   }
@@ -73,7 +73,11 @@ export class DecisionLog {
     for (const cancel of [...this.#waiting]) cancel()
   }
 
-  /** @param access rights of the client. Default: all, for operations of the broker itself */
+  /**
+   * Runs one controller operation: calls `decide`, appends the records that it returns, and resolves with its response
+   * once they are committed. `access` holds the client's permissions. The default permits everything, for operations
+   * that the broker starts itself.
+   */
   async run<Response>(
     decide: (context: DecisionContext) => Decision<Response>,
     access: Access = FULL_ACCESS,
@@ -91,7 +95,10 @@ export class DecisionLog {
     return response
   }
 
-  /** Calls `decide`. After an unexpected error this controller resigns: its state may be wrong. */
+  /**
+   * Calls `decide`, which computes the records and the response of an operation. If it throws an unexpected error, this
+   * controller resigns, because its state may be wrong.
+   */
   #decide<Response>(decide: (context: DecisionContext) => Decision<Response>, access: Access): Decision<Response> {
     const { log, rules, ignoresCase, config, system, logger, onUnexpectedError } = this.#options
     try {

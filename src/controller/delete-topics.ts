@@ -90,7 +90,7 @@ function deleteTopic(
   { access }: DecisionContext,
 ): { id: string; name: string } | Refusal {
   const topic = name === null ? image.topics.byId.get(topicId) : image.topics.byName.get(name)
-  // Clients without DESCRIBE must not learn whether a topic exists.
+  // Check the DESCRIBE permission first, so that a client without it cannot learn whether the topic exists.
   if (name !== null && !access.mayDescribe(name)) return unauthorized
   if (topic === undefined) return name === null ? unknownId : unknownName
   return access.mayDelete(topic.name) ? topic : unauthorized

@@ -76,7 +76,8 @@ function elect(
     return ErrorCode.ELECTION_NOT_NEEDED
   let record = change(image, topic, partition, election, config)
   let leader = leaderAfter(partition, record)
-  // An unclean election accepts the loss of data in missing log directories if no other replica is left.
+  // If an unclean election has found no leader, try again with the replicas whose log directory is lost. Such a replica
+  // starts empty in another directory, so its data is lost.
   const directories = preferred || leader !== NO_LEADER ? undefined : withoutLostDirectories(image, partition)
   if (directories !== undefined) {
     record = change(image, topic, partition, election, config, directories)

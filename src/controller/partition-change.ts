@@ -77,8 +77,8 @@ export function changePartition(request: ChangeRequest): MetadataRecord | undefi
 }
 
 /**
- * Returns whether the change needs a new leader epoch although the leader stays. A removed replica must not be able to
- * fetch in the current epoch. Brokers of old metadata versions do not shrink an ISR within an epoch either.
+ * Returns whether the change needs a new leader epoch although the leader stays the same. It does if a replica is
+ * removed, so that this replica can no longer fetch. With old metadata versions it also does if the ISR shrinks.
  */
 function beginsEpoch({ partition, level }: ChangeRequest, { replicas, isr }: TargetState): boolean {
   if (partition.replicas.some((id) => !replicas.includes(id))) return true

@@ -62,7 +62,7 @@ export interface DecisionContext {
   readonly random: Random
   readonly config: DecisionConfig
   readonly rules: ConfigRules
-  /** True if this node keeps logs on a disk that ignores case. */
+  /** True if this node keeps its logs on a file system with case-insensitive file names. */
   readonly ignoresCase?: boolean | undefined
   readonly access: Access
   /** The offset in the metadata log that the first record written by this operation will get. */

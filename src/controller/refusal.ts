@@ -6,7 +6,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
  */
 const MAX_MESSAGE_LENGTH = 2000
 
-/** Error result of one part of a request. It is returned, not thrown. */
+/** The error for one item of a request, such as one topic. Functions return it instead of throwing it. */
 export class Refusal {
   readonly code: ErrorCode
   readonly message: string

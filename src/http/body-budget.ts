@@ -23,7 +23,10 @@ type Measure = keyof typeof LIMITS
 
 const used: Record<Measure, number> = { bytes: 0, values: 0 }
 
-/** The part of the budget that one request holds, from the first byte of its body until its reply is ready. */
+/**
+ * Tracks how much of the shared memory budget for request bodies one request uses. The request holds that amount from
+ * the first byte of its body until its reply is ready.
+ */
 export class BodyLease {
   readonly #held: Record<Measure, number> = { bytes: 0, values: 0 }
 

@@ -1,4 +1,5 @@
-// Reads the JSON of a request within the budget of body-budget.ts. A large body is parsed in steps.
+// Reads and parses JSON request bodies, within a memory limit that all requests share. A large body is parsed in steps,
+// so that it does not block the event loop.
 import type { IncomingMessage } from 'node:http'
 import { ownLoopTurn } from '../base/system/loop-turns.ts'
 import { decodeTextFile } from '../base/text-file.ts'

@@ -3,11 +3,16 @@ import type { Shape } from './shape.ts'
 
 interface FieldTypes {
   string: string
-  /** A field of the type `integer` must not be negative. */
+  /**
+   * The TypeScript type for fields declared as `integer`. Validation accepts only whole numbers that are not negative.
+   */
   integer: number
   number: number
   boolean: boolean
-  /** The route itself checks the content of an object or an array. */
+  /**
+   * The TypeScript type for fields declared as `object`. Validation does not look inside objects or arrays, so the
+   * route must check their content.
+   */
   object: Readonly<Record<string, unknown>>
   array: readonly unknown[]
 }

@@ -20,7 +20,8 @@ export const sameOrigin: Guard = ({ method, headers }) => {
   const { origin, host, 'sec-fetch-site': site = 'none' } = headers
   const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document'
   const isOwnOrigin = origin === undefined || origin.replace(/^https?:\/\//, '') === host
-  // A proxy may have changed Host. Browsers send Sec-Fetch-Site only over HTTPS and to loopback addresses.
+  // Trust `Sec-Fetch-Site: same-origin` without comparing Origin with Host, since a proxy may have changed Host.
+  // Browsers send that header only over HTTPS and to loopback addresses, so other requests need the comparison.
   if (site === 'same-origin' || (isOwnOrigin && (site === 'none' || isLink))) return
   throw new HttpError(403, 'web pages of other sites may not use this server')
 }
@@ -46,7 +47,7 @@ export interface Login {
   readonly password: string
 }
 
-/** Returns the login of HTTP's Basic authentication, if the request has it. */
+/** Returns the user name and password from the request's Basic authentication header, if it has one. */
 export function loginOf({ headers }: HttpRequest): Login | undefined {
   const encoded = /^Basic +(\S+)$/i.exec(headers.authorization ?? '')?.[1] ?? ''
   const [, user, password] = /^([^:]*):(.*)$/s.exec(Buffer.from(encoded, 'base64').toString()) ?? []

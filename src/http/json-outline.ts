@@ -2,7 +2,7 @@ import { ownLoopTurn } from '../base/system/loop-turns.ts'
 
 /** The scan yields to the event loop after this many bytes. */
 const STEP_BYTES = 1024 * 1024
-/** A long list is cut at the first comma after this many bytes. */
+/** A long JSON array is parsed in pieces. Each piece ends at the first comma between items after this many bytes. */
 const PIECE_BYTES = 64 * 1024
 /** The nesting depth of the items of a list that is a field of the outermost object. */
 const LIST_DEPTH = 2

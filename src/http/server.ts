@@ -49,7 +49,8 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
     const { code = 'EIO', message } = error as NodeJS.ErrnoException
     throw new NetworkError(code, `${key} ${formatHostPort(at)}: ${message}`)
   }
-  // A connection that cannot be accepted (EMFILE and others) must not end the process.
+  // Ignore errors in accepting a connection, such as EMFILE (too many open files). Without a listener they would end
+  // the process.
   server.on('error', () => {})
   return {
     address: { ...at, port: (server.address() as { port: number }).port },

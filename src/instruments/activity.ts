@@ -65,7 +65,10 @@ export class ActivityLog {
 
 const producerKey = (producer: SeenProducer): string => JSON.stringify(producer)
 
-/** Identifies a transaction. Its state is left out, since an abort that a reset has started may complete later. */
+/**
+ * Returns a key that identifies a transaction across a reset of the test broker. The key omits the transaction's state,
+ * since an abort that the reset has started may complete later.
+ */
 const transactionKey = ({ transactionalId, producerId, producerEpoch, startMs }: TransactionDescription): string =>
   JSON.stringify([transactionalId, producerId, producerEpoch, startMs])
 

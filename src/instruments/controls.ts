@@ -40,19 +40,21 @@ export interface SeenTransaction {
   readonly partitions: readonly string[]
 }
 
-/** The connected clients, and what clients have done since the start or the last reset. */
+/** Lets a test query which clients are connected, and what clients have done since the start or the last reset. */
 export interface Activity {
-  /** The last 100 requests of each client id and API, oldest first. */
+  /** Returns the last 100 requests for each combination of client id and API, oldest first. */
   requests<Api extends string = string>(filter?: RequestFilter<Api>): SeenRequest[]
   clients(): ConnectedClient[]
-  /** The last 1,000 joins and rebalances, with their reasons. */
+  /** Returns the last 1,000 group joins and rebalances, with their reasons. */
   groupEvents(groupId?: string): SeenGroupEvent[]
   producers(): SeenProducer[]
-  /** Transactional ids with their last transaction. */
+  /** Returns the transactional ids, each with its most recent transaction. */
   transactions(): SeenTransaction[]
 }
 
-/** The clock by which records, group sessions and transactions age. A test can set it forward. */
+/**
+ * The broker's clock, which decides when records, group sessions and transactions expire. A test can set it forward.
+ */
 export interface TestClock {
   readonly now: Date
   /**
@@ -71,7 +73,10 @@ export interface AdvanceOptions {
 }
 
 export interface FindingsOptions {
-  /** Kinds of findings to leave out, such as `idle-members` for a group with standbys. */
+  /**
+   * The kinds of detected problems to leave out. For example, ignore `idle-members` if a group has spare consumers on
+   * purpose.
+   */
   readonly ignore?: readonly FindingKind[] | undefined
 }
 

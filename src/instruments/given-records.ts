@@ -7,8 +7,8 @@ import { fromRecordJson, RecordJsonError } from '../base/record-json.ts'
 import type { StoredMessage } from './controls.ts'
 
 /**
- * The units of work that are done between two yields to the event loop, which take a few milliseconds. BYTES_PER_WEIGHT
- * defines the unit.
+ * How many units of work are done before yielding to the event loop. This many units take a few milliseconds. A unit is
+ * one record, one header, or BYTES_PER_WEIGHT bytes of data.
  */
 const STEP_WEIGHT = 2000
 /** This many bytes count as one unit of work, as does each record and each header. */

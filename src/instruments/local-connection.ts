@@ -1,4 +1,5 @@
-// The controls use src/client without sockets, so that logins, injected faults and advertised addresses do not matter.
+// Connects the built-in Kafka client to a broker in the same process, without sockets. The test controls use this, so
+// that logins, injected faults and advertised addresses do not affect them.
 import { type Api, type ApiKey, apiByKey } from '../../protocol/api/index.ts'
 import { ProtocolError } from '../../protocol/errors.ts'
 import type { Message } from '../../protocol/schema/message.ts'

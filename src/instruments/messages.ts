@@ -26,7 +26,7 @@ async function rankedMessages(partition: Partition) {
   for await (const batch of committedBatches(partition)) {
     if (batch.isControl) continue
     for (const record of readRecords(batch)) {
-      // DeleteRecords can move the start of the log into a batch.
+      // Skip records below the log start offset, which DeleteRecords can move into the middle of a batch.
       if (record.offset < logStartOffset) continue
       rank = Math.max(rank, record.timestamp)
       ranked.push({ rank, message: messageOf(partition, record) })

@@ -198,7 +198,8 @@ class PartitionBatches {
 async function append(view: ClusterView, topic: TopicImage, leader: Leader, { bytes, place }: EncodedBatch) {
   const { index } = leader.partition
   const batch = { topic: topic.name, topicId: topic.id, partition: index, records: bytes }
-  // A test may write to `_schemas`, for example to load an export. Brokers refuse records for their own internal topics.
+  // Allow internal topics, so that a test can write to `_schemas`, for example to load an export. Brokers still refuse
+  // records for their own internal topics.
   const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
   // Wait in a way that can time out or be aborted, because a leader that is killed never responds.
   const { errorCode, errorMessage, baseOffset } = await view.waits.for(

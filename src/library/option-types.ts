@@ -3,7 +3,7 @@ import type { TokenValidator } from '../security/oauth/token-validator.ts'
 
 // These types are published with the package, so this file must not import the types of the broker's configuration.
 
-/** Configs by Kafka's keys. Numbers and booleans are converted to text. */
+/** Configuration values, keyed by their Kafka config names. Numbers and booleans are converted to text. */
 export type Config = Readonly<Record<string, string | number | boolean>>
 
 /** The settings for TLS. The certificates are generated when the broker starts. */
@@ -14,7 +14,10 @@ export interface TlsOptions {
   clientAuth?: 'required' | 'requested' | 'none'
 }
 
-/** What a client needs for TLS, as PEM text. Fits `tls.connect`, and the option `ssl` of kafkajs. */
+/**
+ * The certificates and the key that a client needs for TLS, as PEM text. The object can be passed to `tls.connect`, or
+ * as the `ssl` option of kafkajs.
+ */
 export interface ClientCertificates {
   /** The certificate of the CA that has signed the certificates of the brokers. */
   readonly ca: string

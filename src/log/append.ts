@@ -63,7 +63,10 @@ export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]):
   return bytes
 }
 
-/** Checks producer ids, epochs and sequences. Returns the earlier append if a client repeats a batch. */
+/**
+ * Validates the producer ids, epochs and sequence numbers of batches before they are appended. If a client resends a
+ * batch that is already in the log, returns the result of the original append; otherwise returns undefined.
+ */
 export function checkProducers(
   producers: ProducerState,
   batches: readonly BatchView[],

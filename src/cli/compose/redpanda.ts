@@ -30,7 +30,7 @@ export function leaveRedpanda(broker: Service): string {
     broker.set(key, listeners.join())
   }
   if (names.size > 0) broker.set('listener.security.protocol.map', [...names].map((name) => `${name}:PLAINTEXT`).join())
-  // Redpanda always runs a schema registry.
+  // Redpanda always runs a schema registry, so the converted broker gets one too, on the same port.
   const registryPort = /:(\d+)(,|$)/.exec(flag('schema-registry-addr') ?? '')?.[1] ?? '8081'
   definition.command = `start --schema-registry ${registryPort}`
   delete definition.entrypoint

@@ -33,7 +33,7 @@ const OTHER_PROGRAMS: readonly (readonly [RegExp, string])[] = [
 const BROKER_KEYS = ['listeners', 'advertised.listeners', 'advertised.host.name', 'process.roles']
 const STARTS_BROKER = /kafka-server-start|start-kafka|docker\/(run|launch)|kafka\/run\.sh|^start\b/
 
-/** Returns the name of an image without its tag. A variable counts as its default value. */
+/** Returns the name of a service's image without its tag. A variable in the name is replaced by its default value. */
 const repositoryOf = ({ definition }: Service): string =>
   textOf(definition.image)
     .replace(/\$\{\w+:?-([^}]*)\}/g, '$1')

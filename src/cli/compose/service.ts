@@ -25,7 +25,9 @@ export class Service {
     return [...new Set([this.name, hostname, container, ...aliases].map(textOf).filter(Boolean))]
   }
 
-  /** The variables of `environment`, which is a map or a list of NAME=value. */
+  /**
+   * The service's environment variables, by name. In the compose file they are either a map or a list of NAME=value.
+   */
   get variables(): Map<string, string> {
     const { environment } = this.definition
     if (isMapping(environment))
@@ -33,7 +35,10 @@ export class Service {
     return new Map(listOf(environment).map((entry) => splitEntry(textOf(entry))))
   }
 
-  /** Returns the value of a broker's configuration key, under any of the names that its variable can have. */
+  /**
+   * Returns the value that the service's environment gives to a broker configuration key. All spellings of the key as
+   * an environment variable are recognized.
+   */
   setting(key: string): string | undefined {
     return [...this.variables].findLast(([name]) => keyOfVariable(name) === key)?.[1]
   }
@@ -53,7 +58,7 @@ export class Service {
     environment[index < 0 ? environment.length : index] = `${name}=${value}`
   }
 
-  /** Removes the variables of a broker's configuration keys. */
+  /** Removes each environment variable that sets a broker configuration key for which `isUnwanted` returns true. */
   unset(isUnwanted: (key: string) => boolean): void {
     const isKept = (name: string) => !isUnwanted(keyOfVariable(name) ?? '')
     const { environment } = this.definition
@@ -64,7 +69,7 @@ export class Service {
     setUnlessEmpty(this.definition, 'environment', kept)
   }
 
-  /** Returns whether the variables or the command name one of the other service's hosts. */
+  /** Returns whether this service's environment variables or command contain a host name of the `other` service. */
   mentions(other: Service): boolean {
     const words = new Set(`${[...this.variables.values()].join(' ')} ${this.command}`.split(/:-|[^\w.-]/))
     return other.hostNames.some((name) => words.has(name))

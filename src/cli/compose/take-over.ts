@@ -20,10 +20,16 @@ const PARTS = {
 const CONSOLE_PASSWORD = '${ODRADEK_CONSOLE_PASSWORD:-odradek}'
 /** Matches the container port, which is at the end of an entry in a service's `ports` list. */
 const TARGET = /(?:\$\{[^}]*\}|\d+)(?=(?:\/tcp)?$)/
-/** The variables with which Kafka UI, CMAK, Conduktor and Control Center get a login or become read-only. */
+/**
+ * Matches the environment variables that turn on a login or read-only mode in the web UIs Kafka UI, CMAK, Conduktor and
+ * Control Center.
+ */
 const UI_RESTRICTION = /^AUTH_TYPE$|_READONLY$|_AUTH_ENABLED$|^CDK_ADMIN_PASSWORD$|_REST_AUTHENTICATION_METHOD$/
 
-/** Returns why a service must stay, or undefined if the brokers can take its place. */
+/**
+ * Returns the reason why a schema registry or web UI service must stay in the compose file. Returns undefined if the
+ * brokers can replace it.
+ */
 export function reasonToKeep(service: Service, part: Part, brokers: readonly Service[]): string | undefined {
   if (service.definition.profiles !== undefined) return 'it runs only with a profile'
   if (part === 'ui') {
@@ -74,7 +80,8 @@ export class TakeOver {
     const port = /^\d+$/.test(wanted) ? freePort(Number(wanted), this.#brokers, [...this.#ports.values()]) : wanted
     const { flag, key } = PARTS[part]
     for (const broker of this.#brokers) {
-      // A script that starts the broker takes no flags, so it gets the setting as a variable.
+      // If the service runs `start` directly, pass the port as a flag. If a script starts the broker, pass the port as
+      // an environment variable, because the script would not accept the flag.
       const { command = 'start', entrypoint } = broker.definition
       const takesFlags = entrypoint === undefined && typeof command === 'string' && /^start\b/.test(command)
       if (takesFlags) broker.definition.command = `${command.replace(new RegExp(` ${flag} \\d+`), '')} ${flag} ${port}`

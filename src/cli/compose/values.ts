@@ -25,11 +25,11 @@ export const listOf = (value: Value | undefined): Value[] => (Array.isArray(valu
 export const namesIn = (value: Value | undefined): string[] =>
   isMapping(value) ? Object.keys(value) : listOf(value).map(textOf)
 
-/** Returns all texts in a value, separated by blanks. */
+/** Returns all strings that a YAML value contains, joined with spaces. */
 export const allText = (value: Value | undefined): string =>
   typeof value === 'object' ? Object.values(value).map(allText).join(' ') : (value ?? '')
 
-/** Sets a key to a list or a map, or deletes the key if that is empty. */
+/** Sets `key` in the mapping to `value`. If `value` is an empty list or map, deletes the key instead. */
 export function setUnlessEmpty(mapping: Mapping, key: string, value: Value[] | Mapping): void {
   if (Object.keys(value).length > 0) mapping[key] = value
   else delete mapping[key]

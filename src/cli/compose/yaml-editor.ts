@@ -24,7 +24,7 @@ const MAX_DEPTH = 100
 const keyOf = ({ key }: Pair): string => String(isScalar(key) ? key.value : key)
 
 export class Editor {
-  /** The nodes whose text differs from that in the file. */
+  /** The YAML nodes that this editor has changed, so that their text differs from the original file. */
   readonly changed = new Set<Node>()
   readonly #document: Document
   readonly #errorAt: (node: Node, problem: string) => Error
@@ -84,7 +84,7 @@ export class Editor {
     return node
   }
 
-  /** Returns the content of a node; undefined if one of its aliases has lost its anchor. */
+  /** Returns the content of a YAML node, or undefined if the node contains an alias whose anchor no longer exists. */
   #current(node: unknown): Value | undefined {
     const names: string[] = []
     if (isNode(node)) visit(node, { Alias: (_, { source }) => void names.push(source) })
@@ -92,8 +92,9 @@ export class Editor {
   }
 
   /**
-   * Returns a node with the wanted content for an alias. If the alias refers to a map and needs other entries, the
-   * result is a map with a merge key (`<<`) and those entries.
+   * Returns the node to put in the place of a YAML alias, so that the document has the wanted content there. If the
+   * alias refers to a map that needs other entries, the result is a new map. It inherits from the alias through a merge
+   * key (`<<`), and adds those entries.
    */
   #updateAlias(alias: Alias, wanted: Value): Node | null {
     const current = this.#current(alias)

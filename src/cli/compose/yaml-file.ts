@@ -13,7 +13,7 @@ export class YamlFile {
   readonly #lines = new LineCounter()
   readonly #document: Document
 
-  /** @throws CommandError with the line of the first syntax error */
+  /** Parses the text of a YAML file. Throws a CommandError that names the line of the first syntax error. */
   constructor(path: string, text: string) {
     this.#path = path
     this.#text = text
@@ -44,7 +44,8 @@ export class YamlFile {
     this.#document.contents = root
     const text = this.#document.toString({ ...style, lineWidth: 0, nullStr: '' })
     const restored = withOriginalParts(text, root, this.#text, editor.changed)
-    // Moving text between lines of different depth could change its meaning, so the result is checked.
+    // Use the version with the original text restored only if it still parses to the wanted content. Restored text can
+    // change its meaning if it lands at another indentation.
     return isDocumentOf(restored, content) ? restored : text
   }
 
@@ -52,7 +53,7 @@ export class YamlFile {
     return new Editor(this.#document, (node, problem) => this.#errorAt(node.range?.[0] ?? 0, problem))
   }
 
-  /** Returns how the file indents, and whether it has blanks inside brackets. */
+  /** Detects the formatting of the original file: its indentation, and whether it puts spaces inside brackets. */
   #style() {
     const indent = /^\S.*:.*\n(?:\s*(?:#.*)?\n)*( +)\S/m.exec(this.#text)?.[1]?.length ?? 2
     const indentSeq = !/^( +)[\w-]+:\n\1- /m.test(this.#text)
@@ -73,8 +74,8 @@ function isDocumentOf(text: string, content: Value): boolean {
 }
 
 /**
- * Replaces each entry that has not changed by its original text. The printer would fold its long lines and space its
- * brackets anew.
+ * Takes the newly printed YAML, and replaces each unchanged entry by its text from the original file. This undoes the
+ * YAML printer's changes to line breaks and to spaces inside brackets.
  */
 function withOriginalParts(printed: string, root: Node | null, original: string, changed: ReadonlySet<Node>): string {
   const parts: string[] = []

@@ -1,5 +1,5 @@
-// Reads a command line by the rules of JOpt Simple, the parser of Apache Kafka's tools. yargs has other rules: it splits
-// `-topic` into letters, and takes no value that begins with a dash.
+// Parses a command line by the rules of JOpt Simple, the parser that Apache Kafka's tools use. yargs cannot do this
+// job: it splits `-topic` into single letters, and refuses values that begin with a dash.
 import { CommandError } from '../command-error.ts'
 
 export interface Syntax {
@@ -8,9 +8,12 @@ export interface Syntax {
    * one with a required value, and `state [STATE]` one with an optional value.
    */
   readonly options: Readonly<Record<string, string>>
-  /** Short forms and the spellings of older releases, each with the option that it stands for. */
+  /** Maps each alternative spelling of an option (a short form, or its name in older releases) to the option's name. */
   readonly aliases?: Readonly<Record<string, string>>
-  /** Options of Apache Kafka's tool that are refused, each with a sentence on what to do instead. */
+  /**
+   * The options of Apache Kafka's tool that this imitation rejects. Each maps to a sentence that tells the user what to
+   * do instead.
+   */
   readonly refused?: Readonly<Record<string, string>>
 }
 
@@ -56,7 +59,7 @@ export class CommandLine {
     return this.#given.some((option) => option.spelling === spelling)
   }
 
-  /** Returns those of the options that were given. */
+  /** Returns those options from `names` that appear on the command line. */
   given<Name extends string>(names: readonly Name[]): Name[] {
     return names.filter((name) => this.has(name))
   }

@@ -10,7 +10,7 @@ import type { Changes, Entity } from './configs-resources.ts'
 import { doubleText, inHashOrder } from './java.ts'
 import { print } from './tool.ts'
 
-/** The name of each entity type in the protocol, and in the output. */
+/** Maps each quota entity type to its name in the Kafka protocol and to the label that is printed for it. */
 export const QUOTA_ENTITIES: ReadonlyMap<string, { entityType: string; label: string }> = new Map([
   ['users', { entityType: 'user', label: 'user-principal' }],
   ['clients', { entityType: 'client-id', label: 'client-id' }],
@@ -25,8 +25,8 @@ const quotaEntity = (entities: readonly Entity[]): QuotaEntity =>
   )
 
 /**
- * Returns the user entity if the entities consist of just one user (or all users), and not the default user. Otherwise
- * returns undefined, since only users have SCRAM passwords.
+ * Returns the entity whose SCRAM passwords the command concerns. There is one only if the command selects nothing but a
+ * named user or all users. For the default user or any other selection, returns undefined.
  */
 const scramUser = ([first, ...more]: readonly Entity[]): Entity | undefined =>
   first?.type === 'users' && first.name !== '' && more.length === 0 ? first : undefined
@@ -92,7 +92,7 @@ async function alterPassword(client: Client, user: string, mechanism: ScramMecha
     throw new CommandError(`User ${user} has no credential for ${mechanism}.`)
   }
   const [, iterations, password] = /^(?:iterations=(?:-1|(\d+)),)?password=(.*)$/.exec(text) ?? []
-  // The message leaves out the text, which may hold a password.
+  // The error message does not quote the invalid input, because it may contain a password.
   if (password === undefined)
     throw new CommandError(`Invalid credential property ${mechanism}: write [iterations=4096,password=secret].`)
   await setPassword(client, user, password, mechanism, iterations === undefined ? undefined : Number(iterations))

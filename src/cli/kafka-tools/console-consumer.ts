@@ -153,7 +153,10 @@ async function read(client: Client, line: CommandLine, { properties, group, rang
   }
 }
 
-/** Waits until the topic exists or a topic matches, as a Java consumer does. Returns no topic after --timeout-ms. */
+/**
+ * Waits until the named topic exists or a topic matches the pattern, as a Java consumer does, and returns the topic
+ * names. Returns an empty list if --timeout-ms passes first.
+ */
 async function awaitTopics(client: Client, line: CommandLine, create: boolean): Promise<string[]> {
   const [topic, patienceMs] = [line.text('topic'), limitOf(line, 'timeout-ms')]
   if (topic !== undefined) return (await awaitTopic(client, topic, { patienceMs, create })) ? [topic] : []

@@ -19,7 +19,7 @@ export function propertiesOf(line: CommandLine, fileOption: string, pairOption: 
 
 export const isTrue = (text: string | undefined): boolean => text?.trim().toLowerCase() === 'true'
 
-/** Prints Apache Kafka's notice for each of the deprecated spellings that the command line has. */
+/** Prints Apache Kafka's deprecation warning for each deprecated option name that the command line uses. */
 export function printDeprecations(line: CommandLine, prefix: string, deprecated: Readonly<Record<string, string>>) {
   for (const [old, current] of Object.entries(deprecated))
     if (line.hasSpelling(old))

@@ -6,7 +6,10 @@ import { commandOf, type Tool } from './tool.ts'
 
 const POLL_MS = 200
 
-/** The "Confluent utility belt" of Confluent's images, with which set-up containers wait for a cluster. */
+/**
+ * Imitates `cub` (Confluent utility belt), a tool in Confluent's Docker images. Set-up containers run it to wait until
+ * a cluster is ready.
+ */
 export const tool: Tool = {
   about: 'Waits until a cluster is ready.',
   commands: { 'kafka-ready BROKERS SECONDS': 'wait at most SECONDS until the cluster has BROKERS live brokers' },

@@ -5,7 +5,10 @@ import { JavaPattern } from '../../base/java-pattern.ts'
 import { ClientError } from '../../client/client-error.ts'
 import { CommandError } from '../command-error.ts'
 
-/** The exceptions whose names do not follow from the name of the error, and the messages that scripts look for. */
+/**
+ * Overrides for the Java exception that is shown for an error code. `name` is set if the exception's name cannot be
+ * derived from the error's name. `message` is set if scripts depend on the exact text.
+ */
 const EXCEPTIONS: Readonly<Record<number, { readonly name?: string; readonly message?: string }>> = {
   [ErrorCode.TOPIC_ALREADY_EXISTS]: { name: 'TopicExists' },
   [ErrorCode.INVALID_CONFIG]: { name: 'InvalidConfiguration' },
@@ -69,7 +72,10 @@ export function topicMatcher(text: string): (topic: string) => boolean {
   }
 }
 
-/** Returns a function that lays out a row as the format `%-10s %-5s` does for the widths 10 and 5. */
+/**
+ * Returns a function that formats a table row, with each cell left-aligned and padded to the width of its column. The
+ * widths 10 and 5 give the same result as Java's format `%-10s %-5s`.
+ */
 export const columns =
   (widths: readonly number[]) =>
   (cells: readonly (string | number)[]): string =>

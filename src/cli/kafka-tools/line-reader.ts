@@ -3,7 +3,10 @@ import { CommandError } from '../command-error.ts'
 import type { Properties } from './connection.ts'
 import { isTrue } from './console-options.ts'
 
-/** Returns a function that turns each line into a record, with the properties of Apache Kafka's LineMessageReader. */
+/**
+ * Returns a function that turns an input line into a record. It is configured by the same properties as Apache Kafka's
+ * LineMessageReader.
+ */
 export function lineReader(properties: Properties): (line: Buffer) => NewRecord {
   const {
     'key.separator': keySeparator = '\t',

@@ -8,14 +8,17 @@ type Part = Buffer | string
 type Field = (record: FetchedRecord, source: { readonly partition: number }) => Part[]
 
 const PACKAGE = 'org.apache.kafka.common.serialization.'
-/** The sizes of the integers that Apache Kafka's deserializers read. */
+/** For each of Apache Kafka's integer deserializers, the number of bytes that it reads. */
 const INTEGER_BYTES = new Map([
   [`${PACKAGE}ShortDeserializer`, 2],
   [`${PACKAGE}IntegerDeserializer`, 4],
   [`${PACKAGE}LongDeserializer`, 8],
 ])
 
-/** Returns the function that prints a record, with the properties of Apache Kafka's DefaultMessageFormatter. */
+/**
+ * Returns a function that formats a record for output. It is configured by the same properties as Apache Kafka's
+ * DefaultMessageFormatter.
+ */
 export function messageFormatter(properties: Properties): RecordFormat {
   const {
     'key.separator': separator = '\t',

@@ -31,7 +31,7 @@ export function changedLink(changes: Query): string {
 
 export const go = (to: string): void => location.assign(to)
 
-/** Changes parameters without a new entry in the history. */
+/** Changes parameters in the page's URL without adding an entry to the browser's history. */
 export const change = (changes: Query): void => location.replace(changedLink(changes))
 
 export function useAddress(): Address {

@@ -41,7 +41,7 @@ export class BatchReader {
     for (const piece of decompressInPieces(batch.codec, batch.recordBytes)) {
       bytes += piece.length
       if (bytes > MAX_DECOMPRESSED_BYTES) throw tooLarge(codecName(batch.codec), MAX_DECOMPRESSED_BYTES)
-      // Copy each piece, since the decompressor reuses its output buffer.
+      // Copy each chunk of decompressed data, since the decompressor reuses its output buffer.
       if (piece.length > 0) pieces.push(Buffer.from(piece))
       if (bytes > LARGE_BYTES) await this.#awaitOtherRequests()
       await this.pace.rest()

@@ -2,10 +2,13 @@
 // needs no state between requests.
 import { HttpError } from '../../http/routes.ts'
 
-/** Writes rows of whole numbers, such as `0:5:9,1:0:4`. */
+/** Encodes rows of whole numbers as text, with colons between numbers and commas between rows: `0:5:9,1:0:4`. */
 export const packed = (rows: readonly (readonly number[])[]): string => rows.map((row) => row.join(':')).join()
 
-/** Reads what `packed` has written, and ignores the rows after `maxRows`. @throws HttpError */
+/**
+ * Decodes a text such as `0:5:9,1:0:4` into rows of numbers, and ignores the rows after `maxRows`. Throws HttpError if
+ * the text is malformed.
+ */
 export function unpacked(field: string, text: string, columns: number, maxRows: number): number[][] {
   const rows = text === '' ? [] : text.split(',', maxRows)
   const row = new RegExp(`^\\d{1,16}(?::\\d{1,16}){${columns - 1}}$`)

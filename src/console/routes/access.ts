@@ -18,7 +18,10 @@ const ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
 
 type Codes = Readonly<Record<string, number>>
 
-/** Returns the names of the codes, without ANY and MATCH, which only filters use. */
+/**
+ * Returns the names in a table of ACL codes that an ACL can have. It leaves out names such as ANY and MATCH, which only
+ * filters use.
+ */
 const namesIn = (codes: Codes) => Object.keys(codes).filter((name) => !['ANY', 'MATCH', 'LAST'].includes(name))
 const nameOf = (codes: Codes, code: number) => namesIn(codes).find((name) => codes[name] === code) ?? String(code)
 const codeField = (codes: Codes) => required('string', namesIn(codes).join(', '))

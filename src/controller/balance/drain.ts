@@ -1,9 +1,9 @@
 import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
 
 /**
- * Moves each replica of a drained broker to the available broker with the fewest replicas, if possible in a rack that
- * the partition does not use. If all available brokers have the partition already, the replica stays, so that the
- * replication factor never falls.
+ * Moves all replicas off the brokers that are to be emptied. Each replica goes to the available broker with the fewest
+ * replicas, if possible in a rack that the partition does not use yet. If all available brokers have the partition
+ * already, the replica stays, so that the replication factor never falls.
  */
 export function drain(layout: Layout): void {
   for (const partition of layout.partitions) {

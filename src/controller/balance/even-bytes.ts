@@ -57,7 +57,7 @@ function bestSwap(layout: Layout, from: PlannedBroker, to: PlannedBroker, worth:
   })
 }
 
-/** Returns the partitions that can move, largest first. */
+/** Returns the partitions whose replica can move from broker `from` to broker `to`, largest first. */
 function movable(layout: Layout, from: PlannedBroker, to: PlannedBroker, leads: boolean): PlannedPartition[] {
   return [...from.held]
     .filter((partition) => from.leads.has(partition) === leads && layout.canMove(partition, from, to))

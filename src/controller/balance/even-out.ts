@@ -14,7 +14,10 @@ export interface EvenOutOptions {
   /** Moves one unit of load between two brokers. Returns false if earlier steps have made that impossible. */
   take(step: Step): boolean
   undo(): void
-  /** Called when all steps of a path have succeeded: `undo` no longer reverts them. */
+  /**
+   * Makes the moves so far final, so that `undo` no longer reverts them. It is called when a whole chain of moves has
+   * succeeded.
+   */
   commit(): void
 }
 

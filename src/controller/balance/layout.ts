@@ -27,7 +27,7 @@ export interface PlannedBroker {
  */
 export class Layout {
   readonly partitions: readonly PlannedPartition[]
-  /** Brokers among which replicas are balanced, by id. */
+  /** The brokers among which replicas are balanced, sorted by id. */
   readonly members: readonly PlannedBroker[]
   readonly #brokers = new Map<number, PlannedBroker>()
 

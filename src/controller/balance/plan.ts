@@ -11,13 +11,13 @@ import type { Move, PlanView } from './view.ts'
 const MAX_ROUNDS = 10
 
 /**
- * Plans reassignments after which each partition has its replication factor on available brokers and as many racks as
- * possible, and all members have nearly the same number of replicas and preferred leaders (differing by at most one, as
- * far as racks allow) and about the same bytes. It copies few replicas. The same view always gives the same plan, and
- * applying a plan leaves nothing to do.
+ * Plans the reassignments that balance a cluster. Afterwards, each partition has all its replicas on available brokers,
+ * in as many racks as possible. The brokers hold about the same number of bytes. Their numbers of replicas and of
+ * preferred leaders differ by at most one, as far as racks allow. The plan copies few replicas. The same input always
+ * gives the same plan, and planning again after it was applied gives an empty plan.
  *
- * The reassignments are in the order of their urgency: first partitions that have lost a broker, then those that copy
- * data, then those that only change the order of replicas.
+ * The most urgent reassignments come first: those of partitions that have lost a broker, then those that copy data,
+ * then those that only reorder replicas.
  */
 export function planRebalance(view: PlanView): Move[] {
   const layout = new Layout(view)

@@ -18,7 +18,7 @@ export class Presence {
   #nowMs = 0
   #first = true
 
-  /** @param delayMs time after which a broker that is gone is drained */
+  /** Creates the tracker. `delayMs` is how long a broker may be gone before its replicas are moved to other brokers. */
   constructor(delayMs: number) {
     this.#delayMs = delayMs
   }

@@ -97,7 +97,8 @@ export class Rebalancer {
 
   #observe(image: MetadataImage): void {
     const changed = this.#presence.observe(image, this.#options.system.clock.monotonicMs())
-    // A new controller may have to finish what its predecessor started.
+    // Plan a rebalance if the set of brokers has changed. Also plan one if this controller is new, and its predecessor
+    // seems to have left a rebalance unfinished.
     if (changed || (!this.#observed && isUnfinished(image))) {
       this.#wanted = true
       this.#queue = []
@@ -127,7 +128,10 @@ export class Rebalancer {
     })
   }
 
-  /** Cancels reassignments to brokers that are drained: they would never finish. */
+  /**
+   * Cancels reassignments to brokers that have been gone for so long that their replicas are being moved away. Such
+   * reassignments would never finish.
+   */
   async #cancelLost(image: MetadataImage): Promise<void> {
     const lost = reassigning(image).filter(({ partition }) =>
       partition.adding.some((id) => this.#presence.role(id) === 'drained'),

@@ -23,7 +23,10 @@ export interface PlanPartition {
   readonly replicas: readonly number[]
   /** The size of one replica in bytes, or 0 if it is unknown. */
   readonly bytes: number
-  /** Whether the partition is being reassigned. It is counted, but not changed. */
+  /**
+   * Whether the partition is already being reassigned. If so, its replicas count towards the brokers' loads, but the
+   * plan does not move them.
+   */
   readonly frozen: boolean
 }
 

@@ -70,7 +70,7 @@ function dataBatch(batch: BatchView): LoadedBatch {
   const producer = isTransactional ? { producerId, producerEpoch } : undefined
   const records = []
   for (const { offset, key, value } of readRecords(batch)) {
-    // Records without a key have no meaning in a compacted topic.
+    // Skip records without a key, since they have no meaning in a compacted topic.
     if (key !== null) records.push({ offset, key, value })
   }
   return { lastOffset, records, producer, marker: undefined }

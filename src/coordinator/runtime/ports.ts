@@ -152,7 +152,10 @@ export interface CoordinatorState<Record> {
   unloaded(code: ErrorCode): void
 }
 
-/** Named timers of a shard. Their operations can write records. */
+/**
+ * The timers of one coordinator partition, identified by name. When a timer fires, it runs an operation that can write
+ * records.
+ */
 export interface ShardTimers<Record> {
   /** Runs `operation` after the delay. Replaces a timer of the same name. */
   schedule(name: string, delayMs: number, operation: () => Outcome<Record, void>): void

@@ -69,7 +69,10 @@ interface Life<State, Record> {
 /** Number of replayed bytes after which loading yields to the event loop. */
 const LOAD_SLICE_BYTES = 1 << 20
 
-/** One partition of the internal topic with its state. */
+/**
+ * Manages one partition of a coordinator's internal topic: it loads the partition's records into in-memory state, and
+ * runs operations on that state.
+ */
 export class Shard<State extends CoordinatorState<Record>, Record> {
   readonly partition: number
   readonly #options: ShardOptions<State, Record>
@@ -145,8 +148,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a batch of a transaction. The log may refuse it because of its producer, which is checked before the batch is
-   * replayed: a refusal later on would revert other writes too.
+   * Writes a transactional batch. It first checks whether the log would refuse the batch's producer, and only then
+   * applies the batch to the in-memory state. A refusal after that point would roll back other writes too.
    */
   #writeAlone(
     life: Life<State, Record>,

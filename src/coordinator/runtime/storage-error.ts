@@ -18,7 +18,8 @@ export function storageErrorToResponse(code: ErrorCode): ErrorCode {
     case ErrorCode.RECORD_LIST_TOO_LARGE:
     case ErrorCode.INVALID_FETCH_SIZE:
       return ErrorCode.UNKNOWN_SERVER_ERROR
-    // The transaction coordinator did not respond. Old clients retry this error without looking for the coordinator.
+    // NETWORK_EXCEPTION means that the transaction coordinator did not respond. It becomes
+    // COORDINATOR_LOAD_IN_PROGRESS, which even old clients retry without looking up their coordinator again.
     case ErrorCode.NETWORK_EXCEPTION:
       return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     default:

@@ -14,7 +14,7 @@ export interface WriteQueueOptions {
   lingerMs: number
   /** Largest size of a batch, max.message.bytes of the topic. */
   maxBatchBytes: number
-  /** Number of a compression codec; 0 is none. */
+  /** The id of the compression codec, as in a batch's attributes. 0 means no compression. */
   compression: number
   /** Time after which pending responses fail with REQUEST_TIMED_OUT. */
   writeTimeoutMs: number
@@ -31,7 +31,7 @@ export interface WriteQueueOptions {
   onUnknown: (code: ErrorCode) => void
 }
 
-/** Callback for the outcome of a batch. */
+/** A callback that receives NONE when a batch is committed, or the error code if the write fails. */
 type Settle = (code: ErrorCode) => void
 
 interface Batch {

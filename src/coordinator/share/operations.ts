@@ -115,7 +115,8 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // Each new batch can cut a stored batch in two.
+  // Compute an upper bound for the number of state batches after the write. Each new batch adds up to two: itself, and
+  // one more if it splits a stored batch.
   const most = count + 2 * change.stateBatches.length
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))

@@ -74,7 +74,7 @@ export class ShareCoordinator {
     return this.#runtime
   }
 
-  /** Deletes the state of all groups in these topics. */
+  /** Deletes the state that any share group has for the partitions of these deleted topics. */
   async onTopicsDeleted(topicIds: ReadonlySet<string>): Promise<void> {
     const drop = (shard: ShareShard) => ({
       records: shard.all().flatMap(({ key }) => (topicIds.has(key.topicId) ? snapshotRecord(key, null) : [])),

@@ -35,7 +35,7 @@ export function applyBatches(stored: StateBatch[], changes: readonly StateBatch[
   return from(startOffset, stored.slice(0, start).concat(overlay(stored.slice(start, end), sorted), stored.slice(end)))
 }
 
-/** Cuts off the offsets below `startOffset`. */
+/** Returns the sorted state batches without the offsets below `startOffset`. */
 function from(startOffset: number, sorted: StateBatch[]): StateBatch[] {
   if (sorted.length === 0 || sorted[0]!.firstOffset >= startOffset) return sorted
   const kept = sorted.slice(placeOf(sorted, startOffset))
@@ -56,7 +56,10 @@ const AFTER_ALL: StateBatch = {
   deliveryCount: 0,
 }
 
-/** Combines two sorted lists. Each step takes the offsets up to the next start or end of a batch in either list. */
+/**
+ * Merges two sorted lists of state batches into one list without overlaps. Each iteration handles the offsets up to the
+ * next start or end of a batch in either list.
+ */
 function overlay(left: readonly StateBatch[], right: readonly StateBatch[]): StateBatch[] {
   const result: StateBatch[] = []
   let offset = Number.NEGATIVE_INFINITY

@@ -27,8 +27,8 @@ export function addPartitions(
     partitions,
     startMs: isOngoing ? startMs : nowMs,
     lastUpdateMs: nowMs,
-    // The producer is using its current epoch, so it has received its last InitProducerId or EndTxn response and will
-    // not retry.
+    // Forget the producer's previous epoch, which was kept to recognize retries. The producer now uses its current
+    // epoch, so it has received its last InitProducerId or EndTxn response.
     lastProducerEpoch: -1,
     clientVersion: request.clientVersion,
   })

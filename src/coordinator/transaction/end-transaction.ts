@@ -14,7 +14,10 @@ import { isExhausted, isPrepared, isTimedOut, MAX_EPOCH, type Transaction } from
 
 type EndDecision = DecisionWithProducerId<ProducerIdResult>
 
-/** Decides the outcome of a transaction. It is final when the change is committed; then the markers are written. */
+/**
+ * Handles EndTxn, which commits or aborts a transaction. The outcome is final once the new state is committed in
+ * `__transaction_state`. The transaction markers are written after that.
+ */
 export function endTransaction(situation: Situation, request: EndTransactionRequest): EndDecision {
   return request.clientVersion === 2 ? endWithBump(situation, request) : endWithoutBump(situation, request)
 }
@@ -128,7 +131,10 @@ function retried(transaction: Transaction, request: EndTransactionRequest): Deci
   return code === ErrorCode.NONE ? { response: producerOf(transaction) } : refused(code)
 }
 
-/** Returns the answer to a request for a transaction whose outcome is decided. */
+/**
+ * Returns the error code for an EndTxn request that arrives after the transaction was already committed or aborted, or
+ * while that is under way.
+ */
 function retryCode({ state }: Transaction, { isCommit }: EndTransactionRequest): ErrorCode {
   if (state === (isCommit ? 'CompleteCommit' : 'CompleteAbort')) return ErrorCode.NONE
   if (state === (isCommit ? 'PrepareCommit' : 'PrepareAbort')) return ErrorCode.CONCURRENT_TRANSACTIONS

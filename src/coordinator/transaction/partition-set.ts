@@ -1,6 +1,6 @@
 import type { TopicPartition } from './ports.ts'
 
-/** Bytes of a topic in a stored transaction, without its name. */
+/** The bytes that each topic adds to a transaction's record, besides its name and its partition numbers. */
 const TOPIC_OVERHEAD_BYTES = 10
 const PARTITION_BYTES = 4
 
@@ -9,7 +9,7 @@ export class PartitionSet {
   static readonly EMPTY = new PartitionSet(new Map(), 0, 0)
   readonly #topics: ReadonlyMap<string, ReadonlySet<number>>
   readonly size: number
-  /** Upper bound for the size of the set in a record. */
+  /** An upper bound for the bytes that these partitions take in a `__transaction_state` record. */
   readonly encodedBytes: number
 
   private constructor(topics: ReadonlyMap<string, ReadonlySet<number>>, size: number, encodedBytes: number) {

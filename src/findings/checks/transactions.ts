@@ -7,8 +7,8 @@ import type { Span, Survey } from '../survey.ts'
 import { count, duration, listed } from '../words.ts'
 
 /**
- * A transaction counts as long after this time: twice the default of transaction.timeout.ms, and of Kafka Connect's
- * commit interval.
+ * A transaction counts as long-running after this time. It is twice the default of transaction.timeout.ms, and twice
+ * Kafka Connect's default commit interval.
  */
 const LONG_MS = 2 * 60_000
 /**

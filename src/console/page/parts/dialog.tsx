@@ -9,7 +9,10 @@ interface DialogProps {
   onClose(): void
 }
 
-/** A modal dialog of the browser, which keeps the focus inside, closes on Escape, and gives the focus back. */
+/**
+ * Shows a native modal dialog. The browser keeps the keyboard focus inside it, closes it on Escape, and then restores
+ * the previous focus.
+ */
 export function Dialog({ title, style, children, onClose }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {

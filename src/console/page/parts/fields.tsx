@@ -1,7 +1,7 @@
 // Form field components. Each keeps its own state, so that reloading a page's data does not undo what the user types.
 import { useState } from 'preact/hooks'
 
-/** The fields of a form by name, without the empty ones. */
+/** The values of a form's fields, by field name. Empty fields are left out. */
 export type Values = Readonly<Record<string, string | undefined>>
 
 export const valuesOf = (form: HTMLFormElement): Values =>
@@ -43,7 +43,7 @@ export function Input({ label, initial, hint, onChange, rows, type = 'text', ...
   )
 }
 
-/** @param options values, or texts by value */
+/** A drop-down field. `options` is either a list of values, or an object that maps each value to its label. */
 export function Select(props: FieldProps & { options: readonly string[] | Readonly<Record<string, string>> }) {
   const { label, name, initial, options, onChange } = props
   const pairs = Array.isArray(options) ? options.map((each) => [each, each]) : Object.entries(options)

@@ -40,7 +40,7 @@ export function joinStatic(
         return rebalanceOrComplete(env, group, `${restarted} with other protocols`)
       break
     case 'CompletingRebalance':
-      // The leader may already be assigning partitions to the former id.
+      // Start a new rebalance, because the group leader may already be assigning partitions to the member's former id.
       return prepareRebalance(env, group, `${restarted} while partitions were assigned`)
     case 'PreparingRebalance':
       return completeIfAllJoined(env, group)
@@ -52,7 +52,7 @@ export function joinStatic(
     records: [groupRecord(group)],
     response: undefined,
     settled: (code) => {
-      // The member has left, or a rebalance has already answered its JoinGroup.
+      // Do nothing if the member has left during the write, or if a rebalance has already answered its JoinGroup.
       if (group.members.get(newMemberId) !== member || !member.join) return undefined
       if (code === ErrorCode.NONE) {
         group.answerJoin(member, keepAssignment(group, member, command.canSkipAssignment, formerLeader))

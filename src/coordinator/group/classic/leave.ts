@@ -29,7 +29,7 @@ export function leaveClassicGroup(
 
 function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMember): ErrorCode {
   const { memberId, groupInstanceId } = leaving
-  // Admin clients remove static members by instance id only.
+  // If the member id is empty, look it up by instance id. Admin clients remove static members in this way.
   const known = memberId === '' && groupInstanceId !== null ? group.memberIdOf(groupInstanceId) : memberId
   if (known === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
   const code = group.pendingJoin.has(known) ? ErrorCode.NONE : group.checkMember(known, groupInstanceId)

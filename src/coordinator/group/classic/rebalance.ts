@@ -126,7 +126,10 @@ export function awaitNewMember(env: GroupEnvironment, group: ClassicGroup, membe
   prolongSession(env, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
 }
 
-/** Registers an assigned member id, which the client must join with (KIP-394). */
+/**
+ * Remembers a member id that was sent to a client with MEMBER_ID_REQUIRED (KIP-394). The id expires unless the client
+ * joins with it within the session timeout.
+ */
 export function awaitPendingMember(
   env: GroupEnvironment,
   group: ClassicGroup,

@@ -68,7 +68,8 @@ function storeAssignment(
     records: [groupRecord(group, assignments)],
     response: undefined,
     settled: (code) => {
-      // A member may have joined or left since, which makes this assignment obsolete.
+      // Do nothing if another rebalance has begun while the assignment was being written, since the assignment is then
+      // obsolete.
       if (group.state !== 'CompletingRebalance' || group.generationId !== generationId) return undefined
       if (code !== ErrorCode.NONE) {
         dropAssignment(env, group, storageErrorToResponse(code))

@@ -21,7 +21,9 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
     for (const regex of new Set(regexes)) if (regex !== '' && !used.has(regex)) this.setRegex(regex, null)
   }
 
-  /** Returns the hash of the subscribed topics. */
+  /**
+   * Returns the hash of the metadata of the subscribed topics. The group rebalances when this hash changes (KIP-1101).
+   */
   hash(): bigint {
     const { group } = this
     const { topicLists } = group.index

@@ -197,7 +197,7 @@ export function leaveAsClassic(
 ): Outcome<GroupRecord, readonly ErrorCode[]> {
   const members = new Set<Member>()
   const response = leaving.map(({ memberId, groupInstanceId: instanceId }) => {
-    // Admin clients remove static members by instance id only.
+    // The member id may be empty, because admin clients identify a static member by its instance id alone.
     const member = findMember(group, {
       memberId: memberId || (group.staticMember(instanceId)?.memberId ?? ''),
       instanceId,

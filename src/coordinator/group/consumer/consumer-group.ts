@@ -94,7 +94,10 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
     return memberId === undefined ? undefined : this.members.get(memberId)
   }
 
-  /** Returns the hash of the subscribed topics as they are now. */
+  /**
+   * Returns the hash of the current metadata of the subscribed topics. The group rebalances when this hash changes
+   * (KIP-1101).
+   */
   currentHash(): bigint {
     const { index } = this
     const revision = this.#topics.revision()

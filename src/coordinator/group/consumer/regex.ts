@@ -11,8 +11,9 @@ import { LARGE_SEARCH_WAIT_MS } from './large-searches.ts'
 /** A search for matching topics pauses after this time, so that other clients are served. */
 const SLICE_MS = 2
 /**
- * The pause between two searches for topics that match a group's regular expressions is the duration of the last search
- * times this factor, at most MAX_PAUSE_MS. Apache Kafka always pauses for the maximum, and so finds a new topic later.
+ * Sets the pause between two searches for topics that match a group's regular expressions. The pause is this factor
+ * times the duration of the last search, but at most MAX_PAUSE_MS. Apache Kafka always pauses for the maximum, and so
+ * finds new topics later.
  */
 const PAUSE_FACTOR = 100
 const MAX_PAUSE_MS = 10_000

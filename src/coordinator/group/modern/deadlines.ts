@@ -44,8 +44,8 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Returns a decision that does not remove the member, for a member that is already gone or has met its deadline. If
-    // that rests on uncommitted records which are then rolled back, the timer is started again.
+    // Builds the timer's result for a member that is already gone or has met its deadline: nothing is written. The
+    // records that show this may still be uncommitted. If they are rolled back, the timer is started again.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {

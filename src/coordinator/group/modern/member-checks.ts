@@ -24,7 +24,10 @@ export function problemOfIds(
   return isBlank(request.rackId) ? "RackId can't be empty." : undefined
 }
 
-/** Returns the error for a missing group. @param other the group of another type that has this id, if any */
+/**
+ * Returns the GROUP_ID_NOT_FOUND error for a missing group. `other` is the group of another type that has this id, if
+ * there is one.
+ */
 export const notFound = (type: string, groupId: string, other: Group | undefined, subject = 'Group'): Refusal =>
   refusal(
     ErrorCode.GROUP_ID_NOT_FOUND,

@@ -96,7 +96,7 @@ export class TopicLists {
   }
 }
 
-/** Returns whether a list has a topic. */
+/** Returns whether a sorted list of topic names contains `topic`. */
 export function listHas(names: TopicList, topic: string): boolean {
   let low = 0
   for (let high = names.length; low < high; ) {

@@ -35,8 +35,8 @@ export class OffsetStore {
     let growth = 0
     for (const { groupId, topic, partition, value } of records) {
       const old = isInTransaction ? undefined : this.get(groupId, topic, partition)
-      // Replacing an offset by a smaller entry counts as 0, not as negative growth. Otherwise a request could repeat
-      // such an entry to offset the growth from its other entries.
+      // Replacing an offset by one that takes less memory counts as 0, not as a saving. Otherwise a request could
+      // repeat such an entry to hide the growth that its other entries cause.
       if (value)
         growth += Math.max(
           0,

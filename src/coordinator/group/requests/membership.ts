@@ -88,7 +88,8 @@ export class MembershipRequests {
   }
 
   /**
-   * Renews a member's session. While the coordinator is loading, the error code is NONE, so that the member goes on.
+   * Handles Heartbeat, which renews a member's session. While the coordinator is loading its state, it answers without
+   * an error, so that the member keeps consuming.
    */
   async heartbeat(request: HeartbeatRequest): Promise<typeof HeartbeatResponse.Input> {
     const { runtime, partitionFor } = this.#deps

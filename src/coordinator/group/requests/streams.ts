@@ -44,7 +44,10 @@ export class StreamsRequests {
     return { response: this.failure(result.errorCode, result.errorMessage), missingTopics: [] }
   }
 
-  /** Removes all members of a streams group, for which the protocol has no request. Returns whether it had any. */
+  /**
+   * Removes all members of a streams group, and returns whether it had any. The Kafka protocol has no request that does
+   * this.
+   */
   removeAll(groupId: string, reason: string): Promise<boolean> {
     const { runtime, partitionFor } = this.#deps
     return runtime.write<boolean>(

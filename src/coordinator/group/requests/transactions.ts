@@ -21,7 +21,10 @@ const ADDS_SINCE = 5
  */
 const TOPIC_IDS_SINCE = 6
 
-/** Result for one partition. The topic id is ZERO_UUID for an unknown name, the name empty for an unknown id. */
+/**
+ * The result of TxnOffsetCommit for one partition. If the request named an unknown topic, `topicId` is ZERO_UUID. If it
+ * gave an unknown topic id, `topic` is empty.
+ */
 export interface CommitResult {
   readonly topic: string
   readonly topicId: string

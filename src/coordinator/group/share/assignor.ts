@@ -9,9 +9,9 @@ interface Slot {
 }
 
 /**
- * The assignor `simple` (KIP-932). Each member gets a partition and each partition a member. A partition has as few
- * members as that allows, and members keep their partitions where they can. If the members have different topics, this
- * holds for each topic by itself.
+ * Implements the share group assignor `simple` (KIP-932). Every member gets at least one partition, and every partition
+ * at least one member. A partition is shared by as few members as possible, and members keep their partitions where
+ * they can. If the members subscribe to different topics, these rules apply to each topic separately.
  *
  * @param assignable the partitions of the subscribed topics that have state
  * @returns the target of each member, in their order

@@ -5,7 +5,10 @@ import type { Partitions } from '../modern/partitions.ts'
 
 export interface ShareTypes {
   readonly header: GroupEpoch & TargetEpoch
-  /** The subscribed topic names in the metadata are sorted and without duplicates. */
+  /**
+   * What a member has reported about its client and its subscription. The topic names are sorted and have no
+   * duplicates.
+   */
   readonly metadata: ShareGroupMemberMetadataValue
   readonly current: Progress & { readonly assigned: Partitions }
   readonly target: Partitions

@@ -16,8 +16,9 @@ const NEW_MEMBER: Omit<ShareMember, 'memberId'> = {
 }
 
 /**
- * A share group (KIP-932). Several members may have the same partition, so a member takes its target at once. The
- * leaders of the partitions decide which member gets which record, and the share coordinator stores the progress.
+ * A share group (KIP-932). Several members may read the same partition, so a member gets its target assignment at once,
+ * without waiting for others to give up partitions. The partition leaders decide which member gets which record, and
+ * the share coordinator stores the progress.
  */
 export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   readonly type = 'share'

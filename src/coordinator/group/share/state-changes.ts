@@ -38,7 +38,10 @@ export class StateChanges {
     return this.#tasks.has(groupId)
   }
 
-  /** Runs the tasks of a group one at a time: a deletion that overtook an initialization would leave no state. */
+  /**
+   * Runs `task` after the group's earlier tasks have finished. Otherwise a deletion of share state could take effect
+   * after a later initialization, and leave the group without state.
+   */
   inTurn<T>(groupId: string, task: () => Promise<T>): Promise<T> {
     return this.#tasks.run(groupId, task)
   }

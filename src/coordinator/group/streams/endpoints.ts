@@ -10,7 +10,8 @@ export function partitionsByEndpoint({ members, env }: StreamsChange, topology: 
     toTaskList(withoutEpochs(tasks)).flatMap(({ subtopologyId, partitions: numbers }) => {
       const subtopology = topology.subtopologies.get(subtopologyId)
       return [...new Set(subtopology && inputsOf(subtopology))].flatMap((topic) => {
-        // A subtopology may read topics with fewer partitions than it has tasks.
+        // Leave out the task numbers for which this topic has no partition. A subtopology may have more tasks than one
+        // of its topics has partitions.
         const count = env.topics.partitionCountOf(topic)
         const partitions = numbers.filter((partition) => partition < count)
         return partitions.length > 0 ? [{ topic, partitions }] : []

@@ -32,7 +32,9 @@ interface Task {
   readonly isStateful: boolean
   /** The member that runs the task now. */
   runner: Worker | undefined
-  /** Members that have state of the task. */
+  /**
+   * The members that hold a local copy of the task's state, each with the changelog offset that its copy has reached.
+   */
   copies: readonly { readonly worker: Worker; readonly isStandby: boolean; readonly offset: bigint }[]
   /** The processes that get the task. The first process gets the active task, and the others get standbys. */
   processes: readonly Process[]
@@ -167,7 +169,10 @@ class Placement {
     this.#spare = (total % workers.length) - workers.filter(({ load }) => load > this.#share).length
   }
 
-  /** Gives a task to the preferred members that are below their share, until `copies` processes have the task. */
+  /**
+   * Gives a task to those of the `preferred` members that do not have their full share of tasks yet. Stops once
+   * `copies` processes have the task.
+   */
   keep(task: Task, copies: number, preferred: readonly Worker[]): void {
     for (const worker of preferred) {
       if (task.processes.length >= copies) return

@@ -42,7 +42,9 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
 
   /** The changelog offsets that each member has reported, by member id. */
   readonly #reportedOffsets = new Map<string, ReportedOffsets>()
-  /** Incremented when the endpoint of a member or its tasks change. */
+  /**
+   * A counter that is incremented whenever a member's interactive query endpoint changes, or the tasks behind it do.
+   */
   endpointEpoch = 0
   /** The member that has asked all members to stop. */
   shutdownRequester: string | undefined

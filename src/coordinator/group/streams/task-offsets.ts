@@ -7,7 +7,10 @@ import { byKey } from './member.ts'
 import { TOPOLOGY_LIMITS } from './subtopology.ts'
 import type { Topology } from './topology.ts'
 
-/** Sums of changelog offsets by subtopology id and partition. */
+/**
+ * For each Kafka Streams task, the sum of the offsets of its changelog partitions. The keys are the task's subtopology
+ * id and then its partition number.
+ */
 export type TaskOffsets = ReadonlyMap<string, ReadonlyMap<number, bigint>>
 
 /** The changelog offsets up to which a member has local state, and the end offsets of those changelogs. */

@@ -1,10 +1,13 @@
 import { ascending, type Partitions } from '../../modern/partitions.ts'
 
-/** A member as an assignor sees it. */
+/** The data about one group member that an assignor takes as input. */
 export interface Subscriber {
   readonly memberId: string
   readonly instanceId: string | null
-  /** Ids of existing topics, each once. Members with equal subscriptions should share one array, which saves time. */
+  /**
+   * The ids of the existing topics to which the member subscribes, without duplicates. Members with equal subscriptions
+   * should share one array, which makes assigning faster.
+   */
   readonly topicIds: readonly string[]
   /** The partitions in the member's previous target assignment. */
   readonly previous: Partitions
