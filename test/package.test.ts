@@ -22,7 +22,7 @@ const lazyPackages: Record<string, () => object> = Object.assign(
 )
 
 t.test('scripts/lazy-packages.js lists each devDependency that the source loads at run time', async (t) => {
-  // The source has "lz4" only as the name of a codec.
+  // The package lz4 is left out of this check, because the source code uses "lz4" only as the name of a codec.
   const names = Object.keys(manifest.devDependencies).filter((name) => name !== 'lz4')
   const named = new RegExp(`(?<!from |typeof import\\()['\`]((?:${names.join('|')})(?:/[\\w./-]+)?)(?:'|\\$\\{)`, 'g')
   const sources = [...filesIn('protocol', '.ts'), ...filesIn('src', '.ts')]

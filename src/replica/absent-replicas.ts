@@ -6,7 +6,7 @@ const GATHER_MS = 1000
 /** The most partitions that one log line names. */
 const MAX_NAMED = 10
 
-/** Replicas that are assigned to this broker and have no log here. */
+/** Tracks the replicas that are assigned to this broker but have no log on it, and logs why they are missing. */
 export class AbsentReplicas {
   readonly #timers: Timers
   readonly #logger: Logger

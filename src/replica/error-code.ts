@@ -2,8 +2,9 @@ import { ErrorCode, ProtocolError } from '../../protocol/errors.ts'
 import { DiskError } from '../base/disk.ts'
 
 /**
- * Returns the error code for an error that a log has thrown. The operation during which a disk fails gets a DiskError,
- * later ones KAFKA_STORAGE_ERROR; clients see the same code for both. Rethrows unexpected errors.
+ * Returns the Kafka error code for an error that a log has thrown, and rethrows unexpected errors. A log throws a
+ * DiskError when its disk fails, and KAFKA_STORAGE_ERROR for every later operation. Clients get the same code in both
+ * cases.
  */
 export function errorCodeOf(error: unknown): ErrorCode {
   if (error instanceof ProtocolError) return error.code

@@ -16,7 +16,10 @@ import { assignedDirectoryOf, whyAbsent } from './replica-directory.ts'
 export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
-  /** The first metadata image after the start. Its replicas may have had logs on this broker before. */
+  /**
+   * The first metadata image that this broker applied after its start. A replica that it assigns to this broker may
+   * have had a log here before the start.
+   */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
   /** The replicas whose logs were found to have lost a range of records at start-up. */
@@ -84,10 +87,12 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // The first metadata image is needed only if a log directory is offline.
+    // The first metadata image is kept only if a log directory is offline. It then tells which replicas may have their
+    // logs in that directory.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
-    // Waiting requests are checked after all changes, so that they do not read a half-applied state.
+    // This set collects the changed partitions. The requests that wait on them are checked only after all changes, so
+    // that no request sees a half-applied state.
     const changed = new Set<Partition>()
     for (const { topic, index } of changes.deletes) this.#delete(topic, index, changed)
     restarted.push(...changed)

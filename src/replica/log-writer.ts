@@ -45,7 +45,8 @@ export class LogWriter {
     const waiters = partition.takeWriteWaiters()
     const { truncations } = partition
     const written = () => {
-      // If the log was truncated during the fsync, `end` is outdated; the truncation has set the written end.
+      // This advances the offset up to which the partition counts as written. That is skipped if the log was truncated
+      // during the fsync, because `end` is then outdated and the truncation has already set the offset.
       const moved = partition.truncations === truncations && partition.written(end)
       for (const waiter of waiters) waiter.written(partition)
       this.#onWritten(partition, moved)
@@ -58,7 +59,8 @@ export class LogWriter {
         return
       }
       for (const waiter of waiters) waiter.failed(partition)
-      // Files of a deleted replica may disappear during an fsync; the log directory is fine.
+      // The error of a deleted replica is ignored. Its files may disappear during an fsync, which does not mean that
+      // the log directory has failed.
       if (partition.state === 'deleted') return
       this.#onFailure(partition, error)
     }

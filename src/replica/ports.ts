@@ -50,12 +50,14 @@ export interface TransactionPartitionsRequest {
 }
 
 /**
- * The coordinators of transactions, on this broker or others. Both methods resolve with the coordinator's error code for
- * each partition, in their order, and reject if the coordinator cannot be reached. If it does not support verification
- * (AddPartitionsToTxn before v4), the codes are NONE.
+ * Sends a partition leader's requests to transaction coordinators, on this broker or on others. Both methods resolve
+ * with one error code for each partition, in the order of the request, and reject if the coordinator cannot be reached.
+ * If the coordinator does not support verification (AddPartitionsToTxn before v4), all codes are NONE.
  */
 export interface TransactionPartitions {
-  /** Adds partitions to the transaction, which begins with the first one (KIP-890, part 2). */
+  /**
+   * Adds partitions to the producer's transaction. Adding the first partition begins the transaction (KIP-890, part 2).
+   */
   add(request: TransactionPartitionsRequest): Promise<readonly ErrorCode[]>
   /** Checks that the partitions are in the open transaction (KIP-890, part 1). */
   verify(request: TransactionPartitionsRequest): Promise<readonly ErrorCode[]>

@@ -16,8 +16,9 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
 }
 
 /**
- * For a replica that has no log in any online directory, returns why an empty log must not be created, or undefined if
- * it may be (KIP-858). A replica that had records must not start empty as leader: followers would truncate their logs.
+ * Decides whether an empty log may be created for a replica that has no log in any online directory (KIP-858). Returns
+ * undefined if it may, or else the reason against it. A replica that once had records must not become leader with an
+ * empty log, because its followers would truncate their logs.
  *
  * @param isOld the replica may have existed here before this start
  */

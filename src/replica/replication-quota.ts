@@ -33,8 +33,8 @@ export class MoveQuota {
 type Side = 'leader' | 'follower'
 
 /**
- * Limits replication of the replicas listed in the topic config (KIP-73). Nothing is read while the rate is above the
- * limit. Batches are never split, so replication always progresses.
+ * Limits the replication rate of the replicas that their topic's config lists as throttled (KIP-73). Nothing is read
+ * while the rate is above the limit. Batches are never split, so replication always makes progress.
  */
 class ReplicationQuota {
   readonly #side: Side
@@ -66,7 +66,7 @@ class ReplicationQuota {
     return limit < LONG_MAX && this.byteRate > limit
   }
 
-  /** Returns whether the topic config lists this broker's replica of the partition. */
+  /** Returns whether the topic config lists this broker's replica of the partition as throttled. */
   isListed({ index, config }: Partition): boolean {
     const listed =
       this.#side === 'leader'

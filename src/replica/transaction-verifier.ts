@@ -42,9 +42,9 @@ export interface TransactionVerifierOptions {
 }
 
 /**
- * Makes sure that partitions belong to a transaction before a leader writes to them (KIP-890). Without this a delayed
- * write could begin a transaction that is never committed or aborted, and read_committed consumers would wait behind
- * it.
+ * Makes sure that partitions belong to a transaction before a leader writes to them (KIP-890). Without this check, a
+ * delayed write could begin a transaction that is never committed or aborted, and that would block read_committed
+ * consumers.
  */
 export class TransactionVerifier {
   readonly #options: TransactionVerifierOptions

@@ -46,7 +46,10 @@ class TypeIndex {
   readonly literal = new Map<string, ByPrincipal>()
   readonly prefixed = new Map<string, ByPrincipal>()
   readonly byPrincipal = new Map<string, Set<Rule>>()
-  /** The number of rules for each length of a prefix. A decision needs one lookup for each length. */
+  /**
+   * Counts the prefixed ACLs by the length of their prefix. To authorize a resource, its name is cut to each of these
+   * lengths and looked up.
+   */
   readonly #prefixLengths = new Map<number, number>()
 
   add(rule: Rule): void {

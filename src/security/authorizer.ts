@@ -23,7 +23,7 @@ export interface Requester {
 export interface AuthorizerOptions {
   /** Principals such as `User:alice` that may do everything. */
   readonly superUsers: ReadonlySet<string>
-  /** allow.everyone.if.no.acl.found: resources without ACLs are open to every client. */
+  /** Whether resources without ACLs are open to every client (allow.everyone.if.no.acl.found). */
   readonly allowsUnlisted: boolean
   /** Current ACLs; undefined until this node has read all of them. */
   acls(): SecurityImage['acls'] | undefined
@@ -75,8 +75,8 @@ export class Authorizer {
   }
 
   /**
-   * Updates the index of the ACLs and returns it. It is also called for super users, who need no ACLs, so that the ACLs
-   * that they create are indexed a few at a time.
+   * Brings the ACL index up to date and returns it. Requests of super users call this too, although they need no ACLs.
+   * That way the ACLs that a super user creates are indexed a few at a time, instead of all at once later.
    */
   #currentIndex(): AclIndex | undefined {
     const acls = this.#options.acls()
@@ -85,7 +85,7 @@ export class Authorizer {
 }
 
 function loaded(index: AclIndex | undefined): AclIndex {
-  // Clients of Apache Kafka get this error for AuthorizerNotReadyException.
+  // Apache Kafka sends the same error code when its authorizer is not ready (AuthorizerNotReadyException).
   if (index === undefined) throw new ProtocolError(ErrorCode.UNKNOWN_SERVER_ERROR, 'the ACLs are not loaded yet')
   return index
 }

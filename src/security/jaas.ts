@@ -10,11 +10,17 @@ export class JaasError extends Error {
 }
 
 const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
-/** Whitespace and comments. Matching one character at a time prevents exponential backtracking. */
+/**
+ * Matches whitespace and comments. It matches whitespace one character at a time, which prevents exponential
+ * backtracking.
+ */
 const BLANKS = /(?:\s|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*/y
 /** Matches one token: a word, a quoted text, or a single character. */
 const TOKEN = /([\w.$+/:@-]+)|"((?:\\[\s\S]|[^"\\\n])*)"|'((?:\\[\s\S]|[^'\\\n])*)'|([\s\S])/y
-/** Option names that error messages can contain; other text could be a part of a password. */
+/**
+ * Matches the option names that error messages may quote. Any other text is not quoted, because it could be part of a
+ * password.
+ */
 const PUBLIC_OPTIONS = /^(?:username|password|user_[\w.@-]+)$/
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', b: '\b', f: '\f' }
 
@@ -108,7 +114,7 @@ const missingValue = (name: string): string =>
 
 class Tokens {
   readonly #text: string
-  /** Where the last token ends. */
+  /** The position in the text at which the last token that was read ends. */
   #end = 0
 
   constructor(text: string) {

@@ -20,7 +20,7 @@ const MIN_ITERATIONS = SCRAM_ITERATIONS.min
 /** The most SCRAM iterations that the client accepts. It limits the CPU time that a malicious server can cause. */
 const MAX_ITERATIONS = 1_000_000
 
-/** Client side of the mechanisms with a password. */
+/** The client side of a SASL mechanism that uses a password, which is PLAIN or SCRAM. */
 export interface SaslClient {
   readonly mechanism: string
   /**

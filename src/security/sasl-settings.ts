@@ -149,13 +149,18 @@ function credentialsIn({ options, place }: Login, mechanism: string): OwnCredent
   throw new SaslConfigError(`${place} needs the options username and password.`)
 }
 
-/** Returns the key with the prefix for one listener, or for one mechanism of it. */
+/**
+ * Returns a configuration key with the prefix `listener.name.<listener>.`, followed by the mechanism if one is given.
+ */
 export const settingKey = (key: string, listener: string, mechanism?: string): string =>
   ['listener.name', listener.toLowerCase(), ...(mechanism === undefined ? [] : [mechanism.toLowerCase()]), key].join(
     '.',
   )
 
-/** Returns the login module for a mechanism of a listener: from its own key, from the general key, or from the file. */
+/**
+ * Returns the JAAS login module for one SASL mechanism of a listener. It looks first at the sasl.jaas.config with the
+ * prefix of that listener and mechanism, then at the sasl.jaas.config without a prefix, and then at the JAAS file.
+ */
 function jaasOf({ values, given, jaasFile }: SaslSource, listener: string, mechanism: string): Login {
   const [own, general] = [settingKey(JAAS_CONFIG, listener, mechanism), values[JAAS_CONFIG]]
   if (given.has(own)) return loginInKey(mechanism, own, given.get(own)!)
@@ -170,7 +175,10 @@ function passwordsOf(options: JaasEntry['options']): ReadonlyMap<string, string>
   return new Map(users.map(([name, password]) => [name.slice(USER_PREFIX.length), password]))
 }
 
-/** Returns the value for one listener, or for one mechanism of it. The most specific key counts. */
+/**
+ * Returns the value that a configuration key has for a listener, or for one SASL mechanism of that listener. The key
+ * with the most specific prefix takes precedence.
+ */
 function settingOf<Key extends keyof SecurityConfig>(
   { values, given }: SaslSource,
   listener: string,
@@ -191,7 +199,10 @@ function requireSupported(mechanism: string, key: string, listener: string): voi
   )
 }
 
-/** Refuses a configured callback handler. Ignoring it could admit users of sasl.jaas.config that it would reject. */
+/**
+ * Throws if a SASL callback handler class is configured, since Java classes cannot run here. Ignoring the setting would
+ * be unsafe: the broker could admit users from sasl.jaas.config whom the handler would reject.
+ */
 function refuseCallbackHandler({ given }: SaslSource, listener: string, mechanism: string): void {
   const key = settingKey(CALLBACK_HANDLER, listener, mechanism)
   if (given.has(key))

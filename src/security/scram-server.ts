@@ -12,7 +12,8 @@ import { isSameSecret } from './secrets.ts'
 /** The iteration count that is sent for an unknown user. It equals the default that Kafka's tools give real users. */
 const UNKNOWN_ITERATIONS = SCRAM_ITERATIONS.min
 
-// The part of the RFC 5802 grammar that Apache Kafka accepts: no channel binding, extensions are ignored.
+// These patterns match the subset of SCRAM messages (RFC 5802) that Apache Kafka accepts. Channel binding is not
+// supported, and extensions are ignored.
 const VALUE = '[\\x01-\\x2b\\x2d-\\x7f]+'
 const NAME = '(?:[\\x01-\\x2b\\x2d-\\x3c\\x3e-\\x7f\\u0080-\\uffff]|=2C|=3D)+'
 const PRINTABLE = '[\\x21-\\x2b\\x2d-\\x7e]+'
@@ -53,7 +54,10 @@ export class ScramServer implements SaslExchange {
         readonly as: Authenticated | undefined
         readonly credential: ScramCredential
         readonly nonce: string
-        /** First messages of client and server, which the proofs cover. */
+        /**
+         * The client-first and server-first messages. They are part of the text from which both sides compute their
+         * proofs.
+         */
         readonly messages: string
       }
     | undefined

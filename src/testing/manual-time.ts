@@ -83,7 +83,10 @@ export class ManualTime implements Clock, Timers {
     this.#elapsedMs = untilMs
   }
 
-  /** Runs the next timer due by `untilMs` and everything that follows from it. Returns false if there is none. */
+  /**
+   * Runs the next timer that is due by `untilMs`, and then the tasks and promise callbacks that it has triggered.
+   * Returns false if no timer is due.
+   */
   async step(untilMs: number): Promise<boolean> {
     if (!this.#runNext(untilMs)) return false
     await this.settle()

@@ -89,7 +89,8 @@ t.test('DescribeConfigs', async (t) => {
         { name: 'log.segment.bytes', value: '1073741824', source: 5 },
       ],
     })
-    // Kafka reports a source only for the first synonym, here log.retention.ms; the value is from log.retention.hours.
+    // The value comes from log.retention.hours, yet its source is reported as the default (5). Kafka takes the source
+    // only from the first synonym, which is log.retention.ms.
     t.match(named(topic, 'retention.ms'), { value: '86400000', configSource: 5 })
     t.match(named(topic, 'flush.messages'), { value: '9223372036854775807', configSource: 5 })
     t.strictSame(named(await ask(1, TOPIC, 't'), 'segment.bytes')?.synonyms, [], 'only when asked for')

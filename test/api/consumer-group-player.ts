@@ -58,9 +58,10 @@ export async function compareTranscripts(t: Test, name: string, commands: Comman
 }
 
 /**
- * Sends the commands of a transcript to a broker whose offsets topic has one partition, and returns the transcript: after
- * each `> command member epoch key=value` its response as `<`, and the records that it wrote as `+`. Partitions are written
- * `orders:0,1;payments:0`. Ids that the broker chose are replaced by names.
+ * Plays a test script against a broker whose offsets topic has one partition, and returns a transcript. In the
+ * transcript, each line `> command member epoch key=value` is followed by its response, marked `<`, and by the records
+ * that it wrote, marked `+`. Partitions are written as `orders:0,1;payments:0`. Ids that the broker chose are replaced
+ * by names.
  */
 class ConsumerGroupPlayer {
   readonly #wire: Wire
@@ -257,7 +258,10 @@ class ConsumerGroupPlayer {
     return response
   }
 
-  /** Returns the new records of the offsets topic. Waits until the type name of a record contains `until`. */
+  /**
+   * Returns the records that were added to the offsets topic since the last call. If `until` is given, it first waits
+   * for a record whose type name contains that text.
+   */
   async #records(until = ''): Promise<string[]> {
     const runs: { type: string; texts: string[] }[] = []
     let fetches = 0

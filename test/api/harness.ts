@@ -120,7 +120,8 @@ export class Wire {
         else this.#arrived.push(frame)
       }
     })
-    // The operating system decides whether a closed connection appears as an error; tests treat both the same.
+    // Socket errors are ignored. A closed connection raises an error on some operating systems and not on others, and
+    // the tests treat both cases alike.
     socket.on('error', () => {})
     this.closed = new Promise((resolve) => {
       socket.on('close', () => {

@@ -5,8 +5,8 @@ import { batchOf, TestBroker, valuesOf } from './harness.ts'
 import { TestProducer } from './test-producer.ts'
 
 /**
- * Versions of Produce: v10 has no TRANSACTION_ABORTABLE, v11 is the last in which clients add partitions to a
- * transaction, in v12 the leader adds them, and v13 has topic ids.
+ * These are the Produce versions under test. v10 lacks TRANSACTION_ABORTABLE. v11 is the last version in which clients
+ * add partitions to a transaction. In v12 the leader adds them. v13 adds topic ids.
  */
 const [OLD, VERIFIED, ADDED, BY_ID] = [10, 11, 12, 13]
 

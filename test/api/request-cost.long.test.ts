@@ -16,8 +16,8 @@ const MAX_GROWTH = 25
 const NOISE_CALLS = 30_000
 
 /**
- * The limits for growth and noise of the allocated heap, which varies less than the number of calls. Background work
- * allocates up to `noiseBytes`.
+ * The limits for the heap that a request allocates. A request with ten times the elements may allocate at most `growth`
+ * times as much. `noiseBytes` is the allowance for what background work allocates during a measurement.
  */
 const HEAP = { growth: 15, noiseBytes: 1_500_000 }
 

@@ -92,7 +92,8 @@ export const STREAMS_COMMANDS: Commands = {
       ...(without && { [without]: null }),
     }
     const response = await wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, Number(options.v ?? 1), request)
-    // Unlike Apache Kafka, this broker sends the assignment again if a member reports tasks that differ from it.
+    // The option `repeated` removes the assigned tasks from the response, so that it matches Apache Kafka's. Unlike
+    // Apache Kafka, this broker sends the assignment again if a member reports tasks that differ from it.
     return 'repeated' in options ? { ...response, activeTasks: null, standbyTasks: null, warmupTasks: null } : response
   },
   'describe-streams': (wire, { groupId, options }) =>

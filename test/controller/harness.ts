@@ -91,7 +91,7 @@ export function withoutElr(image: MetadataImage): MetadataImage {
   return replayed(image, [record('FeatureLevelRecord', 0, { name: FEATURE.ELR_VERSION, featureLevel: 0 })])
 }
 
-/** A log that commits when `commit` is called. */
+/** A metadata log for tests that commits its records only when the test calls `commit`. */
 export class ManualLog implements RecordLog {
   nextOffset = 0
   readonly batches: (readonly MetadataRecord[])[] = []
@@ -120,7 +120,7 @@ export class ManualLog implements RecordLog {
   }
 }
 
-/** A log that commits at once. */
+/** A metadata log for tests that commits each record as soon as it is appended. */
 export class ImmediateLog extends ManualLog {
   override append(records: Parameters<ManualLog['append']>[0]): Promise<number> {
     const appended = super.append(records)

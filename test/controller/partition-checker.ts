@@ -41,7 +41,8 @@ export class PartitionChecker {
   /** Checks all partitions. It must be called after each decision of the controller. */
   check(image: MetadataImage, events: Events = {}): void {
     const { uncleanRestart, proposed } = events
-    // Without ELR, Kafka assumes that a restart loses nothing.
+    // A broker that has restarted uncleanly may have lost committed records. This counts only with eligible leader
+    // replicas (ELR), since without them Kafka assumes that a restart loses nothing.
     if (uncleanRestart !== undefined && this.#elr)
       for (const complete of this.#complete.values()) complete.delete(uncleanRestart)
     for (const topic of image.topics.byId.values()) {

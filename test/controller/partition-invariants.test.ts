@@ -168,7 +168,8 @@ class Cluster {
   #register(id: number, previousEpoch: bigint): void {
     const life = (this.#lives.get(id) ?? 0) + 1
     this.#lives.set(id, life)
-    // The harness has only eight incarnation ids. They are reused, since each only has to differ from the previous id.
+    // The test harness provides only eight incarnation ids, so they are reused. That is enough, since a broker's id
+    // only has to differ from its previous id.
     void this.controller.registerBroker(registrationOf(id, life % 8, previousEpoch), 4)
     this.#down.delete(id)
   }

@@ -16,8 +16,8 @@ t.test('bytes, repeated headers, timestamps and tombstones are read back, also t
   const [first, second] = await broker.messages('a')
   const headers = [Buffer.from('x'), BYTES].map((value) => ({ key: 'h', value }))
   t.strictSame(first!.bytes, { key: BYTES, value: Buffer.from('{"n":1}'), headers })
-  // The older timestamp does not change the order. The raw bytes of a message are not enumerable, so a comparison
-  // ignores them.
+  // This message is listed second although it has the older timestamp. The expected value omits the property `bytes`,
+  // which is not enumerable and so is not compared.
   const plain = { topic: 'a', partition: 0, offset: 1, timestamp: new Date(1000), key: 'k', value: null, headers: {} }
   assert.deepEqual(second, plain)
 

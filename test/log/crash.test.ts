@@ -20,7 +20,10 @@ interface Trace {
   flushed: number
 }
 
-/** Runs a log through rolls, epochs, producers, transactions, flushes, a truncation and a clean close. */
+/**
+ * Runs the workload of the crash tests on a log. The workload rolls segments, changes leader epochs, writes idempotent
+ * and transactional batches, flushes, truncates, and closes the log cleanly.
+ */
 async function run(world: LogWorld, trace: Trace): Promise<void> {
   const note = (records: Buffer) => {
     for (const stored of batches(records)) trace.appended.set(stored.baseOffset, Buffer.from(stored.bytes))

@@ -122,7 +122,10 @@ t.test(
   },
 )
 
-/** Returns a closed log with gaps at the offsets 2 and 5, as Apache Kafka and earlier releases leave it. */
+/**
+ * Returns a closed log in which compaction has removed the offsets 2 and 5. The log has no file segment-gap-checkpoint,
+ * like the logs that Apache Kafka and earlier releases write.
+ */
 async function compactedWithoutList(): Promise<LogWorld> {
   const w = await filled('abxcdxefxg')
   await compact(w)

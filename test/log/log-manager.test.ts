@@ -84,7 +84,7 @@ t.test('a start loads the logs of all directories concurrently, and logs its pro
   w.disk.crash('written')
   const said: [string, unknown][] = []
   const logger = { ...silentLogger, info: (message: string, fields: unknown) => void said.push([message, fields]) }
-  // Each read takes 100 ms.
+  // The disk is patched so that each read takes 500 ms, and so that the reads that run at the same time are counted.
   let running = 0
   let most = 0
   const open = w.disk.open.bind(w.disk)
@@ -364,7 +364,7 @@ t.test('the event loop runs between the removals of many directories', async (t)
   for (let i = 0; i < 50; i++) create(manager, 't', i)
   for (let i = 0; i < 50; i++) manager.delete('t', i)
   let removed = 0
-  // Each removal takes 3 ms.
+  // The clock is patched so that removing a directory appears to take 3 ms.
   const { time } = w
   const monotonicMs = time.monotonicMs.bind(time)
   time.monotonicMs = () => monotonicMs() + 3 * removed

@@ -119,7 +119,7 @@ t.test('a garbage body in any version of any API is answered, or closes the conn
       const wire = await Wire.open(broker.port)
       const body = Buffer.from(Array.from({ length: (version * 37) % 80 }, nextByte))
       wire.write(rawRequest(key, version, 5, body))
-      // Half closes the connection, in case the broker waits for more.
+      // The client ends its side of the connection, so that the broker does not keep waiting for more bytes.
       wire.socket.end()
       await wire.closed
     }

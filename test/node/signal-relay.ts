@@ -3,7 +3,8 @@
 // signal has no handler, it sends the name back.
 const send = process.send!.bind(process)
 
-// Hides the IPC channel, or the program would think it is a child of `start --processes`. Its children need no relay.
+// The IPC channel is hidden, because the program would otherwise take itself for a child of `start --processes`.
+// `execArgv` is emptied, so that the program's own children do not preload this file.
 Object.assign(process, { execArgv: [], send: undefined })
 process.on('message', (signal: NodeJS.Signals) => {
   if (!process.emit(signal, signal)) send(signal)

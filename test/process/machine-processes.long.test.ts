@@ -43,7 +43,7 @@ t.test('start --processes runs brokers that share a rack, stop together and keep
     stderr: /other nodes \(node-1, node-1001, node-2001\)/,
   })
 
-  // The children share the pipes of their parent, so this also waits for their end.
+  // Killing the parent also waits until its child processes have ended, because they share its output pipes.
   await (await start(dir)).program.kill()
 
   const last = await start(dir)

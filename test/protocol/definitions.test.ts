@@ -147,7 +147,10 @@ function factDefault(field: FactField, spec: FieldSpec): unknown {
   }
 }
 
-/** Compares default and ignorability of every common field. `parent` is the range of versions of the outer struct. */
+/**
+ * Compares the default value and the `ignorable` flag of every field that both our definition and Apache Kafka's have.
+ * `parent` is the range of versions of the enclosing struct.
+ */
 function compareFields(t: Test, fields: FactField[], ours: readonly NamedField[], parent: Range, path: string) {
   for (const field of fields) {
     const spec = ours.find(([name]) => name === camel(field.name))?.[1]
@@ -162,7 +165,10 @@ function compareFields(t: Test, fields: FactField[], ours: readonly NamedField[]
   }
 }
 
-/** Before 4.1 the keys of coordinator records had their record types as versions. Their layout has only one version. */
+/**
+ * Returns the record type of a coordinator record's key. Before Kafka 4.1, the definition of such a key stated the
+ * record type as its version number, although the key has only one layout.
+ */
 const keyType = (fact: Fact): number | undefined =>
   fact.name.endsWith('Key') && fact.type === 'data' ? range(fact.validVersions)[1] : undefined
 

@@ -55,7 +55,8 @@ function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer
 function checkVersion(message: AnyMessage, version: number) {
   const compiled = compileDecoder(message.layout(version))
   const interpreted = interpretDecoder(message.layout(version))
-  // Default values take no bytes on the wire: the limit has room for a few short strings and zero UUIDs.
+  // The size of a decoded value must be bounded by the size of its input. The bound leaves room for default values,
+  // such as short strings and zero UUIDs, which take no bytes on the wire.
   const property = fc.property(hostileBytes(message, version), (bytes) => {
     const outcome = attempt(compiled, bytes)
     deepStrictEqual(outcome, attempt(interpreted, bytes))
@@ -79,7 +80,7 @@ t.test('a length that exceeds the remaining input is refused before memory is al
   const { ProduceRequest } = await import('../../protocol/api/00-produce.ts')
   const frame = Buffer.alloc(100)
   frame.writeInt16BE(-1, 0) // The transactional id is null.
-  frame.writeInt32BE(0x7fffffff, 8) // This is the number of topics.
+  frame.writeInt32BE(0x7fffffff, 8) // The request claims to have 2^31 - 1 topics.
   t.throws(() => ProduceRequest.decode(new Reader(frame), 3), DecodeError)
   frame.writeInt32BE(-1, 8)
   t.throws(() => ProduceRequest.decode(new Reader(frame), 3), DecodeError)

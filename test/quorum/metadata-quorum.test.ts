@@ -65,7 +65,7 @@ function loaded(system: Omit<System, 'network'>, change: Partial<QuorumOptions> 
     endpoints,
     freshRecords: freshFeatureRecords,
     onFailure: (cause) => {
-      // After a simulated crash the disk no longer works.
+      // Disk errors with these codes are expected after a simulated crash. Any other failure fails the test.
       if (!(cause instanceof DiskError && ['EBADF', 'EKILLED'].includes(cause.code))) throw cause
     },
     ...change,

@@ -75,7 +75,7 @@ export interface Network {
 
 export type Answer = SentApi['response'] | ErrorCode
 
-/** The response, or NETWORK_EXCEPTION if the node crashed before it. */
+/** The result of a request to a node: its response, or NETWORK_EXCEPTION if the node crashed before responding. */
 export type Reply = ServedApi['response'] | ErrorCode
 
 /** A node that runs the Raft state machine on a log in memory, in the way that src/quorum runs it on disk. */

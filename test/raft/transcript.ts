@@ -252,7 +252,7 @@ function fieldText(name: string, field: unknown): string | undefined {
 
 const errorNameOf = (code: number): string => Object.entries(ErrorCode).find(([, value]) => value === code)![0]
 
-/** Shortens the numbered directory ids of these tests. */
+/** Formats a value for the transcript, and abbreviates the directory ids that the tests generate from numbers. */
 function shortened(value: unknown): string {
   const shown = String(value)
   if (!/^AAAAAAAAAAAAAAAA.{6}$/.test(shown)) return shown

@@ -11,8 +11,9 @@ const ENTRY = 'message NotesEntry { option map_entry = true; string key = 1; str
 const WITH_ENTRY = `syntax = "proto3"; message Order { repeated NotesEntry notes = 1; ${ENTRY} ${NESTED} }`
 const DESCRIPTOR = protobuf(TEXT).serialized()
 /**
- * A Protobuf record whose message index is ambiguous. If the generated entry type of a map field is counted as a
- * message, the record decodes as a tax of 1; otherwise it decodes as a wrapped gift.
+ * A Protobuf record whose message index, which selects a message type of the schema by position, is ambiguous. If the
+ * type that protoc generates for a map field is counted, the record decodes as `{"rate":1}`. Otherwise it decodes as
+ * `{"wrapped":true}`.
  */
 const RECORD = hex('00 00000001 04 00 02 08 01')
 const [TAX, GIFT] = ['{"rate":1}', '{"wrapped":true}']

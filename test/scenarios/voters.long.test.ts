@@ -145,7 +145,7 @@ t.test('removing a voter needs a majority of the remaining voters (F19)', async 
   const first = c.active
   const [second, third] = others(c, first.id) as [SimNode, SimNode]
   third.kill('written')
-  // Only the second of the two remaining voters is up.
+  // The removal cannot be committed: it needs both of the voters that would remain, and one of them is down.
   t.equal(await remove(c, keyOf(first)), ErrorCode.REQUEST_TIMED_OUT)
   const { offset } = lastVoters(c, first)!
   t.ok(offset >= first.components!.quorum.highWatermark, 'not committed')

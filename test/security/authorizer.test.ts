@@ -194,7 +194,8 @@ t.test(
         const authorizer = authorizerOf(acls, { allowsUnlisted })
         for (const operation of ['READ', 'WRITE'] as const) {
           const somewhere = all.some((name) => naive(acls, name, operation, allowsUnlisted))
-          // None of these names begins with `*`.
+          // The comparison is skipped if an ACL has the prefix `*`, because the test tries no resource name with that
+          // prefix.
           const starred = acls.some(({ patternType, resourceName }) => patternType === PREFIXED && resourceName === '*')
           if (!starred) t.equal(authorizer.isAllowedSomewhere(alice, operation, 'TOPIC'), somewhere)
         }

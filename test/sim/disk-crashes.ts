@@ -26,8 +26,8 @@ export const DISK_CRASH_FLAGS = {
 }
 
 /**
- * Returns the topics for a run with crashes at disk operations. In half of the runs tombstones are never removed, so
- * that only a restarted leader makes a follower fetch its whole log again.
+ * Returns the topics for a run with crashes at disk operations. In half of the runs, compaction never removes
+ * tombstones. A follower then has to fetch the whole log again only if its leader has restarted.
  */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }
@@ -50,8 +50,9 @@ export interface Aim {
 }
 
 /**
- * The moments at which crashes are aimed. Most disk operations append records, so a random crash would seldom hit a
- * change of several files.
+ * The sequences of disk operations during which the simulator tries to crash a node. They are chosen on purpose: most
+ * disk operations only append records, so a crash at a random operation would seldom interrupt a change to several
+ * files.
  */
 export const AIMS = {
   any: { begins: /./, span: 60 },

@@ -26,12 +26,13 @@ interface Fault {
 /**
  * Injects random faults, several at a time, and ends them again.
  *
- * It kills no process while a machine that lost power is not yet back in every ISR, and cuts a machine's power only if
- * every ISR is complete. Kafka acknowledges records that are in the page caches of several machines, so they survive
- * any number of killed processes, or the power loss of one machine at a time, but not both together: the controller
- * cannot tell an unclean shutdown with data loss from one without. It removes every such broker from the ISR and the
- * eligible leader replicas (KIP-966), and if none is left, it elects the last known leader, which may be the machine
- * that lost unsynced data.
+ * It avoids one combination of faults, in which Kafka itself may lose acknowledged records. It kills no process while a
+ * machine that lost power is not yet back in every ISR, and it cuts a machine's power only if every ISR is complete.
+ *
+ * Acknowledged records may be only in the page caches of the replicas. They survive any number of killed processes, or
+ * the power loss of one machine at a time, but not both together. The controller cannot tell whether a broker has lost
+ * data in an unclean shutdown, so it removes every such broker from the ISR and the eligible leader replicas (KIP-966).
+ * If no replica is left, it elects the last known leader, which may be the machine that lost its unsynced data.
  */
 export class Nemesis {
   readonly #world: World
@@ -257,7 +258,8 @@ export class Nemesis {
         node.kill('synced')
         time.after(this.#random.below(50), () => node.boot())
       }
-      // Messages of the restarted process must not arrive before those of the killed one.
+      // The extra latency is removed only after the delayed messages have arrived, so that messages of the restarted
+      // process cannot overtake them.
       time.after(byMs, () => {
         if (extraLatencyMs.get(key) === byMs) extraLatencyMs.delete(key)
       })

@@ -163,10 +163,10 @@ export class SimNode {
   }
 
   /**
-   * Restores the broken log directory with its old content, and kills the node if it is running without it. The node
-   * may meanwhile have replicated partitions to an empty replacement directory, which it keeps if the cluster depends
-   * on it. If the cluster depends on both directories, the old directory is restored once other nodes have copied the
-   * replacement.
+   * Restores the broken log directory with its old content, and kills the node if it is running without that directory.
+   * While the directory was broken, the node may have replicated partitions into an empty replacement. The node keeps
+   * the replacement if it may hold the only complete replica of a partition. If both directories may hold such a
+   * replica, the old directory is restored once other nodes have copied the replacement.
    */
   repairDir(): void {
     if (this.#broken === undefined) return
@@ -320,8 +320,9 @@ export class SimNode {
   }
 
   /**
-   * Crashes in the middle of the node's code, which cannot be stopped there. The machine keeps a copy of the disk. The
-   * running call continues on the original disk, sends nothing, and is the last call of the process.
+   * Simulates a crash during a call into the node's code, which cannot really be interrupted. The simulated machine
+   * keeps a copy of the disk as it is at this moment. The running call finishes on the original disk, its messages are
+   * dropped, and the process gets no further calls.
    */
   #crashWithinCall(kind: Crash): void {
     const killable = this.#killable!

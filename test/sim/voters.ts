@@ -22,10 +22,9 @@ interface Replica {
 }
 
 /**
- * Adds and removes voters of the quorum (KIP-853), one at a time, through any broker.
- *
- * In runs that lose a disk, makes no change before the loss, and then first removes the voter with the lost disk.
- * Any other change, in progress or delayed, could leave the quorum without a majority of voters that have their disk.
+ * Adds and removes voters of the metadata quorum (KIP-853), one at a time, through any broker. In a run in which a node
+ * will lose its disk, no voter is changed before that loss. The first change after it removes the voter that lost its
+ * disk. Any other change could leave the quorum without a majority of voters that still have their data.
  */
 export class Voters {
   readonly #world: World

@@ -214,11 +214,12 @@ export class Workload {
       { acks: -1, idempotent: false, window: 1 },
       { acks: 1, idempotent: false, window: 1 },
     ]
-    // Runs with transactions and light runs get no second producer, because a producer that is not idempotent may write
-    // a record twice.
+    // A second producer is added only to runs that have no transactions and do not use the light workload (`isLight`).
+    // That producer may lack idempotence, and so may write a record twice.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
-    // Some producers are slow: with few writes, outdated state often looks current, which reveals different bugs.
+    // Some producers write slowly. With few writes, a node's outdated state often still looks current, which reveals
+    // other bugs than heavy load does.
     const isSlow = hasDiskCrashes ? !isCompacted(topic) : random.below(3) === 0 || isLight
     const pauseMs = isSlow ? 1000 + random.below(4000) : 150 + random.below(hasDiskCrashes ? 200 : 600)
     for (const [index, kind] of chosen.entries()) {

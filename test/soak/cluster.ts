@@ -24,8 +24,8 @@ const DOWN_MS = 7000
 
 /**
  * Kills a node of a three-broker cluster with SIGKILL every few seconds, while three kinds of clients write with
- * acks=all and min.insync.replicas=2. At the end kills and restarts all nodes at once. No acknowledged record may be
- * lost, and none of an idempotent producer duplicated. Reports how long partitions were unavailable.
+ * acks=all and min.insync.replicas=2. At the end it kills and restarts all nodes at once. No acknowledged record may be
+ * lost, and no record of an idempotent producer may be duplicated. It reports how long partitions were unavailable.
  */
 export function clusterSoak(run: SoakRun): Promise<Outcome> {
   return inEachLayout(run, CONFIG, (nodes, checks) => killAround(run, nodes, checks, run.minutes / run.layouts.length))

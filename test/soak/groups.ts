@@ -85,7 +85,8 @@ export class SoakGroup {
       sessionTimeoutMs: SESSION_MS,
       rebalanceTimeoutMs: 10_000,
       memberId: '',
-      // If the broker is killed during a join, the member id is lost. A static member's next join replaces that member.
+      // The member is static, because it never learns its member id if the broker is killed during a join. The next
+      // join of a static member replaces the member that was left behind.
       groupInstanceId: 'soak',
       protocolType: 'consumer',
       protocols: [{ name: 'range', metadata: Buffer.from('subscription') }],

@@ -61,7 +61,11 @@ export class FetchSessionCache {
     return this.#shards.reduce((sum, shard) => sum + shard.evictions, 0)
   }
 
-  /** Returns the context for a request: an existing session, a new one, none, or an error. */
+  /**
+   * Looks up the fetch session of a Fetch request, and returns the context in which the request is served. The context
+   * continues an existing session, opens a new session, serves the request without a session, or reports a session
+   * error.
+   */
   begin(request: SessionRequest): FetchContext {
     const { sessionId, sessionEpoch } = request
     if (sessionEpoch === INITIAL_EPOCH || sessionEpoch === FINAL_EPOCH) {

@@ -59,10 +59,11 @@ export class SessionShard {
   }
 
   /**
-   * Makes room for a new session. Evicts the session that is idle for longest, if longer than `SESSION_IDLE_MS`; else
-   * the least valuable evictable session, unless the new one is worth less. Followers' sessions are worth more than
-   * consumers', larger ones more than smaller ones. A session is evictable once it has been in use for
-   * `SESSION_IDLE_MS`; a follower may evict a consumer's session at any time.
+   * Tries to evict a session to make room for a new session. The first choice is the session that has been idle for
+   * longest, if it has been idle for more than `SESSION_IDLE_MS`. The second choice is the evictable session with the
+   * lowest priority, unless the new session's priority is lower still. Followers have priority over consumers, and
+   * large sessions over small sessions. A session is evictable once it has been in use for `SESSION_IDLE_MS`, but a
+   * follower may evict a consumer's session at any time.
    */
   #evict(privileged: boolean, size: number, nowMs: number): boolean {
     let idlest: Session | undefined

@@ -4,9 +4,10 @@ const MIN_ANSWER_MS = 2000
 const SLOWDOWN = 4
 
 /**
- * Decides when a fetch is overdue. A connection can be dead without having been closed, and writes with acks=all wait
- * for its follower. Apache Kafka gives up after replica.socket.timeout.ms, which is the upper limit here. The limit
- * grows with slow answers and after each timeout, so that a slow disk or network still gets its records through.
+ * Computes how long a follower waits for a Fetch response before it gives up on the connection. A dead connection must
+ * be noticed soon, because writes with acks=all wait for the follower. The time limit grows after slow responses and
+ * after timeouts, so that replication still works with a slow disk or network. It never exceeds
+ * replica.socket.timeout.ms, which is the fixed limit in Apache Kafka.
  */
 export class FetchDeadline {
   #answerMs = MIN_ANSWER_MS

@@ -20,7 +20,7 @@ export class FetchInterrupter {
     this.#interrupt = interrupt
   }
 
-  /** Whether the latest fetch was given up. */
+  /** Whether the latest Fetch request was aborted by this interrupter. */
   get isInterrupted(): boolean {
     return this.#isInterrupted
   }

@@ -25,7 +25,7 @@ export class FetchSessionClient {
   /** All partitions of the session, as the leader knows them after the last request. */
   #asked: ReadonlyMap<string, AskedPartition> = new Map()
 
-  /** Returns what the session last asked for a partition, in the last request or an earlier one. */
+  /** Returns the fetch parameters that were most recently sent to the leader for a partition of this session. */
   asked(key: string): AskedPartition | undefined {
     return this.#asked.get(key)
   }
@@ -91,7 +91,10 @@ function isSame(one: AskedPartition | undefined, other: AskedPartition): boolean
 
 type Topics = SessionFields['topics']
 
-/** Groups consecutive partitions of one topic; their order decides which get bytes first. */
+/**
+ * Groups consecutive partitions of the same topic for a Fetch request. The order of the partitions is kept, because the
+ * leader fills its response in that order.
+ */
 function byTopic(partitions: Iterable<AskedPartition>): Topics {
   const topics: { topicId: string; partitions: Topics[number]['partitions'][number][] }[] = []
   for (const {

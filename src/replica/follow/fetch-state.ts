@@ -6,7 +6,10 @@ import type { Partition } from '../partition.ts'
 import type { Truncation } from './follower.ts'
 import { truncationAtStart } from './follower.ts'
 
-/** Destination of replication: a follower's partition, or its copy in another log directory. */
+/**
+ * The replica to which fetched records are appended. It is either a follower's partition, or the copy of a partition
+ * that is moving to another log directory.
+ */
 export interface FetchTarget {
   readonly topic: string
   readonly index: number
@@ -17,8 +20,9 @@ export interface FetchTarget {
 }
 
 /**
- * Replication progress of one partition under one leader epoch. Replaced when the epoch or the leader changes, removed
- * when the partition fails. Only its fetcher changes it and the log.
+ * Tracks the replication of one partition during one leader epoch. The object is replaced when the epoch or the leader
+ * changes, and removed when the partition fails. Only the partition's fetcher changes this object and the partition's
+ * log.
  */
 export class FetchState<Target extends FetchTarget = Partition> {
   readonly partition: Target
@@ -29,11 +33,14 @@ export class FetchState<Target extends FetchTarget = Partition> {
    */
   fetchOffset: Offset
   lastFetchedEpoch: LeaderEpoch
-  /** Records between `fetchOffset` and the leader's high watermark at its last response; undefined before the first. */
+  /**
+   * The number of records between `fetchOffset` and the high watermark in the leader's last response. It is undefined
+   * until the first response.
+   */
   lag: number | undefined
   /** Monotonic time before which the partition is not fetched. */
   readyAtMs = Number.NEGATIVE_INFINITY
-  /** The number of fetches that reached the new leader before it knew that it leads. */
+  /** The number of fetches that arrived at a newly elected leader before that broker had learned of its election. */
   earlyFetches = 0
 
   /**

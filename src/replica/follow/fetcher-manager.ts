@@ -3,11 +3,14 @@ import { NO_LEADER } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
 import { Fetcher, type FetcherContext } from './fetcher.ts'
 
-/** Fetchers of this broker: up to `num.replica.fetchers` for each leader, created on demand. */
+/**
+ * Manages the fetchers with which this broker replicates from leaders. It creates them on demand, up to
+ * `num.replica.fetchers` for each leader.
+ */
 export class FetcherManager {
   readonly #context: FetcherContext
   readonly #fetchers = new Map<string, Fetcher>()
-  /** Partitions whose replication failed, by key. Not fetched until their leader epoch changes. */
+  /** The partitions whose replication has failed. They are not fetched again until their leader epoch changes. */
   readonly #failed = new Map<string, Partition>()
   #fetchersPerLeader: number
   #closed = false
@@ -63,7 +66,7 @@ export class FetcherManager {
     this.#closeIdle()
   }
 
-  /** Redistributes the partitions if `num.replica.fetchers` changed. */
+  /** Redistributes the partitions among the fetchers if `num.replica.fetchers` has changed. */
   resize(partitions: Iterable<Partition>): void {
     const wanted = this.#context.config['num.replica.fetchers']
     if (wanted === this.#fetchersPerLeader) return

@@ -6,7 +6,7 @@ export interface FollowerLog {
   readonly logStartOffset: Offset
   readonly logEndOffset: Offset
   readonly highWatermark: Offset
-  /** Last entry of the epoch cache; -1 if the cache is empty. */
+  /** The newest leader epoch in the log's leader epoch cache, or -1 if the cache is empty. */
   readonly latestEpoch: LeaderEpoch
   /** Returns the offset at which a leader epoch ends in this log. Both fields are -1 if the epoch is unknown. */
   endOffsetForEpoch(epoch: LeaderEpoch): { epoch: LeaderEpoch; endOffset: Offset }
@@ -21,9 +21,9 @@ export type Truncation = { kind: 'none' } | { kind: 'cut'; to: Offset } | { kind
 const NONE: Truncation = { kind: 'none' }
 
 /**
- * Returns the truncation before the first fetch from a leader. A log with leader epochs is not truncated yet, since the
- * fetch reveals where it diverges (KIP-101). In a log without epochs, only records below the high watermark are known
- * to match.
+ * Returns how a follower must truncate its log before its first fetch from a leader. A log with leader epochs is not
+ * truncated yet, since the Fetch response reveals where it diverges (KIP-101). A log without epochs is truncated to its
+ * high watermark, since only the records below it are known to match the leader's.
  */
 export function truncationAtStart(log: FollowerLog): Truncation {
   if (log.latestEpoch >= 0 || log.highWatermark >= log.logEndOffset) return NONE
@@ -31,9 +31,10 @@ export function truncationAtStart(log: FollowerLog): Truncation {
 }
 
 /**
- * Returns the truncation for a diverging epoch in a Fetch response, which names the leader's last epoch that is not
- * above the follower's, and its end offset. The follower keeps the records of that epoch that both logs have. If it
- * does not have the epoch, it truncates to the end of its previous epoch, and the next fetch continues the comparison.
+ * Returns how a follower must truncate its log when a Fetch response reports a diverging epoch. The response names the
+ * last epoch of the leader's log that is not newer than the follower's epoch, and the offset at which it ends. The
+ * follower keeps those records of that epoch that both logs have. If the follower lacks the epoch, it truncates to the
+ * end of its previous epoch, and the next fetch continues the comparison.
  */
 export function truncationForDivergence(
   log: FollowerLog,
@@ -68,7 +69,8 @@ export type Reaction = 'retry' | 'out of range' | 'fail'
  */
 export function reactionTo(code: ErrorCode, isSameEpoch: boolean): Reaction {
   if (code === ErrorCode.OFFSET_OUT_OF_RANGE) return 'out of range'
-  // A new leader was elected: there is nothing to fetch until its metadata arrives.
+  // A newer leader epoch exists that this broker does not know yet. Fetching stops until the metadata with that epoch
+  // arrives.
   if (code === ErrorCode.FENCED_LEADER_EPOCH && isSameEpoch) return 'fail'
   return 'retry'
 }

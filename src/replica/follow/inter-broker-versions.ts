@@ -1,4 +1,7 @@
-/** API versions between brokers, each with the lowest metadata.version (feature level) that uses it, newest first. */
+/**
+ * The API versions that brokers use with each other, newest first. Each version is paired with the lowest level of
+ * metadata.version at which it is used.
+ */
 const FETCH = [
   [27, 18],
   [21, 17],

@@ -15,7 +15,10 @@ export const RETRY_MS = 50
  */
 const MAX_RETRY_MS = 2000
 
-/** ISR change of one partition. `settle` is called once, with the controller's decision or an error code. */
+/**
+ * An ISR change of one partition that is to be sent to the controller. `settle` is called once, with the controller's
+ * decision or an error code.
+ */
 export interface AlterPartitionItem {
   readonly topicId: string
   readonly index: number

@@ -27,8 +27,9 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * The leader's most recent removal of tombstones at the time when the follower began to copy the log from scratch. If
-   * there has been no removal since, the follower has missed no tombstone (ADR 14).
+   * Identifies the last compaction that had removed tombstones from the leader's log when this follower began to copy
+   * the log from its start. If no compaction has removed tombstones since then, the follower cannot have missed a
+   * tombstone.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY

@@ -31,7 +31,10 @@ export class FutureReplica implements FutureCopy, FetchTarget {
   readonly directory: string | undefined
   #stage: 'copying' | 'assigned' | 'ended' = 'copying'
   #state: FetchState<FutureReplica> | undefined
-  /** Lowest offset to which the current log was truncated since the last copy. The future log must be truncated too. */
+  /**
+   * The lowest offset to which the partition's current log has been truncated since batches were last copied from it.
+   * The copy must be truncated to that offset too.
+   */
   #truncatedTo: number
   #hasChanged = true
   #resume: (() => void) | undefined
@@ -91,7 +94,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#resume?.()
   }
 
-  /** Resolves when the partition or its log changed since the last copy. */
+  /** Resolves once the partition or its log has changed since the last call of `copy`. */
   whenChanged(): Promise<void> {
     if (this.#hasChanged) return Promise.resolve()
     return new Promise((resolve) => {
@@ -107,7 +110,10 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.log.truncateFullyAndStartAt(offset)
   }
 
-  /** True if this log has all that the current log has, written to disk. Valid only in this turn of the event loop. */
+  /**
+   * Whether the copy has written all records of the partition's current log to disk. The result is valid only in this
+   * turn of the event loop.
+   */
   get isCaughtUp(): boolean {
     const { log, partition } = this
     const isCurrent = this.#state?.leaderEpoch === partition.leaderEpoch && this.#truncatedTo > log.logEndOffset
@@ -119,8 +125,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#hasChanged = false
     const state = this.#truncateToMatch()
     const source = this.partition.log
-    // Copying stops at a range of lost records in the current log until that is repaired. The copy would otherwise
-    // mistake it for a gap left by compaction.
+    // If the source log has lost a range of records, copying stops before that range until the log is repaired. In the
+    // copy, the missing range would look like a gap left by compaction.
     const { holeOffset = Number.POSITIVE_INFINITY } = source
     if (state.fetchOffset >= Math.min(source.writtenEndOffset, holeOffset)) {
       this.#followOffsets()
@@ -181,7 +187,10 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     return state.truncate(truncationOutOfRange(this.log, { start: log.logStartOffset, end: log.logEndOffset }))
   }
 
-  /** Takes over high watermark and log start offset of the current log, as far as this log reaches. */
+  /**
+   * Gives the copy the high watermark and the log start offset of the partition's current log, but not beyond the
+   * copy's own end.
+   */
   #followOffsets(): void {
     const { log } = this.partition
     this.log.highWatermark = Math.min(log.highWatermark, this.log.writtenEndOffset)

@@ -81,7 +81,8 @@ export class ReplicaMoves {
     const { logs } = this.#options
     future.config = partition.config
     const move = new FutureReplica(partition, future, logs.dirOf(future)?.id)
-    // The controller agreed before this broker restarted: the replica moves as soon as it is caught up.
+    // If the metadata already names the target directory, the controller approved the move before this broker
+    // restarted. The move then completes as soon as the copy has caught up.
     if (move.directory !== undefined && partition.directory === move.directory) move.assigned()
     partition.future = move
     this.#moves.set(partition, move)
@@ -166,7 +167,8 @@ export class ReplicaMoves {
       await this.#pause(config['replica.fetch.backoff.ms'])
       return
     }
-    // Without this write, a partition that gets records in every turn of the event loop would never count as caught up.
+    // Pending appends are written first, so that they can be copied. Otherwise the copy of a partition that gets
+    // records in every turn of the event loop would never catch up.
     if (this.#isAgreed(move)) writer.flush()
     const { logStartOffset } = move
     const bytes = await move.copy()
@@ -211,7 +213,10 @@ export class ReplicaMoves {
     }
   }
 
-  /** Replaces the log in one turn of the event loop, so that no record is appended in between. */
+  /**
+   * Replaces the partition's log with its copy. This happens within one turn of the event loop, so that no record can
+   * be appended in between.
+   */
   #replaceLog(move: FutureReplica): void {
     const { logs, logger } = this.#options
     const { partition } = move
@@ -226,7 +231,10 @@ export class ReplicaMoves {
     })
   }
 
-  /** Ends one move; others continue. It is retried when the partition's metadata changes, or on request. */
+  /**
+   * Ends a move that has failed, without affecting other moves. The move is tried again when the partition's metadata
+   * changes, or when a client requests it again.
+   */
   #failed(move: FutureReplica, error: unknown): void {
     if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error
     if (move.hasEnded) return

@@ -63,9 +63,9 @@ function operationOf(apiVersion: number): TransactionOperation {
 }
 
 /**
- * Has the transaction coordinator verify or add the partitions of a write. They cannot be added during the few
- * milliseconds in which the previous transaction is ending. The broker then retries, which saves the client from
- * sending the records again. The backoff starts short, and doubles up to the configured value.
+ * Asks the transaction coordinator to verify or add the partitions of a write. The coordinator refuses to add
+ * partitions for a few milliseconds while the producer's previous transaction is ending. This function then retries, so
+ * that the client need not send its records again. The backoff starts short, and doubles up to the configured value.
  */
 async function verify(manager: ReplicaManager, write: TransactionalWrite): Promise<readonly VerifiedPartition[]> {
   const { config, clock, timers, verifier } = manager

@@ -38,7 +38,10 @@ export async function deleteRecords(
   return results
 }
 
-/** Raises the log start offset on this broker. Adds to `deletions` if that succeeds. */
+/**
+ * Raises the log start offset of one partition on this broker, and returns the partition's result. On success it also
+ * adds the partition to `deletions`, the list of partitions whose followers must still delete the records.
+ */
 function deleteFrom(
   manager: ReplicaManager,
   { topic, partition: index, offset }: DeleteRecordsEntry,

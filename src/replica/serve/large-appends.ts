@@ -13,8 +13,8 @@ import type { Partition } from '../partition.ts'
 type Check = Steps<CheckedRecords>
 
 /**
- * How much of a large batch is validated in one turn of the event loop. It is less than the budget for batches that are
- * validated at once.
+ * The most bytes and milliseconds that the validation of a large batch may use in one turn of the event loop. Smaller
+ * batches, which are validated in a single step, have a larger budget.
  */
 const SLICE: { turnBytes: number; turnMs: number } = { turnBytes: 4 * 1024 * 1024, turnMs: 5 }
 
@@ -38,11 +38,11 @@ export class UnfinishedCheck {
 }
 
 /**
- * Runs the checks of produced batches, which decompress them, so that other clients are served in between. A batch is
- * checked at once if the budget of this turn of the event loop is not used up. Otherwise it waits for a later turn. A
- * batch that exceeds the budget of a whole turn is checked in time slices. Only one such batch is checked at a time,
- * which bounds the memory of the codecs. Each request has at most one waiting batch, so the requests alternate. Appends
- * to a partition keep their order. The number of requests in flight bounds the queues.
+ * Schedules the validation of produced batches, so that decompressing them does not block other clients. Each turn of
+ * the event loop has a budget of bytes and time. A batch is validated at once if budget is left, and otherwise in a
+ * later turn. A batch that needs more than a whole budget is validated over several turns. Only one such batch is
+ * validated at a time, which bounds the memory for decompression. Each request has at most one waiting batch, so
+ * requests take turns. Appends to a partition keep their order. The number of requests in flight bounds the queues.
  */
 export class LargeAppends {
   readonly #clock: Clock
@@ -74,8 +74,8 @@ export class LargeAppends {
   }
 
   /**
-   * Runs a check at once. Throws the errors of the check, or an UnfinishedCheck, which the caller must pass to
-   * `finish`.
+   * Validates a batch at once, and throws if it is invalid. If the validation has to continue later, it throws an
+   * UnfinishedCheck, which the caller must pass to `finish`.
    */
   checkNow(start: () => Check, request: RequestWork): CheckedRecords {
     if (this.#isTurnOver()) throw new UnfinishedCheck(start, false)

@@ -149,7 +149,10 @@ async function search(request: ListOffsetsRequest, entry: ListOffsetsEntry, part
   return NOTHING
 }
 
-/** Throws while a new leader's high watermark is below the start of its epoch: the latest offset could go backwards. */
+/**
+ * Throws if this broker is a new leader whose high watermark is still below the start of its epoch. A client could
+ * otherwise get a lower latest offset than it got from the previous leader.
+ */
 function refuseIfUnsettled(request: ListOffsetsRequest, partition: Partition): void {
   if (request.replicaId !== -1 || partition.knowsLatest) return
   const known = request.apiVersion >= NOT_AVAILABLE_SINCE
@@ -157,8 +160,9 @@ function refuseIfUnsettled(request: ListOffsetsRequest, partition: Partition): v
 }
 
 /**
- * Answers v0: up to `maxNumOffsets` segment base offsets and the log end, newest first, from segments last modified at
- * or before the timestamp. For consumers the high watermark replaces offsets above it.
+ * Answers ListOffsets v0. It returns up to `maxNumOffsets` offsets, newest first: the log end offset and the base
+ * offsets of the segments that were last modified at or before the timestamp. For consumers, offsets above the high
+ * watermark are replaced by the high watermark.
  */
 function oldStyle(
   manager: ReplicaManager,

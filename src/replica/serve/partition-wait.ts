@@ -14,7 +14,10 @@ export class PartitionWait<Entry extends PendingEntry> implements DelayedOperati
   readonly #isDone: (entry: Entry) => boolean
   readonly #resolve: () => void
 
-  /** `isDone` also completes the entry's result. `resolve` is called once, when all entries are done or timed out. */
+  /**
+   * Creates a wait for the given partitions of a request. `isDone` returns whether a partition is finished, and also
+   * fills in its result. `resolve` is called once, when all partitions are finished or the wait has timed out.
+   */
   constructor(entries: readonly Entry[], isDone: (entry: Entry) => boolean, resolve: () => void) {
     this.#entries = entries
     this.#isDone = isDone

@@ -2,7 +2,7 @@ import type { Offset } from '../../base/brand.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Partition } from '../partition.ts'
 
-/** The preferred read replica for a consumer that should keep reading from this broker. */
+/** The value of preferred_read_replica that tells a consumer to keep reading from this broker. */
 export const NO_PREFERENCE = -1
 
 /** Accepted values of `replica.selector.class`: the classes that are part of Apache Kafka (KIP-392). */

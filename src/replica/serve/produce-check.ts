@@ -36,6 +36,7 @@ export function checkRecords(records: Buffer, apiVersion: number): ErrorCode {
   if (batch.codec === Codec.ZSTD && apiVersion < ZSTD_SINCE) return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
   const next = sizeAt(records, size)
   if (next === undefined) return ErrorCode.CORRUPT_MESSAGE
-  // The log drops an incomplete batch after the first one.
+  // A second complete batch is an error. An incomplete second batch (`next` is 0) is tolerated, because the log drops
+  // it.
   return next === 0 ? ErrorCode.NONE : ErrorCode.INVALID_RECORD
 }

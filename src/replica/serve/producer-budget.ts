@@ -17,7 +17,10 @@ export interface ProducerBudgetOptions {
   readonly clock: Clock
   readonly logger: Logger
   partitions(): Iterable<Partition>
-  /** Returns the limit for the pairs of a producer id and a partition. */
+  /**
+   * Returns the most producer states that the broker may keep. A producer has one state for each partition that it
+   * writes to.
+   */
   maxProducers(): number
 }
 
@@ -29,7 +32,9 @@ export class ProducerBudget {
   readonly #options: ProducerBudgetOptions
   #appends = 0
   #countedMs = 0
-  /** The message for refused producers; undefined while there is room. */
+  /**
+   * The error message for new producers while the limit on producers is reached. It is undefined while there is room.
+   */
   #refusal: string | undefined
 
   constructor(options: ProducerBudgetOptions) {

@@ -1,7 +1,10 @@
 import { assert } from '../../base/assert.ts'
 import type { Timer, Timers } from '../../base/time.ts'
 
-/** An operation that waits for a change of its keys, or for its timeout. It completes exactly once. */
+/**
+ * An operation that waits until one of the keys that it watches, such as a partition, has changed, or until it times
+ * out. It completes exactly once.
+ */
 export interface DelayedOperation<Key> {
   /**
    * Called when the watched key that is passed as `changed` has changed. Returns true if the operation has completed.
@@ -11,7 +14,10 @@ export interface DelayedOperation<Key> {
   expire(): void
 }
 
-/** The most operations that may wait. Above it, a new operation expires at once. Each connection has only a few. */
+/**
+ * The most operations that may wait at the same time. Beyond this limit, a new operation expires at once. A single
+ * connection has only a few waiting operations.
+ */
 const MAX_PARKED_OPERATIONS = 200_000
 
 interface Parked<Key> {
@@ -58,8 +64,8 @@ export class Purgatory<Key> {
   }
 
   /**
-   * Parks an operation that is not complete yet. Call it in the turn of the event loop in which that was checked, or a
-   * change could be missed.
+   * Makes an incomplete operation wait for a change of one of `keys`. The caller must have found the operation
+   * incomplete in the same turn of the event loop, or a change could be missed.
    */
   park(operation: DelayedOperation<Key>, keys: readonly Key[], timeoutMs: number): void {
     assert(keys.length > 0, 'a parked operation needs at least one key')

@@ -7,13 +7,15 @@ import type { PartitionName } from '../types.ts'
 const READ_BYTES = 1024 * 1024
 
 /**
- * Yields the batches of a partition that this broker leads, from the log start offset to the written end at the first
- * read; each buffer has one or more whole batches. Throws ProtocolError if this broker does not lead the partition.
+ * Yields the batches of a partition that this broker leads. It begins at the log start offset, and stops at the end of
+ * what had been written at the first read. Each buffer has one or more whole batches. Throws a ProtocolError if this
+ * broker does not lead the partition.
  */
 export async function* readBatches(manager: ReplicaManager, name: PartitionName): AsyncGenerator<Buffer, void, void> {
   const partition = manager.find(name)
   if (typeof partition === 'number') throw new ProtocolError(partition)
-  // Records fetched from the former leader in this turn of the event loop must be included: they will be committed.
+  // Pending appends are written first, so that the read includes records that were just fetched from the former leader.
+  // Those records will be committed.
   manager.writer.flush()
   const upTo = partition.writtenEnd
   let offset = partition.log.logStartOffset

@@ -2,7 +2,7 @@ import { ErrorCode, errorMessage } from '../../../protocol/errors.ts'
 import { ACKNOWLEDGE_TYPE, DELIVERY_STATE, type OffsetRange } from '../../../protocol/share/state.ts'
 import { type InFlightRecords, type Run, sizeOf } from './in-flight.ts'
 
-/** Validates the acknowledgements of share consumers. The error messages are the same as in Apache Kafka. */
+/** This file validates the acknowledgements of share consumers. Its error messages are the same as in Apache Kafka. */
 
 export interface AcknowledgementBatch extends OffsetRange {
   /** Either a single ACKNOWLEDGE_TYPE that applies to all offsets, or a type for each offset. */
@@ -84,7 +84,7 @@ const notAcquired = (isWhole: boolean): Failure =>
       : 'The offset cannot be acknowledged. The offset is not acquired.',
   )
 
-/** Cuts the batches into ranges in which all offsets have the same type. */
+/** Splits acknowledgement batches into offset ranges in which all offsets have the same acknowledge type. */
 export function byType(batches: readonly AcknowledgementBatch[]): (OffsetRange & { readonly type: number })[] {
   const ranges = []
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {

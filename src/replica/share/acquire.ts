@@ -75,8 +75,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * The offset range of the first delivery of the most recently locked records. It is used to keep records that were
-   * first delivered together in one range.
+   * The offset range in which the records that were locked last were delivered for the first time. Records that were
+   * first delivered together are kept together in one range of the response.
    */
   #delivery: OffsetRange | undefined
 
@@ -94,7 +94,10 @@ class Acquisition {
     this.#lockedUntilMs = lockedUntilMs
   }
 
-  /** Acquires released records first, and then records that were never delivered. */
+  /**
+   * Acquires up to `maxCount` records of the range. Records that were released after an earlier delivery come before
+   * records that were never delivered.
+   */
   take(range: OffsetRange, maxCount: number): void {
     const records = this.#records
     const available = records.isolate(range).filter(isAvailable)

@@ -13,7 +13,9 @@ import type { ShareContext } from './ports.ts'
 const MAX_BATCH_BYTES = 4 * 1024 * 1024
 /** If a source batch is larger than this after decompression, its keys and values are not copied. */
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
-/** An upper bound for the bytes of a dead letter besides its key, value and header values. */
+/**
+ * The most bytes that a record in a dead-letter topic needs in addition to its key, its value and its header values.
+ */
 const RECORD_OVERHEAD = 200
 
 interface Source {
@@ -100,7 +102,10 @@ async function* deadLetterBatches(
 
 const bytesOf = ({ key, value }: Content): number => (key?.length ?? 0) + (value?.length ?? 0)
 
-/** Finds the keys and values of records at ascending offsets. Reads each batch once. */
+/**
+ * Looks up the keys and values of the original records that are copied to a dead-letter topic. Offsets must be
+ * requested in ascending order, so that each batch is read only once.
+ */
 class Originals {
   readonly #context: ShareContext
   readonly #partition: Partition
@@ -112,7 +117,9 @@ class Originals {
     this.#partition = partition
   }
 
-  /** Returns undefined for a record that was deleted or cannot be read. */
+  /**
+   * Returns the key and value of the record at this offset, or undefined if the record was deleted or cannot be read.
+   */
   async at(offset: number): Promise<Content | undefined> {
     if (offset >= this.#nextOffset) await this.#read(offset)
     return this.#contents.get(offset)
@@ -131,7 +138,10 @@ class Originals {
   }
 }
 
-/** Returns the keys and values by offset. They are copied, because the memory of the batch is reused. */
+/**
+ * Returns the key and value of each record in a batch, by offset. They are copied, because the batch's memory is
+ * reused.
+ */
 function contentsOf(batch: BatchView): Map<number, Content> {
   if (batch.magic !== 2 || batch.isControl) return new Map()
   const copy = (bytes: Buffer | null) => bytes && Buffer.from(bytes)

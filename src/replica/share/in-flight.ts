@@ -14,22 +14,28 @@ const { AVAILABLE, ACKNOWLEDGED, ARCHIVED } = DELIVERY_STATE
  */
 const MAX_SPLICED = 1000
 
-/** Consecutive offsets that are in the same state. */
+/** A range of consecutive offsets of a share partition that have the same delivery state. */
 export interface Run {
   firstOffset: number
   lastOffset: number
   /** The delivery state of the run's records. Only `InFlightRecords.setState` changes this field and `pending`. */
   readonly deliveryState: number
   deliveryCount: number
-  /** While the run is acquired: the member that holds it, and the monotonic time at which the lock expires. */
+  /**
+   * The member that has acquired these records. It holds their lock until `lockedUntilMs` on the monotonic clock. Both
+   * fields apply only while the records are acquired.
+   */
   owner: string
   lockedUntilMs: number
   /**
-   * The state that is being written to the share coordinator. Until the write ends, the run is neither changed nor
-   * split.
+   * The new delivery state that is being written to the share coordinator. Until the write ends, this range of offsets
+   * is neither changed nor split.
    */
   readonly pending: number | undefined
-  /** The range of offsets in which this run was first delivered. All runs of that delivery share the object. */
+  /**
+   * The whole offset range with which these records were first delivered. All records of that delivery refer to the
+   * same object.
+   */
   delivery: OffsetRange
 }
 
@@ -40,14 +46,17 @@ export const isAvailable = (run: Run): boolean => run.deliveryState === AVAILABL
 const stateOf = (run: Run): number => run.pending ?? run.deliveryState
 
 /**
- * The offsets of a share partition from the first that is not done to the last that was delivered. KIP-932 calls these
- * the share-partition start offset and end offset.
- *
- * Invariant: the runs are sorted, and cover the offsets from `startOffset` to before `endOffset` without gaps.
+ * Tracks the delivery state of a share partition's records, from the first unfinished record to the last delivered
+ * record. KIP-932 calls these bounds the share-partition start offset and end offset. The state is kept as runs, which
+ * are ranges of consecutive offsets in the same state. The runs are sorted, and cover the offsets from `startOffset` to
+ * before `endOffset` without gaps.
  */
 export class InFlightRecords {
   #runs: Run[] = []
-  /** The number of offsets in each state. A run that is being written counts for its pending state. */
+  /**
+   * The number of offsets in each delivery state. Offsets whose new state is being written to the share coordinator are
+   * counted under the new state.
+   */
   readonly #counts = new Map<number, number>()
   #startOffset: number
   #endOffset: number
@@ -55,9 +64,6 @@ export class InFlightRecords {
   /**
    * Restores the state from the share coordinator's batches, which must be sorted and must not overlap. Offsets between
    * the batches were locked when the last leader stopped, and become available again.
-   *
-   * @param stored sorted batches without overlaps. Offsets between the batches were locked when the last leader
-   * stopped, and become available.
    */
   constructor(startOffset: number, stored: readonly StateBatch[] = []) {
     this.#startOffset = startOffset
@@ -82,7 +88,10 @@ export class InFlightRecords {
     return this.#runs
   }
 
-  /** Returns the number of offsets that have a state, or that will have it when their write ends. */
+  /**
+   * Returns how many offsets are in the given delivery state. Offsets whose new state is being written to the share
+   * coordinator are counted under the new state.
+   */
   countOf(state: number): number {
     return this.#counts.get(state) ?? 0
   }
@@ -127,15 +136,18 @@ export class InFlightRecords {
   }
 
   /**
-   * Splits runs at both ends of the range, and returns the runs inside the range. Runs whose state is being written to
-   * the share coordinator are left out.
+   * Returns the runs (consecutive offsets in the same delivery state) inside a range, after splitting those that cross
+   * its ends. Runs whose state is being written to the share coordinator are left out.
    */
   isolate(range: OffsetRange): Run[] {
     this.split(this.cutsFor([range]))
     return this.overlapping(range).filter(({ pending }) => pending === undefined)
   }
 
-  /** Returns the offsets at which runs must be split, so that each of these sorted ranges consists of whole runs. */
+  /**
+   * Returns the offsets at which runs (consecutive offsets in the same delivery state) must be split, so that no run
+   * crosses an end of the given sorted ranges.
+   */
   cutsFor(ranges: readonly OffsetRange[]): number[] {
     const cuts: number[] = []
     const maybeCut = (offset: number): void => {
@@ -169,7 +181,7 @@ export class InFlightRecords {
     else this.#runs = runs.slice(0, start).concat(parts, runs.slice(end))
   }
 
-  /** Merges adjacent runs that have the same final state, as the share coordinator does. */
+  /** Merges adjacent offset ranges that have the same final delivery state, as the share coordinator does. */
   joinDoneRuns(): void {
     const joined: Run[] = []
     for (const run of this.#runs) {
@@ -181,7 +193,7 @@ export class InFlightRecords {
     this.#runs = joined
   }
 
-  /** Moves the start offset past the leading runs that have reached a final state. */
+  /** Advances the start offset to the first record that has not reached a final delivery state. */
   advance(): void {
     const open = this.#runs.findIndex(({ deliveryState }) => !isDone(deliveryState))
     if (open !== 0) this.#moveStart(this.#runs[open]?.firstOffset ?? this.#endOffset)

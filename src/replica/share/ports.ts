@@ -11,7 +11,10 @@ export interface ShareSettings {
   readonly deliveryLimit: number
   readonly mayRenew: boolean
   readonly isReadCommitted: boolean
-  /** Where the group starts in a partition that it has never read. A number is the age of the first record, in ms. */
+  /**
+   * Where the group starts to read a partition that it has never read. A number makes it start at the first record that
+   * is at most that many milliseconds old.
+   */
   readonly start: 'earliest' | 'latest' | number
   /** The name of the group's dead-letter topic, or '' if it has none. */
   readonly deadLetterTopic: string

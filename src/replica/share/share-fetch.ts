@@ -10,7 +10,8 @@ import { SharePartition } from './share-partition.ts'
 import type { ShareSession } from './share-sessions.ts'
 
 /**
- * The smallest read from the log. With this minimum, a wrong guess of the size of records causes only a few more reads.
+ * The fewest bytes that one read from the log asks for. With this minimum, underestimating the size of records causes
+ * only a few more reads.
  */
 const MIN_READ_BYTES = 16 * 1024
 
@@ -34,7 +35,10 @@ export interface SharedRecords {
 
 const nothing = (failure?: Failure): SharedRecords => ({ failure, records: [], acquiredRecords: [] })
 
-/** One ShareFetch: reads and acquires records from its partitions in order, and waits if there are none. */
+/**
+ * Serves one ShareFetch request. It reads and acquires records from the request's partitions in order, and waits if
+ * there are none.
+ */
 export class ShareFetch {
   readonly #context: ShareContext
   readonly #session: ShareSession
@@ -150,7 +154,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // If the read has stopped before the readable end, the next batch is large enough to reach min_bytes.
+      // A read that stops before the end of the readable records has met a batch that is larger than the missing bytes.
+      // There is then enough data for min_bytes.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false
@@ -206,8 +211,8 @@ export class ShareFetch {
   }
 
   /**
-   * Reads the records before `endOffset`, as far as the limits for bytes allow. The log is read by bytes, so the bytes
-   * of the wanted records are estimated.
+   * Reads the records before `endOffset`, within the byte limits of the fetch. A log read takes a size instead of an
+   * end offset, so the size of the wanted records is estimated.
    */
   async #read(share: SharePartition, read: LogBatches, endOffset: number): Promise<void> {
     const { fetchMemory } = this.#context.replicas

@@ -112,8 +112,8 @@ export class SharePartition {
     if (typeof startOffset !== 'number') return this.end(startOffset)
     if (this.ended) return
     const records = new InFlightRecords(startOffset, stored.stateBatches)
-    // A start offset of `latest` or `by_duration` is stored at once. Otherwise the next leader would compute a later
-    // start offset, and skip records.
+    // If the start offset was computed from share.auto.offset.reset `latest` or `by_duration`, it is written to the
+    // share coordinator at once. Otherwise the next leader would compute a later start offset, and skip records.
     const problem = stored.startOffset < 0 && start !== 'earliest' ? await this.#write(records, []) : undefined
     if (problem) return this.#endLoading(problem)
     this.#records = records
@@ -137,9 +137,9 @@ export class SharePartition {
   }
 
   /**
-   * Ends this share partition if an administrator has reset its offsets. A reset needs a group without members, but a
-   * member that hangs keeps its session, and the session keeps this object. Nothing is delivered until the share
-   * coordinator has answered.
+   * Asks the share coordinator whether an administrator has reset the group's offsets, and ends this share partition if
+   * so. No records are delivered until the answer arrives. Although only an empty group can be reset, this object can
+   * outlive a reset, because a hung member keeps its share session open.
    */
   async verify(): Promise<void> {
     if (!this.#records || this.#isVerifying) return
@@ -178,7 +178,7 @@ export class SharePartition {
     return ranges
   }
 
-  /** Takes back records that were acquired but not sent. They do not count as delivered. */
+  /** Unlocks records that a member has acquired but that were not sent to it. They do not count as delivered. */
   unacquire(memberId: string, ranges: readonly AcquiredRange[]): void {
     for (const run of ranges.flatMap((range) => this.#records?.isolate(range) ?? [])) {
       if (run.deliveryState !== ACQUIRED || run.owner !== memberId) continue
@@ -235,8 +235,8 @@ export class SharePartition {
   }
 
   /**
-   * Writes the pending states of runs to the share coordinator, and then applies them. If the write fails, the runs
-   * stay locked as before.
+   * Writes the new delivery states of these offset ranges to the share coordinator, and then applies them. If the write
+   * fails, the records stay locked as before.
    */
   async #commit(records: InFlightRecords, runs: readonly Run[]): Promise<Failure | undefined> {
     if (runs.length === 0) return undefined
@@ -256,8 +256,8 @@ export class SharePartition {
     this.#writes--
     if (result.errorCode === ErrorCode.NONE) return undefined
     const problem = failureOf(result)
-    // After these errors the state has another writer, has been reset, or has been deleted. The next fetch loads it
-    // again.
+    // These errors mean that the stored state was taken over by another leader, reset or deleted. The next fetch then
+    // loads the state again.
     const isOutdated =
       problem.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ||
       result.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||

@@ -18,7 +18,10 @@ export class ShareSession {
   readonly memberId: string
   readonly connection: ClientConnection
   readonly partitions = new Map<string, SessionPartition>()
-  /** The `idOf` of each partition in which the member has acquired records, also in sessions that this one replaced. */
+  /**
+   * The ids, as `idOf` returns them, of the partitions in which the member has acquired records. This includes records
+   * that it acquired in its earlier sessions, which this session has replaced.
+   */
   readonly acquiredIn: Set<string>
   /** The epoch that the next request must have. */
   epoch = 1

@@ -35,7 +35,8 @@ export class OAuthBearerClient {
         const parts = ['n,,', `auth=Bearer ${await this.#currentToken()}`, ...this.#credentials.extensions, '', '']
         return Buffer.from(parts.join(SEPARATOR))
       }
-      // A challenge that is not empty is an error. The client acknowledges it, and the server then fails the login.
+      // In OAUTHBEARER the server reports an error by sending a non-empty challenge. The client acknowledges it, and
+      // the server then fails the login.
       return challenge.length === 0 ? undefined : Buffer.from(SEPARATOR)
     }
     return { answer }

@@ -88,7 +88,8 @@ export class KeySource<Keys> {
       this.#nextReadMs = clock.monotonicMs() + (url.protocol === 'file:' ? FILE_REFRESH_MS : refreshMs)
     } catch (error) {
       this.#problem = `the keys at ${urlForLog(url)} cannot be read: ${(error as Error).message}`
-      // If there are no old keys, the log line of each refused login already names the problem.
+      // The warning is logged only if older keys stay in use. Without any keys, logins are refused, and each refusal
+      // logs the problem.
       if (this.#keys !== undefined && this.#failures === 0) logger.warn(`${this.#problem}; the old keys stay in use`)
       this.#nextReadMs = clock.monotonicMs() + Math.min(maxBackoffMs, backoffMs * 2 ** Math.min(this.#failures++, 30))
     }

@@ -77,7 +77,7 @@ export function acceptedTokens(
   return { kind: 'signed', keys, audience, issuer, skewSeconds, userClaim: setting('sasl.oauthbearer.sub.claim.name') }
 }
 
-/** Where a node or a command gets its own token. */
+/** Describes where a node or a CLI command gets the OAuth token with which it logs in. */
 export type TokenOrigin =
   | { readonly kind: 'unsecured'; readonly options: JaasOptions }
   | { readonly kind: 'file'; readonly url: URL }
@@ -87,7 +87,7 @@ export type TokenOrigin =
       readonly id: string
       readonly secret: string
       readonly scope: string
-      /** Whether id and secret are form-encoded in the Authorization header (KIP-1025). */
+      /** Whether the client id and the client secret are form-encoded in the Authorization header (KIP-1025). */
       readonly encodesHeader: boolean
     }
 

@@ -8,7 +8,7 @@ import type { TokenValidator } from './token-validator.ts'
 
 type Keys = ReturnType<typeof createLocalJWKSet>
 
-/** The members of a private RSA, EC or EdDSA key (RFC 7518, section 6). */
+/** The fields of a JSON Web Key that hold the private part of an RSA, EC or EdDSA key (RFC 7518, section 6). */
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth']
 
 /**

@@ -34,7 +34,10 @@ function expiryOf({ exp, iat }: Claims, nowMs: number, skewMs: number): number {
   return exp * 1000
 }
 
-/** Returns the claims in the options of OAuthBearerLoginModule. The first character of a list is its separator. */
+/**
+ * Returns the token claims that the JAAS options of OAuthBearerLoginModule specify. In an option that holds a list, the
+ * first character is the separator of the items.
+ */
 export function unsecuredClaims(options: JaasOptions): Claims {
   const claims = [...options].flatMap(([option, text]) => {
     const [, type, name] = LOGIN_CLAIM.exec(option) ?? []

@@ -47,7 +47,8 @@ export function weaknessIn(chain: Certificates, reason?: string): string | undef
 function weakHashOf({ raw }: X509Certificate): string | undefined {
   const [id, parameters] = fieldsOf(signedFields(raw).signatureAlgorithm)
   if (oidOf(id) !== RSA_PSS) return WEAK_SIGNATURES[oidOf(id)]
-  // The parameters of RSA-PSS leave out the hash function if it is SHA-1.
+  // An RSA-PSS signature names its hash function in its first parameter. If that parameter is missing, the function is
+  // SHA-1.
   return fieldsOf(parameters)[0]?.tag === TAG.EXPLICIT ? undefined : 'SHA-1'
 }
 
@@ -94,9 +95,10 @@ export function peerCheck(trusted: Certificates = [], role: keyof typeof USAGE):
 }
 
 /**
- * Returns a message unless the peer's certificate is itself trusted or descends from real CAs. OpenSSL lets a trusted
- * certificate without basic constraints sign others if its key usage has keyCertSign. The holder of such a certificate
- * could otherwise take any principal.
+ * Returns an error message if one of the issuers of the peer's certificate is not a CA. Returns undefined if all are
+ * CAs, or if the certificate itself is trusted. OpenSSL is more lenient: it lets a trusted certificate without the
+ * basicConstraints extension sign others if its key usage has keyCertSign. The holder of such a certificate could then
+ * impersonate any principal.
  */
 function problemOfIssuers(chain: Certificates, trusted: Certificates): string | undefined {
   if (isAmong(trusted, chain[0]!)) return undefined

@@ -17,7 +17,10 @@ export const TAG = {
   BMP_STRING: 0x1e,
   SEQUENCE: 0x30,
   SET: 0x31,
-  /** The tag of a numbered field is IMPLICIT or EXPLICIT plus that number. */
+  /**
+   * ASN.1 identifies some fields by a number, such as [0]. The tag byte of such a field is IMPLICIT or EXPLICIT plus
+   * that number.
+   */
   IMPLICIT: 0x80,
   EXPLICIT: 0xa0,
 } as const
@@ -31,7 +34,10 @@ export interface DerValue {
 
 /** Bit of a tag that marks a value which consists of other values. */
 const CONSTRUCTED = 0x20
-/** Length byte of BER for a value that ends with two zero bytes. Bouncy Castle and browsers write such stores. */
+/**
+ * In the BER encoding of ASN.1, this length byte means that the value has no stated length and ends with two zero
+ * bytes. Bouncy Castle and browsers write key stores in this form.
+ */
 const INDEFINITE = 0x80
 const MAX_DEPTH = 32
 const MAX_OID_BYTES = 4096
@@ -41,7 +47,7 @@ const MAX_OID_BYTES = 4096
  */
 const MAX_VALUES = 65_536
 
-/** Splits bytes into the values that follow each other in them. @throws RangeError */
+/** Parses the bytes as consecutive ASN.1 values. Throws a RangeError if they are malformed. */
 function readValues(bytes: Buffer): DerValue[] {
   const values: DerValue[] = []
   for (let at = 0; at < bytes.length; at += values.at(-1)!.encoded.length) {
@@ -93,7 +99,7 @@ export function integerOf(value: DerValue | undefined): number {
   return content.readUIntBE(0, content.length)
 }
 
-/** Encodes a value of less than 64 KiB. */
+/** Encodes an ASN.1 value in DER from its tag and the parts of its content. The content must be smaller than 64 KiB. */
 export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts)
   const { length } = content

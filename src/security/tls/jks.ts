@@ -14,7 +14,7 @@ import {
 const ENTRY = { privateKey: 1, trustedCertificate: 2 } as const
 const SHA1_BYTES = 20
 const DATE_BYTES = 8
-/** The format hashes this text between the password and the content. */
+/** The checksum of a JKS file is the SHA-1 hash of the password, this fixed text, and the file's content. */
 const CHECKSUM_SALT = Buffer.from('Mighty Aphrodite')
 
 interface Entry {
@@ -28,7 +28,7 @@ interface Entry {
 export function readJks(bytes: Buffer, { kind, password, keyPassword }: StoreAccess): StoreContent {
   if (kind === 'keystore' && password === null) throw new Error('it is JKS, which needs ssl.keystore.password')
   const { entries, content, checksum } = parse(bytes)
-  // As in Java, a store that is opened without a password is not checked.
+  // As in Java, the checksum is not verified if the store is opened without a password.
   if (password !== null && !sha1(utf16(password), CHECKSUM_SALT, content).equals(checksum))
     throw new Error(`ssl.${kind}.password is wrong`)
   // If a trust store has a key entry, Java trusts the key's own certificate, but not its issuers.
@@ -51,7 +51,8 @@ function parse(bytes: Buffer): { entries: Entry[]; content: Buffer; checksum: Bu
     // JKS version 2 stores the type of each certificate. It is always X.509, so it is skipped.
     if (version === 2) text()
     const length = int()
-    // A run of zero bytes would otherwise be read as millions of certificates.
+    // An empty certificate is refused, because a damaged file full of zero bytes would otherwise be read as millions of
+    // certificates.
     if (length === 0) throw new RangeError('a certificate is empty')
     return take(length)
   }

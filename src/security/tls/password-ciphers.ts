@@ -50,7 +50,7 @@ const PBES2_CIPHERS: Readonly<Record<string, Cipher>> = {
   '1.3.14.3.2.7': DES,
 }
 
-/** The older schemes of PKCS12 itself, which are the defaults of Java 8 and OpenSSL 1. */
+/** The older encryption schemes that the PKCS12 standard itself defines. Java 8 and OpenSSL 1 use them by default. */
 const PKCS12_CIPHERS: Readonly<Record<string, Cipher>> = {
   '1.2.840.113549.1.12.1.3': TRIPLE_DES,
   '1.2.840.113549.1.12.1.4': { name: 'des-ede-cbc', keyBytes: 16 },
@@ -58,7 +58,10 @@ const PKCS12_CIPHERS: Readonly<Record<string, Cipher>> = {
   '1.2.840.113549.1.12.1.6': { name: 'rc2', keyBytes: 5 },
 }
 
-/** The hash functions of PBES1 with DES, which is the default of `openssl pkcs8` before version 1.1. */
+/**
+ * The hash functions of PBES1, an old password-based encryption scheme that is used here with DES. `openssl pkcs8` used
+ * it by default before version 1.1.
+ */
 const PBES1_HASHES: Readonly<Record<string, string>> = {
   '1.2.840.113549.1.5.3': 'md5',
   '1.2.840.113549.1.5.10': 'sha1',
@@ -73,7 +76,7 @@ class UnsupportedAlgorithm extends Error {
   }
 }
 
-/** Returns the key in an EncryptedPrivateKeyInfo; undefined if the password is wrong. */
+/** Decrypts a private key in PKCS #8 format (EncryptedPrivateKeyInfo). Returns undefined if the password is wrong. */
 export function decryptKey(encrypted: Buffer, password: string, name: string): KeyObject | undefined {
   let plain: DerValue | undefined
   try {
@@ -106,7 +109,10 @@ export function decrypt(algorithm: DerValue | undefined, data: Buffer, password:
   return undefined
 }
 
-/** Checks the MacData of a PKCS12 store. False means a wrong password, or changed content. */
+/**
+ * Verifies the message authentication code (MAC) of a PKCS12 store. Returns false if the password is wrong or the
+ * content was changed.
+ */
 export function isMacValid(macData: DerValue, content: Buffer, password: string): boolean {
   const [digestInfo, salt, count] = fieldsOf(macData)
   const [algorithm, mac] = fieldsOf(digestInfo)
@@ -196,7 +202,8 @@ function pkcs12Key(hash: string, password: Buffer, salt: Buffer, iterations: num
   while (key.length < checkedLength(length)) {
     const digest = repeatedHash(hash, Buffer.concat([Buffer.alloc(blockBytes, purpose), input]), iterations)
     key = Buffer.concat([key, digest])
-    // Adds the repeated digest and 1 to each block of the input, as big-endian numbers.
+    // As RFC 7292 prescribes, the digest is repeated to the length of a block. That value plus 1 is then added to each
+    // block of the input, with all of them read as big-endian numbers.
     const addend = inBlocks(digest)
     for (let at = input.length - 1, carry = 0; at >= 0; at--) {
       const sum = input[at]! + addend[at % blockBytes]! + ((at + 1) % blockBytes === 0 ? 1 : carry)

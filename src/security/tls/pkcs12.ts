@@ -1,5 +1,6 @@
-// PKCS12 (RFC 7292). Node's `pfx` option hides the certificates, and reads neither trust stores nor the stores of
-// Java 8. The libraries for this format decode certificates and encode them again, which can break their signatures.
+// This file reads PKCS12 stores (RFC 7292). Node's `pfx` option is not used, because it hides the certificates, and
+// reads neither trust stores nor the stores of Java 8. Existing libraries are not used, because they decode
+// certificates and encode them again, which can break their signatures.
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { type DerValue, fieldsOf, integerOf, octetsOf, oidOf, readValue } from './der.ts'
 import { decrypt, decryptKey, isMacValid } from './password-ciphers.ts'
@@ -30,7 +31,10 @@ interface Bag {
   readonly type: string
   readonly value: DerValue
   readonly alias: string | undefined
-  /** True for a key, and for the certificate of a key. */
+  /**
+   * Whether the item has a key id, the attribute that links a private key to its certificate. Both of these items have
+   * it.
+   */
   readonly hasKeyId: boolean
   readonly isTrusted: boolean
 }
@@ -47,7 +51,8 @@ export function readPkcs12(bytes: Buffer, access: StoreAccess): StoreContent {
   }
   const parsed = certificates.map((bag) => ({ ...bag, certificate: certificateOf(bag) }))
   const identities = keys.map((bag) => {
-    // A trusted entry may be an older certificate of the key or of its issuer, so the key's own chain comes first.
+    // The certificates are sorted so that the key's own chain is searched first. Certificates that were imported as
+    // trusted come last, because they may be outdated certificates of the same key or its issuer.
     const rank = (other: Bag) => (other.isTrusted ? 2 : other.hasKeyId && other.alias !== bag.alias ? 1 : 0)
     const ordered = parsed.toSorted((one, other) => rank(one) - rank(other)).map(({ certificate }) => certificate)
     return identityIn(ordered, keyOf(bag, access), keyName(bag.alias))
@@ -62,7 +67,7 @@ function bagsIn(bytes: Buffer, { kind, password }: StoreAccess): Bag[] {
   const wrongPassword = () =>
     new Error(password === null ? `it is PKCS12, which needs ssl.${kind}.password` : `ssl.${kind}.password is wrong`)
   const content = octetsOf(contentOf(authenticated).value)
-  // As in Java, a store that is opened without a password is not checked.
+  // As in Java, the store's integrity is not verified if it is opened without a password.
   if (mac !== undefined && password !== null && !isMacValid(mac, content, password)) throw wrongPassword()
   return fieldsOf(readValue(content)).flatMap((part) => {
     const { type, value } = contentOf(part)
@@ -75,7 +80,10 @@ function bagsIn(bytes: Buffer, { kind, password }: StoreAccess): Bag[] {
   })
 }
 
-/** Splits a sequence that begins with a type and a value in an explicit field, as contents and bags do. */
+/**
+ * Splits an ASN.1 sequence into the object identifier of its type, its wrapped value, and the field after that. PKCS12
+ * uses this layout for the sections of a store and for the items in them.
+ */
 function contentOf(sequence: DerValue | undefined): { type: string; value: DerValue; rest: DerValue | undefined } {
   const [type, explicit, rest] = fieldsOf(sequence)
   const [value] = fieldsOf(explicit)
@@ -100,7 +108,8 @@ function certificateOf({ value, alias }: Bag): X509Certificate {
 function keyOf({ type, value, alias }: Bag, { password, keyPassword }: StoreAccess): KeyObject {
   const name = keyName(alias)
   if (type === OID.keyBag) return parseKey(value.encoded, name)
-  // keytool ignores -keypass for PKCS12, so a configured ssl.key.password may never have been applied to the key.
+  // The store's password is tried after ssl.key.password. keytool ignores its option -keypass for PKCS12, and encrypts
+  // the key with the store's password instead.
   for (const candidate of new Set([keyPassword ?? password ?? '', password ?? ''])) {
     const key = decryptKey(value.encoded, candidate, name)
     if (key !== undefined) return key

@@ -42,7 +42,10 @@ function rule(source: string, replacement: string, letterCase: string): Principa
   }
 }
 
-/** Fills in `$1` and `${name}`. A number above the count of groups stays as it is. */
+/**
+ * Replaces `$1` and `${name}` in a rule's replacement text with the groups that the regular expression has captured. A
+ * reference to a group number that does not exist is left unchanged.
+ */
 function expand(replacement: string, { groups, named }: JavaMatch): string {
   return replacement.replace(/\\(.)|\$\{(\w+)\}|\$(\d+)/g, (token, sign, name, digits) => {
     if (sign !== undefined) return sign

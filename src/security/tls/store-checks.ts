@@ -20,7 +20,10 @@ export function problemOfKeyType({ identities: [identity] }: Stores): string | u
   return `${identity.name} is a DSA key, which TLS 1.3 and most clients do not support; use an RSA, EC or EdDSA key`
 }
 
-/** Returns false if a node with the stores `theirs` refuses the certificate in `ours`. */
+/**
+ * Returns whether a peer's trust store accepts the certificate in the key store of `ours`. It also returns true if
+ * there is no such certificate or no trust store.
+ */
 export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
   const chain = ours.identities[0]?.chain
   if (chain === undefined || trusted === undefined) return true

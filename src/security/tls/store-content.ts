@@ -1,5 +1,5 @@
-// What the readers of PEM, PKCS12 and JKS have in common. The message of each error that they throw continues the
-// sentence "The store cannot be read: ".
+// This file has the types and helpers that the readers of PEM, PKCS12 and JKS stores share. Their error messages are
+// written to follow the words "The store cannot be read: ".
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 
 /** A private key with the certificates that are sent to peers, byte for byte as they are stored. */
@@ -81,7 +81,10 @@ export function chainFrom(own: X509Certificate, candidates: readonly X509Certifi
 export const isAmong = (certificates: readonly X509Certificate[], { raw }: X509Certificate): boolean =>
   certificates.some((certificate) => certificate.raw.equals(raw))
 
-/** Checks the name and the signature, but not whether the issuer is entitled to sign certificates. */
+/**
+ * Returns whether `issuer` has issued the certificate, judging by the issuer name and the signature. It does not check
+ * whether the issuer is entitled to sign certificates.
+ */
 export function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
   if (certificate.issuer !== issuer.subject && !certificate.checkIssued(issuer)) return false
   const key = publicKeyOf(issuer)

@@ -12,9 +12,12 @@ const MAX_STORE_BYTES = 8 * 1024 * 1024
 /** Number of files whose content is cached. Listeners share files, and decrypting PKCS12 is slow by design. */
 const MAX_KEPT = 16
 const STORE_TYPES = ['JKS', 'PKCS12', 'PEM']
-/** Types of keys that are made to agree on a secret, and cannot sign a handshake. */
+/** Matches the key types that serve only for key exchange, and so cannot sign a TLS handshake. */
 const CANNOT_SIGN = /^(x25519|x448|dh|ml-kem.*)$/
-/** Matches a store as PEM, as bytes or in Base64. Messages quote the path of a store, but must not quote its content. */
+/**
+ * Matches the content of a store, as PEM, raw bytes or Base64. It detects content that was configured in place of a
+ * path, which error messages must not quote.
+ */
 const STORE_CONTENT = /-----BEGIN |\0|^(MI|\/u3\+7Q)[A-Za-z\d+/]{100}/
 
 export interface Stores {

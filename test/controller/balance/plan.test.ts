@@ -205,7 +205,8 @@ t.test(
         const moves = planRebalance(view)
         const two = unevenness(after(view, moves))
         const all = moves.flatMap(copied)
-        // Every partition has one replica in each rack, and a rack has `size + 1` brokers.
+        // This is the number of replicas that should be copied to the new brokers. Each of the three racks has one
+        // replica of every partition, and now divides them among `size + 1` brokers.
         const share = 3 * Math.floor(count / (size + 1))
         return Math.max(one.replicas, one.leaders, two.replicas, two.leaders) <= 1 && all.length === share
       }),

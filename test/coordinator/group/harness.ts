@@ -58,7 +58,7 @@ export interface HarnessOptions {
   time?: ManualTime
   seed?: number
   heapBytes?: number
-  /** Whether the coordinator leads partition 0, which has all groups. Default: true. */
+  /** Whether the coordinator leads partition 0 of the offsets topic, which stores all groups. The default is true. */
   isElected?: boolean
 }
 

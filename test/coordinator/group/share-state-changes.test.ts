@@ -5,8 +5,8 @@ import { keysOf, StateChanges } from '../../../src/coordinator/group/share/state
 import { NO_STATE_PARTITIONS } from '../../../src/coordinator/group/share/state-partitions.ts'
 
 /**
- * Lets the share coordinator of partition 1 of `jobs` fail to answer, and returns the partitions that the share group
- * then records as initialized.
+ * Initializes a share group's state while the share coordinator for partition 1 of the topic `jobs` is unavailable.
+ * Returns the partitions that the group records as initialized.
  */
 async function initialized(unit: 'partition' | 'topic') {
   const initialize = async ({ topicId, partition }: ShareKey) =>

@@ -45,7 +45,10 @@ t.test(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const timeline = new Timeline()
         const map = new TimelineMap<string, number>(timeline)
-        /** Holds a copy of the map's content from each `timeline.begin()` whose changes can still be undone. */
+        /**
+         * The content that the map under test had before each group of changes that can still be undone. Each group
+         * starts with a call of `timeline.begin()`.
+         */
         const befores: Map<string, number>[] = []
         let now = new Map<string, number>()
         for (const action of actions) {

@@ -25,7 +25,10 @@ export interface HarnessOptions {
   leaders?: PartitionLeaders
   producerIds?: ProducerIds
   transactionVersion?: number
-  /** Leader epoch of partition 0, which has all transactional ids; undefined if the coordinator is not elected. */
+  /**
+   * The leader epoch of partition 0 of `__transaction_state`, which stores all transactional ids. It is undefined if
+   * the coordinator does not lead that partition.
+   */
   leaderEpoch?: number | undefined
 }
 

@@ -99,9 +99,10 @@ async function take(world: World, clients: readonly Client[], step: Step): Promi
 }
 
 /**
- * Writes the record that decides a transaction, but does not commit it. The next coordinator loads the record, and the
- * coordinator after that does not have it. Meanwhile one partition is unavailable, so that a marker that is written too
- * early would reach only some of the partitions.
+ * Creates a transaction whose outcome is in doubt: the record with its decision is written to the coordinator's log,
+ * but is not committed. The next coordinator loads that record, and the coordinator after it lacks the record.
+ * Meanwhile one data partition is unavailable, so that transaction markers that are written too early would reach only
+ * some partitions.
  */
 async function commitInDoubt(
   world: World,

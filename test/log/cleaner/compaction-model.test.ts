@@ -36,7 +36,7 @@ const steps = fc.array(
       weight: 8,
       arbitrary: fc.record({
         do: fc.constant('put' as const),
-        // Value 0 is a tombstone.
+        // Each record is generated as a pair of numbers for its key and its value. The value 0 stands for a tombstone.
         records: fc.array(fc.tuple(fc.nat(7), fc.nat(3)), { minLength: 1, maxLength: 6 }),
         // Producer 0 writes without transactions.
         producer: fc.nat(2),

@@ -11,7 +11,10 @@ import { CLUSTER_ID, directoryOf } from '../../controller/harness.ts'
 
 const SELF = 1
 
-/** Creates the lifecycle of a broker whose controller answers heartbeats with `heartbeat`, after `answerMs`. */
+/**
+ * Creates a broker's lifecycle manager with a fake controller. The controller answers each heartbeat after `answerMs`,
+ * with the fields of the object `heartbeat`.
+ */
 function createLifecycle({ answerMs = 0 } = {}) {
   const system = createMemorySystem(1)
   const warnings: LogFields[] = []

@@ -1,7 +1,10 @@
 import t from 'tap'
 import { confirmEpoch, type EpochAnswer } from '../../../src/node/registry/confirm-epoch.ts'
 
-/** Returns whether leader 1 gets its epoch confirmed. A follower that has no entry in `answers` is down. */
+/**
+ * Returns whether the followers confirm to the leader, broker 1, that its leader epoch is still current. A follower
+ * that has no entry in `answers` is down.
+ */
 const confirms = (isr: number[], elr: number[], minIsr: number, answers: Record<number, EpochAnswer>) =>
   confirmEpoch(
     { leader: 1, replicas: [1, 2, 3], isr, elr },

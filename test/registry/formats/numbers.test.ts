@@ -6,7 +6,10 @@ import { avro, jsonSchema, problems, protobuf } from './helpers.ts'
 
 const parsed = (text: string) => parseJson(text, (problem) => new ValueError(problem))
 
-/** Returns the JSON that is read after this JSON was written, or undefined if it is refused. */
+/**
+ * Encodes JSON text with the schema, decodes it again, and returns the resulting JSON. Returns undefined if the text is
+ * refused.
+ */
 function readBack(schema: Schema, text: string): string | undefined {
   try {
     return printJson(schema.decode(schema.encode(parsed(text))))
@@ -16,7 +19,10 @@ function readBack(schema: Schema, text: string): string | undefined {
   }
 }
 
-/** Returns a number times 10^2000, without the arithmetic that is being tested. */
+/**
+ * Parses a decimal number and returns it multiplied by 10^2000, as an exact integer. It does not use the arithmetic
+ * that is being tested.
+ */
 function exact(text: string): bigint {
   const [, whole, fraction = '', exponent = '0'] = /(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?/i.exec(text)!
   return BigInt(whole + fraction) * 10n ** BigInt(2000 + Number(exponent) - fraction.length)

@@ -103,7 +103,7 @@ t.test('leader and follower agree on the partitions of a session after any reque
             partitions.map((partition) => ({ topic: 't', topicId, partition })),
           ),
         })
-        // The leader answers all partitions of the session.
+        // The leader's session must hold exactly the partitions and fetch offsets that the follower wants.
         const known = new Map(
           context.partitions.map(({ topicId, partition, fetchOffset }) => [`${topicId}:${partition}`, fetchOffset]),
         )

@@ -38,8 +38,8 @@ export class PartitionChecker implements Checker {
   /** The last epoch in which a node led a partition, keyed by node and partition. */
   readonly #led = new Map<string, number>()
   /**
-   * The first leader epoch after a power loss in which a node was not in the ISR. The key consists of the node, the
-   * number of the power loss, and the partition.
+   * For each power loss of a node, the first leader epoch afterwards in which the node was outside a partition's ISR.
+   * The key consists of the node, its count of power losses, and the partition.
    */
   readonly #left = new Map<string, number>()
 
@@ -84,7 +84,8 @@ export class PartitionChecker implements Checker {
     this.#world.trace.note(node.host, `leads ${topic}-${index} in epoch ${leaderEpoch}`, { isr, end: log.logEndOffset })
     this.#leaders.claim(`${topicId}-${index}`, leaderEpoch, node.id, node.host)
     const key = `${node.host} ${topicId}-${index}`
-    // After a restart a node first assumes its last known state, but does not serve clients yet.
+    // An epoch that this node has already led is not checked again. A restarted node briefly considers itself the
+    // leader of its old epoch, but does not serve clients in that time.
     if (leaderEpoch <= (this.#led.get(key) ?? -1)) return
     this.#led.set(key, leaderEpoch)
     const end = committed.endBefore(leaderEpoch)

@@ -8,9 +8,10 @@ const FETCH_WAIT_MS = 700
 const RETURN_MS = 3000
 
 /**
- * A follower's last fetch is delayed. Meanwhile its machine loses power and part of its log, and the broker registers
- * again and leaves the ISR, while nothing is written. Then the fetch arrives, with the old end offset, as if the
- * follower had all records. Its old broker epoch must keep the follower out of the ISR (KIP-903).
+ * This script tests that a stale Fetch request cannot bring a follower into the ISR (KIP-903). It delays a follower's
+ * last fetch. Meanwhile the follower loses power and part of its log, registers again, and leaves the ISR. No records
+ * are written, so the end offset in the delayed fetch still makes the follower look caught up. The old broker epoch in
+ * that fetch must keep the follower out of the ISR.
  */
 export const lateFetch: FaultScript = function* (context) {
   const roles = pickPartition(context)

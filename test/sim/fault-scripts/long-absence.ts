@@ -20,7 +20,8 @@ export const longAbsence: FaultScript = function* (context) {
   if (random.below(2) === 0) absent.kill('written')
   else context.cut(absent, ...world.nodes.filter((node) => node !== absent))
   yield context.after(ABSENCE_MS)
-  // A new leader does not know which tombstones and transaction markers the former leader has removed.
+  // Sometimes the leader is restarted, so that the absent replica returns to a new leader. That leader does not know
+  // which tombstones and transaction markers the former leader has removed.
   const former = leader()
   if (former !== undefined && former !== absent && random.below(2) === 0) yield* restart(former)
   world.network.healAll()

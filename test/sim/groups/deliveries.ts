@@ -51,9 +51,9 @@ export class Deliveries {
   }
 
   /**
-   * Checks that the share group has not skipped a record: a member accepted or rejected it, or it was delivered often
-   * enough to reach the delivery limit. Members do not see deliveries whose response was lost, so half of the limit
-   * suffices.
+   * Checks that the share group has not skipped a record. Either a member must have accepted or rejected the record, or
+   * the record must have reached the delivery limit. The check demands only half of that limit, because members do not
+   * see deliveries whose response was lost.
    */
   checkFinished(partition: number, offset: number): void {
     const { mayBeFinished, highestCount } = this.#stateOf({ partition, offset })

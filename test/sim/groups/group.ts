@@ -47,7 +47,8 @@ export class SimulatedGroup {
     const owned = this.#members.map(({ active }) => active)
     const isComplete = new Set(owned.flat()).size === items
     const busy = owned.filter(({ length }) => length > 0).length
-    // The range assignor divides each topic on its own.
+    // Some members may be idle, because the range assignor divides each topic separately. It keeps only as many members
+    // busy as a single topic has partitions.
     const isSpread =
       busy >= (protocol.isExclusive ? Math.min(MEMBERS, Math.ceil(items / protocol.topics.length)) : MEMBERS)
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]

@@ -93,7 +93,8 @@ export class Member {
     this.#assigned = assignment ?? this.#assigned
     const { protocol, onChange } = this.#options
     const isNew = JSON.stringify(this.#assigned) !== JSON.stringify(this.#owned)
-    // Giving up a partition takes some heartbeats, during which no other member may get it.
+    // The member takes several heartbeats to give up a revoked partition. The coordinator must not give that partition
+    // to another member in the meantime.
     const givesUp = this.#owned.active.some((item) => !this.#assigned.active.includes(item))
     const takes = isNew && (!givesUp || this.process.client.random.below(4) === 0)
     if (protocol.isExclusive && (takes || this.#leaseEndMs - sentMs < LEASE_MS / 2)) {

@@ -44,7 +44,10 @@ const FENCED: ReadonlySet<number> = new Set<ErrorCode>([
   ErrorCode.TRANSACTION_ABORTABLE,
 ])
 const NOT_A_CAUSE: ReadonlySet<number> = new Set<ErrorCode>([ErrorCode.NONE, ErrorCode.OPERATION_NOT_ATTEMPTED])
-/** Largest difference between the clocks of two coordinators, and time for a request to reach one. */
+/**
+ * The tolerance for deciding whether a transaction may have timed out. It covers the difference between the clocks of
+ * two coordinators, and the time that a request takes to reach a coordinator.
+ */
 const TIMEOUT_TOLERANCE_MS = 5000
 const MAX_TRIES = 20
 
@@ -84,7 +87,8 @@ export class TransactionalClient {
       return this.#process.client.request(address, API_KEY.INIT_PRODUCER_ID, body, { version: versions.initProducerId })
     })
     if (answer.errorCode !== ErrorCode.NONE) {
-      // A coordinator that was elected between two attempts does not know that the second attempt is a retry.
+      // A request to bump the epoch may be refused after a retry. A coordinator that was elected between the two
+      // attempts does not recognize the second attempt as a retry.
       const isExpected = body.producerId !== -1n && (tries > 1 || mayBeFenced())
       this.#check(isExpected, 'InitProducerId', answer.errorCode)
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
@@ -207,8 +211,8 @@ export class TransactionalClient {
   }
 
   /**
-   * Fails the transaction by throwing AbortableError. Throws a Violation instead, unless the error code means that the
-   * producer was fenced and that was to be expected.
+   * Handles an error code that ends the transaction, and always throws. If the code means that the producer was fenced,
+   * and fencing was to be expected, it throws AbortableError. Otherwise it throws a Violation.
    */
   #fail(what: string, code: number): never {
     this.#check(this.#mayBeFenced() && FENCED.has(code), what, code)

@@ -62,7 +62,7 @@ export class TransactionalId {
       await this.#world.sleep(random.below(MAX_LIFE_MS))
       if (this.#isStopped) return
       if (random.below(3) > 0) process.kill()
-      // With a long pause the transaction times out.
+      // The next process starts after a random pause. If the pause is long, an open transaction times out first.
       await this.#world.sleep(random.below([10, 1000, 30_000][random.below(3)]!))
     }
   }
