@@ -15,6 +15,7 @@ function expectedKeys(account, { orders, invoices }) {
   const exactly = (keys) => ({ certain: keys, possible: keys })
   const refused = without(keysOf('refused'), ordered)
   const unread = without(ordered, keysOf('received'))
+  const billedAgain = within(extraCopies(billed), extraCopies(keysOf('invoiced')))
   return {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
@@ -24,7 +25,8 @@ function expectedKeys(account, { orders, invoices }) {
     // The client may have fetched an order ahead, and dropped it when it was killed or lost its partitions.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    twice: exactly(within(extraCopies(billed), extraCopies(keysOf('invoiced')))),
+    // An order that is stored twice rightly has two invoices.
+    twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }
 

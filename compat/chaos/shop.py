@@ -7,6 +7,7 @@ import sys
 import threading
 import time
 import traceback
+from concurrent.futures import Future
 from contextlib import closing
 
 from confluent_kafka import OFFSET_END, Consumer, KafkaException, Message, Producer, TopicPartition
@@ -15,6 +16,10 @@ BUG = sys.argv[1]
 ORDER_INTERVAL = 0.08
 BATCH_INTERVAL = 0.4
 COMMON = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "reconnect.backoff.max.ms": 500, "log_level": 2}
+# With several requests in flight, an idempotent producer can store a record twice when the leader changes:
+# https://github.com/confluentinc/librdkafka/issues/4953
+IDEMPOTENT = {"enable.idempotence": True, "max.in.flight": 1}
+SEND_OFFSETS_SECONDS = 15
 PRODUCER_BUGS = {"acks-1": {"acks": 1}, "no-idempotence": {}}
 
 account = os.open(os.environ["ACCOUNT"], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
@@ -30,7 +35,7 @@ def note(event: str, key: str = "-") -> None:
 
 
 def place_orders() -> None:
-    producer = Producer({**COMMON, "client.id": "shop", **PRODUCER_BUGS.get(BUG, {"enable.idempotence": True})})
+    producer = Producer({**COMMON, "client.id": "shop", **PRODUCER_BUGS.get(BUG, IDEMPOTENT)})
 
     def on_delivery(error: object, order: Message) -> None:
         note("acknowledged" if error is None else "unanswered", order.key().decode())
@@ -92,7 +97,7 @@ def commit(consumer: Consumer, orders: list[Message]) -> None:
 
 def bill() -> None:
     """Writes invoices without a transaction. Apart from the bugs, it handles each order at least once."""
-    producer = Producer({**COMMON, "client.id": "billing", "enable.idempotence": True})
+    producer = Producer({**COMMON, "client.id": "billing", **IDEMPOTENT})
     if BUG == "seek":
         time.sleep(2 * BATCH_INTERVAL)
     with closing(new_consumer()) as consumer:
@@ -109,6 +114,25 @@ def bill() -> None:
                 commit(consumer, orders)
 
 
+def send_offsets(producer: Producer, consumer: Consumer, orders: list[Message]) -> None:
+    """Adds the offsets to the transaction, in a thread that can be left behind.
+
+    The call can hang beyond its timeout after the group's coordinator was killed:
+    https://github.com/confluentinc/librdkafka/issues/5511
+    """
+    offsets, group = next_offsets(orders), consumer.consumer_group_metadata()
+    sent: Future[None] = Future()
+
+    def send() -> None:
+        try:
+            sent.set_result(producer.send_offsets_to_transaction(offsets, group))
+        except KafkaException as error:
+            sent.set_exception(error)
+
+    threading.Thread(target=send, daemon=True).start()
+    sent.result(SEND_OFFSETS_SECONDS)
+
+
 def bill_in_transactions() -> None:
     """After an error, new clients abort the open transaction and continue at the committed offsets."""
     while not stopping.is_set():
@@ -121,11 +145,11 @@ def bill_in_transactions() -> None:
                         continue
                     producer.begin_transaction()
                     invoice(producer, orders)
-                    producer.send_offsets_to_transaction(next_offsets(orders), consumer.consumer_group_metadata())
+                    send_offsets(producer, consumer, orders)
                     time.sleep(BATCH_INTERVAL)
                     producer.commit_transaction()
-        except KafkaException as error:
-            print("starting over after", error, file=sys.stderr)
+        except (KafkaException, TimeoutError) as error:
+            print("starting over after", repr(error), file=sys.stderr)
 
 
 def exit_after(failure: threading.ExceptHookArgs) -> None:

@@ -49,9 +49,9 @@ t.test('a command gets its arguments unchanged, and is reported if it ends befor
 
 t.test('a command that never connects is ended with its descendants', async (t) => {
   const script = inGrandchild(`console.log('pid', process.pid); ${IGNORE_SIGTERM}`)
-  const { code, stderr } = await run([...CHAOS, '--patience', '3s', ...node(script)])
+  const { code, stderr } = await run([...CHAOS, '--patience', '10s', ...node(script)])
   t.equal(code, 1)
-  t.match(stderr, /has not connected to the cluster within 3 s.*KAFKA_BOOTSTRAP_SERVERS/)
+  t.match(stderr, /has not connected to the cluster within 10 s.*KAFKA_BOOTSTRAP_SERVERS/)
   t.equal(await allEnded(stderr), 1)
 })
 
@@ -60,9 +60,9 @@ t.test(
   { skip: process.platform === 'win32' },
   async (t) => {
     const script = inGrandchild(`${SEND}; ${IGNORE_SIGTERM}`)
-    const { code, stdout, stderr } = await run([...CHAOS, '--for', '1s', '--patience', '5s', ...node(script)])
+    const { code, stdout, stderr } = await run([...CHAOS, '--for', '1s', ...node(script)])
     t.equal(code, 0)
-    t.match(stdout, /The command was still running 5 s after SIGTERM, and was killed/)
+    t.match(stdout, /The command was still running 10 s after SIGTERM, and was killed/)
     t.equal(await allEnded(stderr), 1)
   },
 )

@@ -32,7 +32,7 @@ const REMEDIES = {
     other:
       'Leave retries to the idempotent producer: raise delivery.timeout.ms, and do not send a failed record again.',
     librdkafka:
-      'Leave retries to the idempotent producer: raise message.timeout.ms, and do not produce a failed record again.',
+      'Leave retries to the idempotent producer: raise message.timeout.ms, and do not produce a failed record again. Set max.in.flight=1, since librdkafka itself can double a record when a leader changes.',
     kafkajs:
       'Leave retries to the idempotent producer: raise retry.retries, set maxInFlightRequests: 1, and await each send().',
   },
