@@ -27,6 +27,8 @@ export interface FailureContext extends PlannedFailure {
   readonly cluster: DisruptedCluster
   readonly recorder: Recorder
   readonly application: KillableApplication | undefined
+  /** Returns whether the run is ending early, for example because the application has exited. */
+  isCancelled(): boolean
   /** Notes that the failure begins now. `text` says what happens, and `aim` says which partitions or group it hits. */
   begin(text: string, aim?: { partitions?: TopicPartition[]; groupId?: string }): void
 }
@@ -168,7 +170,8 @@ async function restartAllNodes({ cluster, begin }: FailureContext): Promise<unde
 }
 
 /** The members that the application leaves behind are removed at once, which saves waiting for their session timeout. */
-async function killApplication({ cluster, recorder, application, begin, holdMs }: FailureContext): Promise<undefined> {
+async function killApplication(context: FailureContext): Promise<undefined> {
+  const { cluster, recorder, application, begin, holdMs, isCancelled } = context
   if (application === undefined) return
   begin('the application was killed and started again')
   recorder.applicationKilled()
@@ -177,7 +180,7 @@ async function killApplication({ cluster, recorder, application, begin, holdMs }
   for (const groupId of groupIdsInUse(recorder)) await evictMembers(cluster.view, groupId, 'its process was killed')
   const startedMs = recorder.nowMs
   await application.start()
-  await cluster.holdsWithin(RESTART_WITHIN_MS, () => recorder.inUse(startedMs).partitions.length > 0)
+  await cluster.holdsWithin(RESTART_WITHIN_MS, () => isCancelled() || recorder.inUse(startedMs).partitions.length > 0)
 }
 
 /** Chooses a partition that the application writes to or, if it only reads, a partition that it reads. */

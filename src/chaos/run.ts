@@ -122,7 +122,9 @@ export class ChaosRun {
         onFailure?.(failureLine({ atMs, text: text + outcome }))
       }
     }
-    const outcome = await FAILURES[planned.kind]({ ...planned, cluster: this.#cluster, recorder, application, begin })
+    const isCancelled = () => this.#isCancelled
+    const context = { ...planned, cluster: this.#cluster, recorder, application, begin, isCancelled }
+    const outcome = await FAILURES[planned.kind](context)
     await this.#cluster.recover()
     end?.(outcome ?? '')
     return end !== undefined

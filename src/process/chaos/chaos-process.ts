@@ -37,8 +37,10 @@ export interface ChaosCommand {
 
 /** Runs the seeds, prints their reports, and sets the exit code. @throws ChaosError if a run gives no verdict */
 export async function runChaos(chaos: ChaosCommand): Promise<void> {
-  const shutdown = new ProcessShutdown()
   collectGarbageEarly()
+  let current: Trial | undefined
+  const interrupt = async () => current?.interrupt()
+  new ProcessShutdown().stopWith(Promise.resolve(), interrupt, 2 * GRACE_MS, () => undefined)
   process.exitCode = EXIT_CODE.noVerdict
   for (let tried = 1; ; tried++) {
     const seed = chaos.options.seed + tried - 1
@@ -47,12 +49,7 @@ export async function runChaos(chaos: ChaosCommand): Promise<void> {
       CHAOS_TAIL_BYTES,
     )
     const trial = new Trial({ ...chaos, options: { ...chaos.options, seed } }, prepared)
-    shutdown.stopWith(
-      Promise.resolve(),
-      () => trial.interrupt(),
-      2 * GRACE_MS,
-      () => undefined,
-    )
+    current = trial
     try {
       const report = await trial.run()
       announce(chaos.printsJson ? `${JSON.stringify(report)}\n` : verdictText(report))
