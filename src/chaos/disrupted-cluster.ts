@@ -1,6 +1,5 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
 import type { Faults } from '../api/faults/fault.ts'
-import { pause } from '../base/time.ts'
 import { Client } from '../client/client.ts'
 import { alterConfigs } from '../client/configs.ts'
 import { applied } from '../instruments/cluster-admin.ts'
@@ -14,6 +13,8 @@ import { VERSION } from '../node/version.ts'
 const LOOK_AGAIN_MS = 50
 /** The time limit for the cluster to elect a leader, or to have all replicas in sync again. */
 const RECOVERY_MS = 120_000
+/** The wait for the followers ends after this time, since a producer that keeps running is always ahead of them. */
+const REPLICATION_MS = 2000
 const MIN_ISR = 'min.insync.replicas'
 
 /** A chaos run could not be carried out. This error says nothing about the application. */
@@ -36,6 +37,8 @@ export class DisruptedCluster {
   readonly faults: Faults
   readonly nodes: readonly RunningNode[]
   readonly #target: ChaosTarget
+  /** The functions that end the pauses that are under way. */
+  readonly #pauses = new Set<() => void>()
   #isClosed = false
 
   constructor(target: ChaosTarget) {
@@ -60,10 +63,20 @@ export class DisruptedCluster {
   /** Makes all waits of this object throw, so that no failure touches a cluster that is stopping. */
   close(): void {
     this.#isClosed = true
+    for (const end of this.#pauses) end()
   }
 
   async pause(ms: number): Promise<void> {
-    await pause(this.#target.observed.system.timers, ms)
+    await new Promise<void>((resolve) => {
+      const end = () => {
+        timer.cancel()
+        this.#pauses.delete(end)
+        resolve()
+      }
+      const timer = this.#target.observed.system.timers.after(ms, end)
+      this.#pauses.add(end)
+      if (this.#isClosed) end()
+    })
     if (this.#isClosed) throw new ChaosError('the cluster was stopped during the chaos run')
   }
 
@@ -91,6 +104,17 @@ export class DisruptedCluster {
     for (const node of this.nodes) node.heal()
     await Promise.all(this.nodes.map((node) => (node.isRunning ? undefined : node.start())))
     await this.until('get all replicas in sync again', () => isHealthy(this.view.image))
+  }
+
+  /** Resolves when the followers have copied all records, including those that were acknowledged with acks=1. */
+  async replicated(): Promise<void> {
+    const isReplicated = (topic: string, index: number) => {
+      const log = this.view.findLeader(topic, index)?.partition.log
+      return log !== undefined && log.highWatermark === log.logEndOffset
+    }
+    await this.holdsWithin(REPLICATION_MS, () =>
+      this.view.topics.every(({ name, partitions }) => [...partitions.keys()].every((at) => isReplicated(name, at))),
+    )
   }
 
   /**

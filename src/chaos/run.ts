@@ -75,6 +75,7 @@ export class ChaosRun {
    * @throws ChaosError if nothing was found, but an expected input topic does not exist, as after a typing error
    */
   async report(notes: readonly string[] = []): Promise<ChaosReport> {
+    await this.#cluster.replicated()
     const judged = await this.recorder.judge()
     const { view } = this.#cluster
     const absent = this.settings.expect.find(({ input }) => view.findTopic(input) === undefined)
