@@ -15,7 +15,7 @@ export class KillableSystem implements System {
   readonly timers: Timers
   readonly disk: Disk
   readonly network: Network
-  /** The functions that `kill` calls to close sockets, listeners and files, and to release locks. */
+  /** The functions that `kill` calls to cancel timers, to close sockets, listeners and files, and to release locks. */
   readonly #cleanups = new Set<() => void>()
   #alive = true
 
@@ -57,7 +57,17 @@ export class KillableSystem implements System {
       if (this.#alive) task()
     }
     return {
-      after: (delayMs, task): Timer => (this.#alive ? timers.after(delayMs, whileAlive(task)) : NEVER),
+      after: (delayMs, task): Timer => {
+        if (!this.#alive) return NEVER
+        // A kill cancels the timer, which would otherwise keep the dead node and its buffers in memory until it is due.
+        const timer = timers.after(delayMs, () => this.#cleanups.delete(cancel) && task())
+        const cancel = () => {
+          this.#cleanups.delete(cancel)
+          timer.cancel()
+        }
+        this.#cleanups.add(cancel)
+        return { cancel }
+      },
       soon: (task) => {
         if (this.#alive) timers.soon(whileAlive(task))
       },

@@ -17,6 +17,22 @@ t.test('after a node is killed its timers do not run, while timers outside the n
   t.same(ran, ['alive'])
 })
 
+t.test('a kill cancels the pending timers of a node, so that they do not keep the node in memory', async (t) => {
+  const world = createMemorySystem(1)
+  const cancelled: number[] = []
+  const after = (delayMs: number, task: () => void) => {
+    world.timers.after(delayMs, task)
+    return { cancel: () => void cancelled.push(delayMs) }
+  }
+  const killable = new KillableSystem({ ...world, timers: { after, soon: () => {} } })
+  killable.timers.after(1, () => {})
+  killable.timers.after(100, () => {}).cancel()
+  killable.timers.after(600_000, () => {})
+  await world.time.run(10)
+  killable.kill()
+  t.same(cancelled, [100, 600_000], 'the kill cancels only the timer that is still pending')
+})
+
 t.test(
   'after a node is killed its peers see their connections close, and the node gets no socket events',
   async (t) => {

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** Each node caches at most this many bytes of recent batches. A reader that lags further is served from the files. */
-export const CHAOS_TAIL_BYTES = 4 * 1024 * 1024
+export const CHAOS_TAIL_BYTES = 2 * 1024 * 1024
 /** The garbage is collected when the heap and the buffers together have grown by this many bytes. */
 const MIN_GROWTH_BYTES = 12 * 1024 * 1024
 /** A large heap may grow by this fraction of its size instead, since its collection takes longer. */
@@ -11,8 +11,8 @@ const HEAP_GROWTH = 0.4
 const CHECK_MS = 200
 
 /**
- * Makes this process collect its garbage early. Each killed node leaves all its buffers behind, and V8 by itself lets
- * far more garbage pile up than the process has live data. This affects the whole process, so the library must not call it.
+ * Makes this process collect its garbage early. Each killed node leaves all its buffers behind, and V8 by itself frees
+ * them late. This affects the whole process, so the library must not call it.
  */
 export function collectGarbageEarly(): void {
   // The young generation keeps its present size.
