@@ -266,6 +266,18 @@ t.test('dump handles failures of its source while it reads', async (t) => {
     t.same(await offsetsInFiles(path('killed')), offsets)
   })
 
+  t.test('the dump warns if the coordinator of some groups is down and has no replacement', async (t) => {
+    const config = { 'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 3 }
+    const cluster = await startCluster({ load, config })
+    t.teardown(() => cluster.stop())
+    await positionsOf(cluster.bootstrapServers, 'billing')
+    await cluster.node(3).stop()
+    t.match(await dump(cluster.node(1), path('offline')), {
+      code: 0,
+      stderr: /groups may be missing from the dump: __consumer_offsets-\d has no leader/,
+    })
+  })
+
   t.test('the dump fails when its source goes away', async (t) => {
     const { broker } = await start(t, {}, { load })
     const dumping = dump(broker, path('gone'), '--rate', '50K', '--timeout', '1s')

@@ -9,7 +9,7 @@ import { inParts } from '../../client/in-parts.ts'
 import { isInternal } from '../../client/internal-topics.ts'
 import { ISOLATION, OFFSET_OF, offsetsAt } from '../../client/offsets.ts'
 import { checkAll } from '../../client/outcomes.ts'
-import { ledPartitions, partitionKey } from '../../client/topic-partitions.ts'
+import { ledPartitions, NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import type { Position } from '../../client/topic-reader.ts'
 import type { DumpedGroup } from '../../dump/manifest.ts'
 import { problemOfTopicName } from '../../metadata/topic-names.ts'
@@ -74,6 +74,7 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
         (range) => `${partitionKey(range)} ends at offset ${range.end}, where an open transaction begins`,
       ),
       ...positionsOutside(groups, ranges),
+      ...(selection.groups.length === 0 ? await groupsOffline(client) : []),
     ],
   }
 }
@@ -98,6 +99,14 @@ async function readGroups(client: Client, named: readonly string[]): Promise<Dum
   if (missing !== undefined)
     throw new CommandError(`Group ${missing} does not exist, or this user may not describe it.`)
   return [...groups.values()]
+}
+
+/** Returns a sentence if groups may lack a coordinator, since no broker lists such groups or reports an error. */
+async function groupsOffline(client: Client): Promise<string[]> {
+  // Metadata is asked for all topics, because older releases of Kafka create an internal topic that a request names.
+  const offsetsTopic = (await client.topics(null)).filter(({ name }) => name === '__consumer_offsets')
+  const offline = ledPartitions(offsetsTopic).filter(({ leaderId }) => leaderId === NO_LEADER)
+  return offline.length === 0 ? [] : [`groups may be missing from the dump: ${partitionKey(offline[0]!)} has no leader`]
 }
 
 const dumpedOffset = ({ topic, partition, offset, metadata }: CommittedOffset): DumpedGroup['offsets'] =>
