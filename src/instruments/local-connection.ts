@@ -8,10 +8,12 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { giveBack } from '../base/slabs.ts'
 import { Connection, type Transport } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
+import { TOPIC_CHANGES } from '../client/topic-changes.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
 
 /** The time limit for a request that waits for the controller. */
 const TIMEOUT_MS = 5000
+const CONTROLLER_FOUND_WITHIN_MS = 60_000
 
 const connections = new WeakMap<BrokerPart, Connection>()
 
@@ -21,12 +23,21 @@ export function connectionTo(broker: BrokerPart): Connection {
   return connections.get(broker)!
 }
 
-export function transportTo(broker: BrokerPart): Transport {
+/**
+ * Returns a transport to a broker of this process. With `forwards`, requests that change topics go to the active
+ * controller; without it, they fail unless the broker's own node is that controller.
+ */
+export function transportTo(broker: BrokerPart, { forwards = false } = {}): Transport {
   const versions = new Map(broker.servedApis.map((api) => [api.apiKey, [api.minVersion, api.maxVersion] as const]))
   const send = async (key: ApiKey, body: unknown, { version = versions.get(key)![1] } = {}) => {
     const { request, response }: Api = apiByKey(key)
     try {
-      return copied(response, version, await broker.call(key, copied(request, version, body), version))
+      const whole = copied(request, version, body)
+      const answering =
+        forwards && TOPIC_CHANGES.has(key)
+          ? broker.askController(key, whole, CONTROLLER_FOUND_WITHIN_MS)
+          : broker.call(key, whole, version)
+      return copied(response, version, await answering)
     } catch (error) {
       throw error instanceof ProtocolError ? new ClientError(error.message, error.code) : error
     }

@@ -113,6 +113,18 @@ t.test('all replicas get a log with gaps, and still have it after a kill', async
   t.match(await runCommand(['dump-log', '--verify', ...[1, 2, 3].map((id) => path('data', `node-${id}`))]), { code: 0 })
 })
 
+t.test('a load can change topics although the first node is not the active controller', async (t) => {
+  const partitions = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS })]]
+  const load = makeDump(pathsOf(t)('dump'), [{ name: 'old', partitions }])
+  const cluster = await startCluster({ load, topics: ['old'], logLevel: 'error' })
+  t.teardown(() => cluster.stop())
+  await cluster.node(1).stop()
+  await cluster.produce('old', ['new'])
+  await cluster.node(1).start()
+  await cluster.reset()
+  t.same(await offsetsIn(cluster, 'old'), [7])
+})
+
 t.test('a restart on the same data directory does not load the dump again', async (t) => {
   const path = pathsOf(t)
   const options = {

@@ -87,7 +87,7 @@ class Load {
       return local === undefined ? first.connectTo(nodeId) : transportTo(local)
     }
     const software = { name: 'odradek', version: VERSION }
-    this.#client = Client.over(options.system, transportTo(first), open, { software })
+    this.#client = Client.over(options.system, transportTo(first, { forwards: true }), open, { software })
   }
 
   get contentText(): string {

@@ -189,6 +189,11 @@ export class BrokerPart {
     return (await this.#api.call(key, request, version)) as ApiOf<Key>['response']['T']
   }
 
+  /** Sends a request to the active controller as this node, and repeats the request while the controller moves. */
+  askController<Key extends ApiKey>(key: Key, request: ApiOf<Key>['request']['Input'], timeoutMs: number) {
+    return this.#client.channel('admin').send(key, request, { timeoutMs })
+  }
+
   /** Opens a connection to the inter-broker listener of another broker, as this node. The caller closes it. */
   connectTo(brokerId: number): Promise<Peer> {
     const { connectors, listeners, quorum } = this.#resources
