@@ -12,7 +12,7 @@ import { withClient } from './with-client.ts'
 const CLIENT_ID = 'odradek-doctor'
 /** The exit code if there are findings. It differs from 1, which means that the command itself failed. */
 const EXIT_WITH_FINDINGS = 2
-/** The exit code if there are no findings, but a part of the cluster could not be checked. */
+/** The exit code if there are no findings, but a check that should have worked has failed. */
 const EXIT_NOT_CHECKED = 3
 /**
  * The limits for the time to watch the cluster. The upper limit stays below the ten minutes after which brokers close
@@ -30,7 +30,7 @@ interface DoctorArguments extends BootstrapArguments {
 export const doctorCommand: CommandModule = {
   command: 'doctor',
   describe:
-    'say what goes wrong in a cluster and its clients; exits with 2 if anything does, and 3 if a check could not run',
+    'say what goes wrong in a cluster and its clients; exits with 2 if anything does, and 3 if a check has failed',
   builder: (yargs) =>
     yargs
       .options(bootstrapServer)
@@ -58,16 +58,18 @@ export const doctorCommand: CommandModule = {
       (client) => examine(client, { isLikeApplications: true, watchMs, ignore }),
       CLIENT_ID,
     )
-    process.stdout.write(json ? `${JSON.stringify(report)}\n` : reportText(report))
-    if (report.findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
-    else if (report.unchecked.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
+    const { findings, unchecked, failures } = report
+    process.stdout.write(json ? `${JSON.stringify({ findings, unchecked })}\n` : reportText(report))
+    if (findings.length > 0) process.exitCode = EXIT_WITH_FINDINGS
+    else if (failures.length > 0 && !ignore.includes('not-checked')) process.exitCode = EXIT_NOT_CHECKED
   },
 }
 
-function reportText({ findings, unchecked }: Report): string {
+function reportText({ findings, unchecked, failures }: Report): string {
   const errors = findings.filter(({ severity }) => severity === 'error').length
+  const scope = unchecked.length === 0 ? '' : ' in what could be checked'
   const nothingFound =
-    unchecked.length === 0 ? 'No findings.' : 'The check is incomplete, and found nothing in the rest.'
+    failures.length === 0 ? `No findings${scope}.` : 'Some checks have failed, and the other checks found nothing.'
   const lines = [
     ...findings.flatMap(({ severity, kind, summary, evidence, advice }) => [
       `${severity} [${kind}] ${summary}`,

@@ -14,3 +14,6 @@ export class ClientError extends ExpectedError {
     this.brokerMessage = brokerMessage
   }
 }
+
+/** The error for information that this client cannot get even from a healthy cluster, so that asking again is useless. */
+export class NotOffered extends ClientError {}

@@ -2,7 +2,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ExpectedError } from '../../protocol/expected-error.ts'
 import { type Observations, observationKey } from '../../protocol/observations.ts'
 import { type Client, check } from './client.ts'
-import { ClientError } from './client-error.ts'
+import { ClientError, NotOffered } from './client-error.ts'
 
 const BROKER_RESOURCE = 4
 
@@ -25,7 +25,7 @@ export async function observationsOf<Question extends keyof Observations>(
   check(errorCode, 'The history of clients and groups', errorMessage)
   // Keep only the requested config key, because some brokers ignore the keys in the request and return all configs.
   const json = configs.flatMap(({ name, value }) => (name === configurationKeys[0] ? value : [])).join('')
-  if (json === '') throw new ClientError('Only Odradek brokers keep a history of clients and groups.')
+  if (json === '') throw new NotOffered('Only Odradek brokers keep a history of clients and groups.')
   return JSON.parse(json) as Observations[Question]
 }
 

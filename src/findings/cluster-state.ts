@@ -1,4 +1,6 @@
 import type { Client } from '../client/client.ts'
+import { ClientError, NotOffered } from '../client/client-error.ts'
+import { reassignments } from '../client/cluster-info.ts'
 import { diskFindings, downNodes, isWronglyAdvertised, lostQuorum, nodeFindings } from './checks/nodes.ts'
 import { offlinePartitions, replicasOutOfSync, tooFewInSync } from './checks/replicas.ts'
 import { known, type Nodes, probeNodes, votersOf } from './nodes.ts'
@@ -42,16 +44,18 @@ export async function clusterState(client: Client, options: StateOptions = {}): 
   const downs = downNodes(nodes)
   const down = downs.map(({ id }) => id)
   const noQuorum = lostQuorum(nodes, downs)
-  const unchecked = uncheckedOf(nodes, down, noQuorum.length > 0)
+  const unchecked = uncheckedOf(nodes, down, noQuorum.length > 0, canAsk)
   const all = unchecked.note('Partitions', topics) ?? []
   const short = unchecked.note('In-sync replicas', await limit.attempt(() => tooFewInSync(client, all, down))) ?? []
+  // Without an active controller, a broker would hold this request and all later requests of the connection.
+  const moves = async () => (noQuorum.length > 0 ? [] : (known(await limit.attempt(() => reassignments(client))) ?? []))
   const findings = [
     ...noQuorum,
     ...nodeFindings(downs),
     ...nodes.brokers.flatMap(diskFindings),
     ...offlinePartitions(all, down),
     ...short,
-    ...replicasOutOfSync(all, nodes.brokers, down),
+    ...(await replicasOutOfSync(all, nodes.brokers, down, moves)),
   ]
   const quorum = known(nodes.quorum)
   const isElsewhere = (id: number) => nodes.runningElsewhere.has(id) || isWronglyAdvertised(nodes)
@@ -70,16 +74,18 @@ export async function clusterState(client: Client, options: StateOptions = {}): 
   }
 }
 
-function uncheckedOf({ brokers, quorum }: Nodes, down: readonly number[], isQuorumLost: boolean): Unchecked {
+function uncheckedOf(
+  { brokers, quorum }: Nodes,
+  down: readonly number[],
+  isQuorumLost: boolean,
+  canAsk: (nodeId: number) => boolean,
+): Unchecked {
   const unchecked = new Unchecked()
   if (!isQuorumLost) unchecked.note('The metadata quorum', quorum)
   for (const { id, failure, registered, logDirs } of brokers.filter(({ id }) => !down.includes(id))) {
     if (registered !== undefined) unchecked.note(`The disks of broker ${id}`, logDirs)
-    else
-      unchecked.add(
-        `Broker ${id}`,
-        failure ?? 'It was not asked, since it runs in another process or has just started.',
-      )
+    else if (canAsk(id)) unchecked.add(`Broker ${id}`, failure ?? new ClientError('It has only just started.'))
+    else unchecked.add(`Broker ${id}`, new NotOffered('It runs in another process.'))
   }
   return unchecked
 }

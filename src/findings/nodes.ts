@@ -1,8 +1,9 @@
 // Finds out, within a time limit, which nodes of a cluster run and whether the cluster has an active controller.
 
+import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { NodeEvidence } from '../../protocol/observations.ts'
-import type { Client } from '../client/client.ts'
+import type { Client, Sender } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
 import { type BrokerInfo, clusterInfo } from '../client/cluster-info.ts'
 import { observationsOf } from '../client/observations.ts'
@@ -51,7 +52,7 @@ export function votersOf({ brokers, quorum }: Nodes): number[] {
 /** Asks all brokers and the active controller. `canAsk` says which brokers this client is meant to reach. */
 export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: number) => boolean): Promise<Nodes> {
   const listed = await limit.part(SHARE.bootstrap).attempt(async () => {
-    const [{ brokers }] = await Promise.all([clusterInfo(client), client.topics([])])
+    const [brokers] = await Promise.all([brokersAt(client, client), client.topics([])])
     return brokers
   })
   // If the bootstrap server hangs, the brokers of its last Metadata response are asked.
@@ -61,7 +62,7 @@ export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: 
   const probed = await Promise.all(
     first.map((broker) => (broker.isFenced || !canAsk(broker.id) ? broker : probe(client, broker, ofBrokers))),
   )
-  // The bootstrap server may be cut off from the controller, so the broker with the newest metadata has the last word.
+  // The bootstrap server may be cut off from the controller, so the broker with the newest metadata is believed.
   const offsetOf = ({ evidence }: ProbedBroker) => known(evidence)?.metadataOffset ?? -1
   const [newest] = (probed as ProbedBroker[])
     .filter(({ registered }) => registered)
@@ -78,19 +79,26 @@ export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: 
 
 async function registeredBrokers(client: Client): Promise<readonly BrokerInfo[]> {
   await client.topics([])
-  return (await clusterInfo(client)).brokers
+  return brokersAt(client, client)
+}
+
+/** Asks one broker for the registered brokers. A Kafka without DescribeCluster lists only the live brokers. */
+async function brokersAt(client: Client, broker: Sender): Promise<readonly BrokerInfo[]> {
+  if (client.serves(API_KEY.DESCRIBE_CLUSTER)) return (await clusterInfo(client, broker)).brokers
+  const { brokers } = await broker.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
+  return brokers.map(({ nodeId: id, host, port, rack }) => ({ id, host, port, rack, isFenced: false }))
 }
 
 export const knowsLeader = ({ evidence }: ProbedBroker): boolean => (known(evidence)?.quorum.leaderId ?? -1) >= 0
 
 async function probe(client: Client, broker: BrokerInfo, limit: TimeLimit): Promise<ProbedBroker> {
-  const [info, evidence, logDirs] = await Promise.all([
-    limit.attempt(async () => clusterInfo(client, await client.broker(broker.id))),
+  const [registered, evidence, logDirs] = await Promise.all([
+    limit.attempt(async () => brokersAt(client, await client.broker(broker.id))),
     limit.attempt(() => observationsOf(client, broker.id, 'node')),
     limit.attempt(() => logDirsOf(client, broker.id)),
   ])
-  if (info instanceof Error) return { ...broker, failure: info }
-  return { ...broker, registered: info.brokers, evidence, logDirs }
+  if (registered instanceof Error) return { ...broker, failure: registered }
+  return { ...broker, registered, evidence, logDirs }
 }
 
 /** Returns for how long a node has not fetched from the quorum's leader, or undefined if the leader knows no fetch. */
@@ -98,6 +106,9 @@ export function silenceOf(quorum: QuorumInfo, id: number): number | undefined {
   const lastMs = lastFetchOf(quorum, id)
   return lastMs < 0 ? undefined : lastFetchOf(quorum, quorum.leaderId) - lastMs
 }
+
+/** Returns whether the quorum's leader reports the times of fetches, which version 0 of DescribeQuorum does not have. */
+export const hasFetchTimes = (quorum: QuorumInfo): boolean => lastFetchOf(quorum, quorum.leaderId) >= 0
 
 const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): number =>
   Math.max(-1, ...[...currentVoters, ...observers].filter((one) => one.replicaId === id).map(fetchTimeOf))
@@ -140,6 +151,7 @@ const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
 
 /** Returns whether two descriptions of the quorum tell, for each doubtful node, if the node still fetches. */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
+  if (!hasFetchTimes(last)) return true
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS

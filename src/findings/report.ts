@@ -1,6 +1,7 @@
-import { errorName } from '../../protocol/errors.ts'
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { groupBy } from '../base/group-by.ts'
-import { ClientError } from '../client/client-error.ts'
+import { ClientError, NotOffered } from '../client/client-error.ts'
+import { PeerError } from '../net/peer.ts'
 import { FINDING_KINDS, type Finding } from './finding.ts'
 import { count, sentence } from './words.ts'
 
@@ -12,14 +13,28 @@ export interface Report {
   readonly findings: readonly Finding[]
   /** Sentences for the user that say which checks could not run, and why. */
   readonly unchecked: readonly string[]
+  /**
+   * The sentences of `unchecked` about checks that should have worked, such as those of a broker that does not answer.
+   * A healthy cluster has no failures, even if its brokers or its ACLs do not allow every check.
+   */
+  readonly failures: readonly string[]
 }
 
 /** Collects the sentences that say what could not be checked, and why. */
 export class Unchecked {
   readonly sentences = new Set<string>()
+  readonly failures = new Set<string>()
 
-  add(what: string, why: Error | string): void {
-    this.sentences.add(`${what} could not be checked. ${sentence(typeof why === 'string' ? why : reasonOf(why))}`)
+  add(what: string, why: Error): void {
+    const text = `${what} could not be checked. ${sentence(reasonOf(why))}`
+    this.sentences.add(text)
+    if (!isNotOffered(why)) this.failures.add(text)
+  }
+
+  /** Adds all that an earlier report could not check. */
+  include({ unchecked, failures }: Report): void {
+    for (const text of unchecked) this.sentences.add(text)
+    for (const text of failures) this.failures.add(text)
   }
 
   /** Returns an answer. If the answer is an error, notes the error and returns undefined. */
@@ -30,20 +45,30 @@ export class Unchecked {
   }
 }
 
+const isDenied = (errorCode: number): boolean => errorName(errorCode).endsWith('_AUTHORIZATION_FAILED')
+
+/** Returns whether an error says that the broker lacks a feature, or that the user lacks a permission. */
+function isNotOffered(error: Error): boolean {
+  if (error instanceof PeerError) return error.code === 'EVERSION'
+  if (!(error instanceof ClientError) || error.errorCode === undefined) return error instanceof NotOffered
+  return error.errorCode === ErrorCode.UNSUPPORTED_VERSION || isDenied(error.errorCode)
+}
+
 function reasonOf(error: Error): string {
   if (!(error instanceof ClientError) || error.errorCode === undefined) return error.message
   const name = errorName(error.errorCode)
-  return name.endsWith('_AUTHORIZATION_FAILED')
+  return isDenied(error.errorCode)
     ? `The ACLs do not allow this user to ask (${name}).`
     : `The broker answered with ${name}.`
 }
 
 /** Sorts the findings, and limits the number of findings of each kind. */
-export function reportOf(all: readonly Finding[], { sentences }: Unchecked): Report {
+export function reportOf(all: readonly Finding[], { sentences, failures }: Unchecked): Report {
   const rank = ({ severity, kind }: Finding) =>
     (severity === 'error' ? 0 : FINDING_KINDS.length) + FINDING_KINDS.indexOf(kind)
   const findings = [...groupBy(all, ({ kind }) => kind).values()].flatMap(firstOfKind)
-  return { findings: findings.sort((one, other) => rank(one) - rank(other)), unchecked: [...sentences].sort() }
+  findings.sort((one, other) => rank(one) - rank(other))
+  return { findings, unchecked: [...sentences].sort(), failures: [...failures].sort() }
 }
 
 /** Limits the findings of one kind to MAX_OF_A_KIND. The last finding that is kept says how many were left out. */

@@ -9,7 +9,7 @@ import type {
 import type { DecodedRecord } from '../../protocol/records/record.ts'
 import { groupBy } from '../base/group-by.ts'
 import type { Client, Connection, TopicMetadata } from '../client/client.ts'
-import { ClientError } from '../client/client-error.ts'
+import { ClientError, NotOffered } from '../client/client-error.ts'
 import { observationsOf } from '../client/observations.ts'
 import { ISOLATION, type IsolationLevel, OFFSET_OF, tryOffsetsAt } from '../client/offsets.ts'
 import { type LedPartition, ledPartitions, partitionKey } from '../client/topic-partitions.ts'
@@ -72,13 +72,16 @@ export class Survey {
   static async take(client: Client, canAsk?: StateOptions['canAsk']): Promise<Survey> {
     const state = await clusterState(client, { withinMs: NODES_WITHIN_MS, canAsk })
     const survey = new Survey(client, state)
-    for (const sentence of state.unchecked) survey.unchecked.sentences.add(sentence)
+    survey.unchecked.include(state)
     const topics = await client.topics(null)
     survey.topics = new Map(topics.map((topic) => [topic.name, topic]))
     const partitions = ledPartitions(topics.filter(({ isInternal }) => !isInternal))
     const ids = [...client.brokers.keys()]
     for (const nodeId of ids.filter((id) => state.down.includes(id)))
-      survey.unchecked.add(`The partitions, groups and clients of broker ${nodeId}`, 'The broker is down.')
+      survey.unchecked.add(
+        `The partitions, groups and clients of broker ${nodeId}`,
+        new ClientError('The broker is down.'),
+      )
     await Promise.all(ids.filter((id) => state.answering.includes(id)).map((id) => survey.#ask(id, partitions)))
     return survey
   }
@@ -154,7 +157,8 @@ export class Survey {
 
   /** Returns the first items of a list that a check can afford to look at, and notes that the others are left out. */
   firstOf<Item>(items: readonly Item[], limit: number, noun: string): readonly Item[] {
-    if (items.length > limit) this.unchecked.add(count(items.length - limit, noun), `The limit is ${limit} at a time.`)
+    if (items.length > limit)
+      this.unchecked.add(count(items.length - limit, noun), new NotOffered(`The limit is ${limit} at a time.`))
     return items.slice(0, limit)
   }
 
@@ -197,7 +201,7 @@ export class Survey {
   #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
     const { nowMs, clients, groups, partitions, autoCreated, truncations, acksOne } = evidence
     // An older release of Odradek has less history, and is treated like another Kafka.
-    if (autoCreated === undefined) throw new ClientError(`Broker ${nodeId} runs an older release of Odradek.`)
+    if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })
     for (const one of acksOne) this.acksOneClients.set(partitionKey(one), one.clientId)

@@ -3,7 +3,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { System } from '../base/ports.ts'
 import { pause } from '../base/time.ts'
 import { Client, type Transport } from '../client/client.ts'
-import { ClientError } from '../client/client-error.ts'
+import { ClientError, NotOffered } from '../client/client-error.ts'
 import { examine } from '../findings/examine.ts'
 import { FINDING_KINDS, type Finding, type FindingKind } from '../findings/finding.ts'
 import type { BrokerPart } from '../node/broker/broker-part.ts'
@@ -31,7 +31,8 @@ export async function findingsOf(
   const find = (nodeId: number) => view.brokers.find((one) => one.nodeId === nodeId)
   const open = async (nodeId: number) => {
     const broker = find(nodeId)
-    if (broker === undefined) throw new ClientError(`Broker ${nodeId} does not run.`)
+    if (broker === undefined && isWholeCluster) throw new ClientError(`Broker ${nodeId} does not run.`)
+    if (broker === undefined) throw new NotOffered(`Broker ${nodeId} does not run in this process.`)
     return withQuorum(transportTo(broker), view, isWholeCluster)
   }
   const settings = { software: { name: 'odradek', version: VERSION }, timeoutMs: TIMEOUT_MS }
@@ -41,15 +42,15 @@ export async function findingsOf(
   let report = await look()
   // A new leader or coordinator needs a moment before it answers, which must not fail a test that has just begun.
   while (
-    report.unchecked.length > 0 &&
+    report.failures.length > 0 &&
     [...view.image.cluster.brokers.keys()].every(find) &&
     system.clock.monotonicMs() < deadline
   ) {
     await pause(system.timers, RETRY_MS)
     report = await look()
   }
-  const { findings, unchecked } = report
-  return unchecked.length === 0 || ignore.includes('not-checked') ? [...findings] : [...findings, notChecked(unchecked)]
+  const { findings, failures } = report
+  return failures.length === 0 || ignore.includes('not-checked') ? [...findings] : [...findings, notChecked(failures)]
 }
 
 function newestBroker(view: ClusterView): BrokerPart {
@@ -57,9 +58,9 @@ function newestBroker(view: ClusterView): BrokerPart {
   return view.nodes().find(({ broker, loader }) => broker && loader.image === image)?.broker ?? brokers[0]!
 }
 
-/** Returns the finding that keeps a list of findings from being empty while a part of the cluster was not seen. */
+/** Returns the finding that keeps a list of findings from being empty after a check has failed. */
 function notChecked(evidence: readonly string[]): Finding {
-  const advice = 'Start the nodes that are down. For brokers in other processes, use "odradek doctor".'
+  const advice = 'Start the nodes that are down, or look in the log of the broker that did not answer.'
   return { kind: 'not-checked', severity: 'warning', summary: 'Not everything could be checked.', evidence, advice }
 }
 
@@ -70,7 +71,7 @@ function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boo
     const leader = view.findController()
     if (leader === undefined && isWholeCluster)
       throw new ClientError('No controller is active.', ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    if (leader === undefined) throw new ClientError('The active controller does not run in this process.')
+    if (leader === undefined) throw new NotOffered('The active controller does not run in this process.')
     return leader.quorum.handle(key, transport.versions.get(key)![1], body, { listener: '' }) as never
   }
   return { ...transport, send }

@@ -41,13 +41,12 @@ t.test('doctor shows a user only what the ACLs allow, and says what it could not
   t.match(await doctor(at), { code: 0, stdout: /^No findings/ }, 'a hidden topic is neither named nor missing')
   t.match(await hide('--cluster'), { code: 0 })
   const incomplete = await doctor(at)
-  t.match(incomplete, { code: 3, stdout: /^Not checked:\n.*CLUSTER_AUTHORIZATION_FAILED/ })
-  t.notMatch(incomplete.stdout, 'No findings')
+  t.match(incomplete, { code: 0, stdout: /^Not checked:\n.*CLUSTER_AUTHORIZATION_FAILED/ })
+  t.match(incomplete.stdout, /\nNo findings in what could be checked\.\n$/)
   t.match(
     incomplete.stdout,
     '- The history of clients and groups could not be checked. The ACLs do not allow this user',
   )
-  t.equal((await doctor(at, '--ignore', 'not-checked')).code, 0)
   const watched = await doctor(at, '--watch', '10ms')
   t.match(watched, { code: 2, stdout: /billing is stuck at offset 1/ }, '--watch needs no history')
 })

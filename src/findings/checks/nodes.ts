@@ -1,6 +1,7 @@
 import { formatHostPort } from '../../net/listener.ts'
 import type { Finding } from '../finding.ts'
 import {
+  hasFetchTimes,
   known,
   knowsLeader,
   mayBeElecting,
@@ -45,7 +46,8 @@ export function downNodes(nodes: Nodes): DownNode[] {
     ]
     return evidence.length > 0 ? { id, isBroker: true, isCutOff: registered !== undefined, evidence } : []
   })
-  const ofControllers = (quorum?.currentVoters ?? []).flatMap(({ replicaId: id }): DownNode | [] => {
+  const voters = quorum && hasFetchTimes(quorum) ? quorum.currentVoters : []
+  const ofControllers = voters.flatMap(({ replicaId: id }): DownNode | [] => {
     if (brokers.some((broker) => broker.id === id)) return []
     const evidence =
       silenceOf(quorum!, id) === undefined ? ['The active controller has not heard from it.'] : silence(id)
@@ -76,7 +78,8 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   const lacksMajority = voters.length > 0 && 2 * missing.length >= voters.length
   const leaderIsGone = views.every(({ leaderId }) => leaderId < 0 || missing.includes(leaderId))
   // Another Kafka does not say whether it knows a leader. There a request that times out counts if a broker is down.
-  const hasNoLeader = quorum instanceof Error && mayBeElecting(quorum) && leaderIsGone && views.length + down.length > 0
+  const hasNoLeader =
+    quorum instanceof Error && leaderIsGone && (views.length > 0 || (mayBeElecting(quorum) && down.length > 0))
   if (!lacksMajority && !hasNoLeader) return []
   const needed = Math.floor(voters.length / 2) + 1
   const without = brokers.filter((broker) => known(broker.evidence) && !knowsLeader(broker)).map(({ id }) => id)

@@ -59,8 +59,8 @@ export function refusedClients({ clients, nowMs }: Survey): Finding[] {
   const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => host)]
   // A client may have succeeded at another broker since. A failed TLS handshake has no client id, only a host.
   const isOver = ({ client: { clientId, host }, api, topic, error, lastMs }: Refused): boolean => {
-    const same = byHost.get(host)!.filter((other) => clientId === '' || other.clientId === clientId)
-    if (api === LOGIN) return same.some(({ metadataMs = 0 }) => metadataMs > lastMs)
+    const isSame = (other: ClientEvidence) => clientId === '' || other.clientId === clientId
+    if (api === LOGIN) return byHost.get(host)!.some((other) => isSame(other) && (other.metadataMs ?? 0) > lastMs)
     if (error !== 'TOPIC_AUTHORIZATION_FAILED') return false
     const uses = byId
       .get(clientId)!

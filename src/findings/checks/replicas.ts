@@ -1,6 +1,8 @@
 import type { NodeEvidence } from '../../../protocol/observations.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { Client, TopicMetadata } from '../../client/client.ts'
+import { NotOffered } from '../../client/client-error.ts'
+import { type Reassignment, reassignmentKey } from '../../client/cluster-info.ts'
 import { topicConfigs } from '../../client/configs.ts'
 import { NO_LEADER, partitionKey } from '../../client/topic-partitions.ts'
 import type { Finding } from '../finding.ts'
@@ -80,12 +82,13 @@ export async function tooFewInSync(
   })
 }
 
-/** Finds running brokers whose replicas stay out of the ISR. */
-export function replicasOutOfSync(
+/** Finds running brokers whose replicas stay out of the ISR. `moves` is called only if a leader keeps no history. */
+export async function replicasOutOfSync(
   topics: readonly TopicMetadata[],
   brokers: readonly ProbedBroker[],
   down: readonly number[],
-): Finding[] {
+  moves: () => Promise<readonly Reassignment[]>,
+): Promise<Finding[]> {
   const lagging = brokers.flatMap(({ id: leader, evidence, registered }) => {
     if (registered === undefined || down.includes(leader)) return []
     const recorded = known(evidence)?.outOfSync.filter(({ forMs }) => forMs >= OUT_OF_SYNC_MS)
@@ -93,8 +96,15 @@ export function replicasOutOfSync(
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
+  // A replica that a reassignment adds is out of the ISR on purpose. The history of a leader leaves such replicas out.
+  const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
+  const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
+  const unexpected = onRunning.filter(
+    ({ topic, partition, replica }) =>
+      !adding.get(reassignmentKey({ topic, partitionIndex: partition }))?.includes(replica),
+  )
   return Array.from(
-    groupBy(onRunning, ({ replica }) => replica),
+    groupBy(unexpected, ({ replica }) => replica),
     ([nodeId, replicas]) => {
       const longestMs = replicas.reduce((longest, { forMs }) => Math.max(longest, forMs), 0)
       return {
@@ -135,7 +145,7 @@ export async function minInSyncReplicas({ client, topics, unchecked, state }: Su
   if (hidden.length > 0)
     unchecked.add(
       `The setting ${MIN_ISR} of ${listed(hidden)}`,
-      'The broker did not describe the configs to this user.',
+      new NotOffered('The broker did not describe the configs to this user.'),
     )
   return replicated.flatMap((topic) => noSpareReplica(topic, minIsrs.get(topic.name) ?? 1, state.brokers.length))
 }

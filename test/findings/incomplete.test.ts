@@ -1,0 +1,129 @@
+// Tests the difference between a check that has failed, and a check that even a healthy cluster does not allow.
+import t, { type Test } from 'tap'
+import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
+import { Client, Connection } from '../../src/client/client.ts'
+import { ClientError, NotOffered } from '../../src/client/client-error.ts'
+import { downNodes, lostQuorum, nodeFindings } from '../../src/findings/checks/nodes.ts'
+import { replicasOutOfSync } from '../../src/findings/checks/replicas.ts'
+import type { Nodes } from '../../src/findings/nodes.ts'
+import { Survey } from '../../src/findings/survey.ts'
+import { PeerError } from '../../src/net/peer.ts'
+import { start } from '../instruments/setup.ts'
+import { connect, doctor } from './setup.ts'
+
+/** Until the test ends, `replace` may return a response in place of the broker, for each client in this process. */
+function intercept(t: Test, replace: (key: ApiKey, body: object) => Promise<unknown> | undefined): void {
+  const { send } = Connection.prototype
+  t.capture(Connection.prototype, 'send', function (this: Connection, key: ApiKey, body: never, options: never) {
+    return replace(key, body) ?? send.call(this, key, body, options)
+  })
+}
+
+/** Answers a request for the history as Apache Kafka does, which returns no entry for a config that it does not know. */
+const withoutHistory = (key: ApiKey, body: object) =>
+  key === API_KEY.DESCRIBE_CONFIGS && JSON.stringify(body).includes('odradek.observations.')
+    ? Promise.resolve({ results: [{ errorCode: 0, configs: [] }] })
+    : undefined
+
+t.test('doctor exits with 0 for a healthy Kafka that keeps no history', async (t) => {
+  const { broker } = await start(t, { orders: {} })
+  intercept(t, withoutHistory)
+  const stdout = /^Not checked:\n.*Only Odradek brokers.*\n\nNo findings in what could be checked\.\n$/
+  t.match(await doctor(broker.bootstrapServers), { code: 0, stdout })
+})
+
+t.test('doctor exits with 0 for a healthy Kafka that cannot describe its cluster, quorum or disks', async (t) => {
+  const { broker } = await start(t, { orders: {} })
+  const missing: ApiKey[] = [API_KEY.DESCRIBE_CLUSTER, API_KEY.DESCRIBE_QUORUM, API_KEY.DESCRIBE_LOG_DIRS]
+  const { serves } = Client.prototype
+  t.capture(Client.prototype, 'serves', function (this: Client, key: ApiKey, version?: number) {
+    return !missing.includes(key) && serves.call(this, key, version)
+  })
+  intercept(t, (key, body) =>
+    missing.includes(key) ? Promise.reject(new PeerError('EVERSION', 'no such API')) : withoutHistory(key, body),
+  )
+  t.match(await doctor(broker.bootstrapServers), { code: 0, stdout: 'The disks of broker 1 could not be checked.' })
+})
+
+t.test('a check that gets no answer gives exit code 3 in doctor, and not-checked in findings()', async (t) => {
+  const { broker } = await start(t, { orders: {} })
+  const at = broker.bootstrapServers
+  intercept(t, (key) =>
+    key === API_KEY.LIST_GROUPS ? Promise.reject(new PeerError('ETIMEDOUT', 'no answer')) : undefined,
+  )
+  const evidence = ['The groups of broker 1 could not be checked. No answer.']
+  const findings = Promise.all([broker.findings(), broker.findings({ ignore: ['not-checked'] })])
+  const { code, stdout } = await doctor(at)
+  t.equal(code, 3)
+  t.match(stdout, evidence[0])
+  t.notMatch(stdout, 'No findings')
+  t.equal((await doctor(at, '--ignore', 'not-checked')).code, 0)
+  const [all, others] = await findings
+  t.same(
+    all.map(({ kind, evidence }) => ({ kind, evidence })),
+    [{ kind: 'not-checked', evidence }],
+  )
+  t.same(others, [])
+})
+
+t.test('a check that reaches its limit of items says so, and does not count as failed', async (t) => {
+  const { broker } = await start(t)
+  const survey = await Survey.take(await connect(t, broker.port))
+  t.same(survey.firstOf(['a', 'b', 'c'], 1, 'topic'), ['a'])
+  t.same([...survey.unchecked.sentences], ['2 topics could not be checked. The limit is 1 at a time.'])
+  t.equal(survey.unchecked.failures.size, 0)
+})
+
+const BROKER = { id: 1, host: 'a', port: 1, rack: null, isFenced: false, registered: [] }
+
+/** Describes broker 1 and the controllers 7, 8 and 9, with the times of their last fetches. Controller 7 leads. */
+function withControllers(...fetchTimes: number[]): Nodes {
+  const currentVoters = fetchTimes.map((atMs, at) => {
+    const times = { lastFetchTimestamp: atMs, lastCaughtUpTimestamp: atMs }
+    return { replicaId: 7 + at, replicaDirectoryId: '', logEndOffset: 0, ...times }
+  })
+  const quorum = { leaderId: 7, leaderEpoch: 1, highWatermark: 0, currentVoters, observers: [], nodes: [] }
+  return { brokers: [BROKER], hasBootstrapAnswered: true, quorum, runningElsewhere: new Set() }
+}
+
+const findingsOf = (nodes: Nodes) => [...lostQuorum(nodes, downNodes(nodes)), ...nodeFindings(downNodes(nodes))]
+
+t.test('a controller that has not fetched for 5 seconds, or has never fetched, is reported as down', async (t) => {
+  t.same(findingsOf(withControllers(60_000, 59_500, 55_001)), [])
+  for (const atMs of [55_000, -1]) {
+    const findings = findingsOf(withControllers(60_000, 59_500, atMs))
+    t.same(
+      findings.map(({ kind, summary }) => [kind, summary]),
+      [['controller-down', 'Controller 9 is down.']],
+    )
+  }
+})
+
+t.test('no controller is reported as down if the Kafka does not tell when its controllers have fetched', async (t) => {
+  t.same(findingsOf(withControllers(-1, -1, -1)), [])
+})
+
+t.test(
+  'a broker that knows no leader of the quorum reveals a lost quorum, even if no controller can be asked',
+  async (t) => {
+    const withLeader = (leaderId: number, quorum: Error): Nodes => {
+      const evidence = { metadataOffset: 0, quorum: { leaderId, voters: [7, 8, 9] }, outOfSync: [] }
+      return { ...withControllers(), brokers: [{ ...BROKER, evidence }], quorum }
+    }
+    for (const error of [new NotOffered('The controller runs in another process.'), new ClientError('It failed.')]) {
+      t.same(findingsOf(withLeader(7, error)), [])
+      t.match(findingsOf(withLeader(-1, error)), [{ kind: 'no-quorum' }])
+    }
+  },
+)
+
+t.test('a replica that a reassignment adds is not reported as out of sync by a Kafka without a history', async (t) => {
+  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
+  const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]
+  const move = { topic: 'orders', partitionIndex: 0, replicas: [1, 2, 3], addingReplicas: [3], removingReplicas: [] }
+  const findings = await replicasOutOfSync(topics, [BROKER], [], async () => [move])
+  t.same(
+    findings.map(({ nodeId }) => nodeId),
+    [2],
+  )
+})
