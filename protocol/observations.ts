@@ -188,7 +188,7 @@ export interface Evidence {
 export interface NodeEvidence {
   /** The offset up to which the broker has applied the metadata log. */
   readonly metadataOffset: number
-  /** The leader's id is -1 if the broker knows no leader. */
+  /** The leader's id is -1 if the broker knows no leader, or if the leader has stopped answering the broker. */
   readonly quorum: { readonly leaderId: number; readonly voters: readonly number[] }
   /** The replicas that are out of the ISR, apart from the new replicas of a reassignment. */
   readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
@@ -222,7 +222,7 @@ export interface Observations {
   readonly events: readonly ObservedGroupEvent[]
   readonly evidence: Evidence
   readonly node: NodeEvidence
-  /** This question takes the name of a topic, or nothing for all topics. */
+  /** The request for the offset samples names one topic, or names no topic to get the samples of all topics. */
   readonly trends: Trends
 }
 

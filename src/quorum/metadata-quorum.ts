@@ -256,6 +256,11 @@ export class MetadataQuorum {
     return leadership ? this.#leaderOf(leadership) : { id: NO_NODE, epoch: this.#storedEpoch, endpoint: undefined }
   }
 
+  /** The id of the leader, or -1 if this node knows no leader or has lost its contact with the leader. */
+  get answeringLeaderId(): number {
+    return this.#driver.raft?.isLeaderSilent ? NO_NODE : this.leader.id
+  }
+
   onLeaderChange(listener: (leader: QuorumLeader) => void): void {
     this.#leaderListeners.push(listener)
   }

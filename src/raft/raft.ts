@@ -154,6 +154,12 @@ export class Raft {
     return this.#quorum.leadership
   }
 
+  /** Whether this node follows a leader that has not answered within the fetch timeout. An observer keeps such a leader. */
+  get isLeaderSilent(): boolean {
+    const { role, options } = this.#quorum
+    return role.name === 'follower' && role.fetchAtMs <= options.clock.monotonicMs()
+  }
+
   /** The high watermark of the metadata log, or -1 if it is unknown. */
   get highWatermark(): Offset {
     return this.#quorum.role.highWatermark

@@ -374,7 +374,7 @@ export class BrokerPart {
       clock,
       timers,
       image: () => quorum.loader.image,
-      quorum: () => ({ leaderId: quorum.leader.id, voters: quorum.voters.map(({ id }) => id) }),
+      quorum: () => ({ leaderId: quorum.answeringLeaderId, voters: quorum.voters.map(({ id }) => id) }),
       replicas: () => this.replicas,
       connections: () => this.server.connections,
       isListeningOn: (port) => this.server.listeners.some(({ bound }) => bound[0]?.port === port),
