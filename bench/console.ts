@@ -92,7 +92,7 @@ export function consoleBench(settings: Settings): Promise<object> {
   }, ARGS)
 }
 
-/** Compares a producer's latency during searches with that on another commit. The two brokers take turns. */
+/** Compares a producer's latency during searches with that on another commit. The two brokers are measured alternately. */
 async function againstCommit(settings: Settings, commit: string): Promise<object> {
   const built = buildCommit(commit)
   const compare = async (own: StartedBroker, other: StartedBroker) => {

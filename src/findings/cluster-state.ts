@@ -7,7 +7,7 @@ import { known, type Nodes, probeNodes, votersOf } from './nodes.ts'
 import { type Report, reportOf, Unchecked } from './report.ts'
 import { TimeLimit } from './time-limit.ts'
 
-/** The state of a cluster's nodes, quorum, disks and replicas. All is well only without findings and `unchecked`. */
+/** The state of a cluster's nodes, quorum, disks and replicas. It is known to be healthy only if both lists are empty. */
 export interface ClusterState extends Report {
   /** The ids of all registered brokers. */
   readonly brokers: readonly number[]
@@ -26,7 +26,7 @@ export interface ClusterState extends Report {
 export interface StateOptions {
   /** The time after which nodes that have not answered count as not answering. The default is 2 seconds. */
   readonly withinMs?: number
-  /** Says whether the client has a way to a broker. Other brokers are judged only by what the controller knows. */
+  /** Says whether the client can send requests to a broker. Other brokers are judged only by what the controller knows. */
   readonly canAsk?: ((nodeId: number) => boolean) | undefined
 }
 

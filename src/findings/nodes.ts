@@ -125,7 +125,7 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   const seemsLost = !knowsLeader(via) && 2 * voters.filter((id) => unreachable.includes(id)).length >= voters.length
   const runningElsewhere = new Set<number>()
   if (voters.length > 0 && seemsLost) return { quorum: new NoAnswer(0), runningElsewhere }
-  // The leader gets a moment to read the last fetch of a broker that has just died.
+  // This pause lets the quorum's leader process the last fetch of a broker that has just died.
   if (unreachable.length > 0) await client.pause(ASK_AGAIN_MS)
   let first: QuorumInfo | undefined
   let last: QuorumInfo | Error | undefined
@@ -145,7 +145,7 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   return { quorum: last, runningElsewhere }
 }
 
-/** Returns whether a node has fetched so long after the first description that it cannot be a last fetch in flight. */
+/** Returns whether a node still fetches. A fetch just after the first description may be a dead node's last fetch. */
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
@@ -166,7 +166,7 @@ export const mayBeElecting = (error: Error): boolean =>
   (error instanceof ClientError &&
     (error.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || error.errorCode === ErrorCode.REQUEST_TIMED_OUT))
 
-/** Without an active controller, a broker holds DescribeQuorum and all later requests of the same connection. */
+/** Sends DescribeQuorum on a second connection, since without a controller it blocks all later requests of its connection. */
 async function askQuorum(client: Client, nodeId: number, limit: TimeLimit): Promise<QuorumInfo | Error> {
   const connection = await limit.attempt(() => client.secondConnection(nodeId))
   if (connection instanceof Error) return new ClientError(connection.message)

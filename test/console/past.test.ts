@@ -33,7 +33,7 @@ function samplers(count: number) {
   return { brokers, sample, past }
 }
 
-t.test('the past of the plots counts each partition once, and follows a group to its new coordinator', async (t) => {
+t.test('the samples for the plots count each partition once, and follow a group to its new coordinator', async (t) => {
   const { sample, past } = samplers(2)
   const end = (offset: number) => ({ ...ORDERS, offset })
   const commit = (groupId: string, offset: number) => ({ ...ORDERS, groupId, offset })
@@ -59,18 +59,21 @@ t.test('the past of the plots counts each partition once, and follows a group to
   t.equal(past()[0]!.agoMs - past()[2]!.agoMs, 2 * TREND_STEP_MS)
 })
 
-t.test('a broker keeps five minutes of samples, and the past begins where every broker has samples', async (t) => {
-  const { brokers, sample, past } = samplers(2)
-  for (let offset = 1; offset <= 100; offset++) sample([{ ...ORDERS, offset }])
-  t.match(past(), { length: TREND_STEPS, 0: { written: 100 - TREND_STEPS + 1 } })
-  t.equal(brokers[0]!.answer(() => true).offsets[0]!.changes.length, TREND_STEPS)
-  brokers[1]!.clear()
-  t.same(past(), [])
-  sample([{ ...ORDERS, offset: 101 }])
-  t.match(past(), { length: 1, 0: { written: 101 } })
-})
+t.test(
+  'a broker keeps five minutes of samples, and a plot begins at the time from which every broker has samples',
+  async (t) => {
+    const { brokers, sample, past } = samplers(2)
+    for (let offset = 1; offset <= 100; offset++) sample([{ ...ORDERS, offset }])
+    t.match(past(), { length: TREND_STEPS, 0: { written: 100 - TREND_STEPS + 1 } })
+    t.equal(brokers[0]!.answer(() => true).offsets[0]!.changes.length, TREND_STEPS)
+    brokers[1]!.clear()
+    t.same(past(), [])
+    sample([{ ...ORDERS, offset: 101 }])
+    t.match(past(), { length: 1, 0: { written: 101 } })
+  },
+)
 
-t.test('a broker with too many offsets to sample gives the plots no past', async (t) => {
+t.test('the plots get no earlier samples if a broker has too many offsets to sample', async (t) => {
   const { sample, past } = samplers(1)
   sample([{ ...ORDERS, offset: 1 }])
   sample(Array.from({ length: 2001 }, (_, partition) => ({ ...ORDERS, partition, offset: 1 })))

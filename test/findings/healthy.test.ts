@@ -41,7 +41,7 @@ t.test('healthy: a listener for new records only has no findings if missed-recor
   await staysHealthy(t, broker, { ignore: ['missed-records'] })
 })
 
-t.test('healthy: two topics with similar names that were both created on purpose are no twins', async (t) => {
+t.test('healthy: two topics with similar names are not reported if both were created on purpose', async (t) => {
   const { broker, kafka } = await start(t, { 'order-picked': {}, 'order-packed': {} })
   await consume(t, kafka, 'order-packed')
   const producer = await producerOf(t, kafka)
@@ -98,15 +98,18 @@ t.test('healthy: retention that deletes only records which the group has read is
   t.same(await broker.messages('orders'), [])
 })
 
-t.test('healthy: the errors of injected faults are listed for the client, but are no finding', async (t) => {
-  const { broker } = await start(t, { orders: {} })
-  const producer = await producerOf(t, impatient(broker))
-  broker.faults.error('Produce', 'MESSAGE_TOO_LARGE', { times: 5 })
-  for (let times = 0; times < 5; times++) await t.rejects(send(producer, 'orders'))
-  await staysHealthy(t, broker)
-  const { items } = await clientRequests(await connect(t, broker.port), 'shop')
-  t.match(items[0]!.failures[0], { api: 'Produce', error: 'MESSAGE_TOO_LARGE', topic: 'orders' })
-})
+t.test(
+  'healthy: the errors of injected faults are listed for the client, but are not reported as a finding',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} })
+    const producer = await producerOf(t, impatient(broker))
+    broker.faults.error('Produce', 'MESSAGE_TOO_LARGE', { times: 5 })
+    for (let times = 0; times < 5; times++) await t.rejects(send(producer, 'orders'))
+    await staysHealthy(t, broker)
+    const { items } = await clientRequests(await connect(t, broker.port), 'shop')
+    t.match(items[0]!.failures[0], { api: 'Produce', error: 'MESSAGE_TOO_LARGE', topic: 'orders' })
+  },
+)
 
 t.test('healthy: a producer that splits its oversized batches and then succeeds has no findings', async (t) => {
   const { broker } = await start(t, { orders: { config: { 'max.message.bytes': 1000 } } })

@@ -6,7 +6,7 @@ import { pushBounded } from './bounded.ts'
 
 /** The maximum number of topics that are remembered of one client, for its writes and for its reads. */
 const MAX_TOPICS = 100
-/** This many Produce requests in a row within this time, each the first of its connection, are noted. */
+/** A client is reported if it opens a new connection for each of this many Produce requests within this time. */
 const SINGLE_USE = { requests: 20, withinMs: 60_000 }
 /** A timestamp in milliseconds is taken for seconds if it is at least this number (September 2001) and has 32 bits. */
 const LEAST_SECONDS = 1e9
@@ -42,7 +42,7 @@ export class ClientTopics {
   readonly #firstRequests: number[] = []
   #singleUse: ClientEvidence['singleUse']
 
-  /** Notes a Produce request. */
+  /** Notes whether a Produce request is the first of its connection, which reveals a new producer for each send. */
   produced(connection: ClientConnection, nowMs: number): void {
     const times = this.#firstRequests
     if (this.#producing.has(connection)) {

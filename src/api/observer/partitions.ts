@@ -25,7 +25,7 @@ class PartitionHistory {
    * The pending compaction, if any: the log has been due for compaction up to the offset `to` since the time `sinceMs`.
    */
   due: { readonly to: number; readonly sinceMs: number } | undefined = undefined
-  /** The replicas that were out of the ISR at the last look, each with the time of the first look that found it so. */
+  /** Maps each replica that was out of the ISR at the last check to the time at which it was first seen out of the ISR. */
   outOfSync: Map<number, number> | undefined = undefined
 }
 
@@ -93,7 +93,7 @@ export class PartitionHistories {
     }
   }
 
-  /** Notes which replicas are out of the ISR, and returns since when each is; undefined if all replicas are in sync. */
+  /** Returns since when each lagging replica has been out of the ISR, or undefined if all replicas are in sync. */
   outOfSync(partition: Partition, nowMs: number): ReadonlyMap<number, number> | undefined {
     const { replicas, isr, adding, log } = partition
     if (isr.length === replicas.length) {

@@ -3,7 +3,7 @@ import { BoundedMap } from './bounded.ts'
 import type { Failure } from './failure.ts'
 
 const MAX_REFUSALS = 20
-/** Two producers with one transactional id often have one client id too, so a success does not end these errors. */
+/** Matches the fencing errors. A success does not reset their count, since the rival producer may have the same client id. */
 const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
 
 /** Counts how often in a row the requests of one client have failed in the same way. */

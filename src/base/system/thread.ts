@@ -14,7 +14,7 @@ export interface ThreadOptions {
   readonly unbundled: string
   /** The value that the worker thread receives as `workerData`. */
   readonly data?: unknown
-  /** Answers the questions that the thread's program asks with `askParent`. */
+  /** Answers the requests that the worker thread sends with `askParent`. */
   answer?(question: never): unknown
 }
 

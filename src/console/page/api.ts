@@ -54,7 +54,7 @@ export interface Loaded<T> {
 export const fresh = <T>({ data, error, isLate }: Loaded<T>): T | undefined => (error || isLate ? undefined : data)
 
 interface LoadOptions {
-  /** Loads an answer that does not change only once. */
+  /** If true, the data is loaded only once, because it does not change. */
   readonly once?: boolean
   /** The bounds of the pause between two loads, which otherwise depends on how long the loads take. */
   readonly leastMs?: number

@@ -1,4 +1,4 @@
-// Routes for what several pages show: the line with the cluster's state, and the past of the plots.
+// These routes serve what several pages show: the cluster's state, and the earlier samples for the plots.
 
 import { ExpectedError } from '../../../protocol/expected-error.ts'
 import { clusterInfo } from '../../client/cluster-info.ts'

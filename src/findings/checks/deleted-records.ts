@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { count } from '../words.ts'
 
-/** A single offset is not reported, since some clients never commit past the marker that ends a transaction. */
+/** A gap of a single offset is not reported, since some clients never commit past the marker that ends a transaction. */
 const MIN_OFFSETS = 2
 
 /** The offsets from `from` up to `to` that were deleted before a group had read them. */

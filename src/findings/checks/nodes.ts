@@ -77,7 +77,7 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   const missing = voters.filter((id) => down.some((node) => node.id === id))
   const lacksMajority = voters.length > 0 && 2 * missing.length >= voters.length
   const leaderIsGone = views.every(({ leaderId }) => leaderId < 0 || missing.includes(leaderId))
-  // Another Kafka does not say whether it knows a leader. There a request that times out counts if a broker is down.
+  // Only Odradek brokers say whether they know a leader. For other brokers, a timeout counts if a broker is down too.
   const hasNoLeader =
     quorum instanceof Error && leaderIsGone && (views.length > 0 || (mayBeElecting(quorum) && down.length > 0))
   if (!lacksMajority && !hasNoLeader) return []

@@ -3,7 +3,7 @@ import type { Finding } from '../finding.ts'
 import type { Survey } from '../survey.ts'
 import { duration } from '../words.ts'
 
-/** Each run of `odradek produce` is a process of its own, which cannot keep its connection. */
+/** This client id is not reported, since each run of `odradek produce` is a new process that needs a new connection. */
 const COMMAND_LINE = 'odradek-cli'
 
 /** Finds clients that open a new connection for each Produce request. */

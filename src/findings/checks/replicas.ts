@@ -20,7 +20,7 @@ const indexesOf = (partitions: Partitions): string =>
 /** A replica on a running broker is reported when it has been out of the ISR for this long. */
 const OUT_OF_SYNC_MS = 60_000
 
-/** Without a controller, the metadata keeps naming a leader that is down. */
+/** Returns whether a partition's leader runs. Without a controller, the metadata keeps naming a leader that is down. */
 const hasLeader = ({ leaderId }: Partitions[number], down: readonly number[]): boolean =>
   leaderId !== NO_LEADER && !down.includes(leaderId)
 

@@ -28,7 +28,7 @@ const written = ({ topics, spans }: Survey, topic: string): number =>
 
 /** Finds subscriptions to a topic that has never had a record, while a topic with nearly the same name has records. */
 function waitingAtTwin(survey: Survey): { finding: Finding; twin: string }[] {
-  // Two topics that were both created on purpose are no twins. Only the history tells how a topic was created.
+  // Similar names are no mistake if both topics were created on purpose. Only the history tells how a topic was created.
   const mayBeAccident = (topic: string) => !survey.hasAllHistory || survey.autoCreated.has(topic)
   const waiting = subscriptions(survey).filter(({ topic }) => written(survey, topic) === 0)
   const filled = waiting.length > 0 ? [...survey.topics.keys()].filter((topic) => written(survey, topic) > 0) : []

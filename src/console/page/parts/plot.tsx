@@ -8,14 +8,14 @@ import { axisTop, knownRuns, perSecond, type Sample } from './samples.ts'
 const MINUTE_MS = 60_000
 const SPAN_MS = 5 * MINUTE_MS
 const MAX_SERIES = 100
-/** A plot has a gap where no page has loaded its value for this long, unless the brokers know that time. */
+/** A plot has a gap where two samples are further apart than this, and the brokers have no samples in between. */
 const GAP_MS = 45_000
 const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 
 /** The values that the pages have loaded in the last minutes, by plot. */
 const series = new Map<string, Sample[]>()
 
-/** Adds the brokers' past and the newest value to a plot's samples. The past then stays, also if a broker goes down. */
+/** Adds the brokers' earlier samples and the newest value to a plot. The plot keeps them even if a broker goes down. */
 function sampled(
   id: string,
   past: readonly Sample[],

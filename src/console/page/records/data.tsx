@@ -13,7 +13,7 @@ import { Copy } from './copy.tsx'
 const MAX_COLOURED_LENGTH = 32_000
 const MAX_SUBJECT_LINKS = 5
 
-/** @param mark the match of a search, which is shown in place of the beginning */
+/** Shows a key or value in one line. If a search has matched, `mark` is shown in place of the first characters. */
 export function DataLine({ data, mark }: { data: Data | null; mark?: Mark | undefined }) {
   const content = useMemo(() => data && contentOf(data), [data])
   if (data === null || content === null) return <span class="muted">null</span>

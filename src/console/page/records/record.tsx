@@ -29,7 +29,7 @@ interface RecordProps {
 
 const close = () => change({ record: undefined })
 
-/** @param places the records of the list, through which the arrow keys move */
+/** Shows one record in a side panel. The arrow keys move through `places`, which are the records of the list. */
 export function RecordDrawer({ places, ...props }: RecordProps & { places: readonly string[] }) {
   const at = places.indexOf(props.place)
   const neighbour = (step: number) => (at < 0 ? undefined : places[at + step])

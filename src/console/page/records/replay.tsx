@@ -20,7 +20,7 @@ interface ReplayProps {
   onWritten(records: readonly ShownRecord[], isComplete: boolean): void
 }
 
-/** Writes records again, one after the other, in the order of their offsets. */
+/** A button and a dialog that produce the given records again, one after the other, in the order of their offsets. */
 export function Replay({ topic, records, label, style = '', onWritten }: ReplayProps) {
   const [doneCount, setDoneCount] = useState<number | undefined>(undefined)
   const run = async (values: Values) => {

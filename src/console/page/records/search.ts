@@ -60,11 +60,11 @@ export const placeOf = ({ partition, offset }: ShownRecord): string => `${partit
 export const inLogOrder = (records: readonly ShownRecord[]): ShownRecord[] =>
   records.toSorted((one, other) => one.partition - other.partition || one.offset - other.offset)
 
-/** Returns whether read_committed consumers do not get a record: never if it was aborted, or else not yet. */
+/** Returns whether a record is hidden from read_committed consumers, because of an aborted or open transaction. */
 export const isUncommitted = ({ transaction }: ShownRecord): boolean =>
   transaction === 'aborted' || transaction === 'unstable'
 
-/** Returns the parts of the progress that grow with each answer. */
+/** Adds the undecoded records, field names and header names of one response to the totals of the search. */
 function accumulated({ undecoded, fields, headerNames }: Progress, found: Found): Partial<Progress> {
   const seen = found.fields.map(({ name, isFound }) => [name, isFound || fields.get(name) === true] as const)
   return {

@@ -7,7 +7,7 @@ import { Input, Select, type Values } from '../parts/fields.tsx'
 
 const TYPES = { '': 'Detect from the schema', AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }
 
-/** @param subject the subject that gets a new version, with the text to begin with. Otherwise the user names a subject. */
+/** A dialog that registers a schema, as a new version of `subject` or else under a subject that the user names. */
 export function Register({ subject }: { subject?: { readonly name: string; readonly text: string } }) {
   const run = async ({ name = subject?.name, schema, type }: Values) => {
     const { version, id, isNew } = await call<Registered>('POST', 'subject', { name, schema, type })

@@ -3,7 +3,7 @@ const CONTEXT_LINES = 3
 /** Fewer unchanged lines than this are not folded, since the button that unfolds them takes as much room. */
 const MIN_FOLDED = 3
 
-/** A run of lines, by their indexes. */
+/** A range of consecutive lines of a diff, given by their indexes. */
 export interface Run {
   readonly start: number
   readonly end: number

@@ -13,7 +13,7 @@ const MAX_COMPARED_HEADERS = 10_000
 /** The result of a test: true, false, or the reason why a part of the record that would decide it cannot be read. */
 export type Verdict = boolean | string
 
-/** A record under test. Its key and its value are parsed at most once. */
+/** A record that a filter is testing. Its key and its value are parsed at most once. */
 interface Candidate {
   readonly record: LazyRecord
   readonly key: Content

@@ -54,7 +54,7 @@ export class TextSearch {
     return undefined
   }
 
-  /** @param isInBatch false if the stored bytes of the record's batch do not have the text */
+  /** Searches one key or value. `isInBatch` is false if the stored bytes of the record's batch do not have the text. */
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content
     if (bytes === null) return undefined

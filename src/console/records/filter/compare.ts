@@ -3,7 +3,7 @@ import { isList, isNumber, isObject, type Json, own } from '../../../base/json/v
 import { compareNumbers } from '../../../registry/formats/numbers.ts'
 import type { Comparison } from './parse.ts'
 
-/** The limits on digits keep the exact comparison of two numbers cheap. */
+/** Matches a decimal number. The limits on digits keep the exact comparison of two numbers cheap. */
 const NUMBER = /^-?\d{1,100}(?:\.\d{1,100})?(?:e[+-]?\d{1,3})?$/i
 
 const ORDERS = {

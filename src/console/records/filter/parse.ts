@@ -92,7 +92,7 @@ class Parser {
   #field(): Pick<Comparison, 'field' | 'source' | 'path'> {
     const start = this.#at
     const path: (string | number)[] = [this.#name()]
-    // A first name in quotes is always a field of the value.
+    // If the path begins with a quoted name, such as "key", that name is a field of the value and not a prefix.
     const prefix = this.#text.slice(start, this.#at)
     if (prefix === 'header' && this.#text[this.#at] !== '.') throw this.#expected('a dot and the name of a header')
     for (;;) {
