@@ -14,8 +14,8 @@ import { connect, doctor } from './setup.ts'
 /** Until the test ends, `replace` may return a response in place of the broker, for each client in this process. */
 function intercept(t: Test, replace: (key: ApiKey, body: object) => Promise<unknown> | undefined): void {
   const { send } = Connection.prototype
-  t.capture(Connection.prototype, 'send', function (this: Connection, key: ApiKey, body: never, options: never) {
-    return replace(key, body) ?? send.call(this, key, body, options)
+  t.capture(Connection.prototype, 'send', function (this: Connection, key: ApiKey, body: object, options?: object) {
+    return replace(key, body) ?? send.call(this, key, body as never, options)
   })
 }
 
