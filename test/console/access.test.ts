@@ -121,15 +121,15 @@ t.test(
   },
 )
 
-t.test('an operator whose rights were revoked cannot use the controls while no broker answers', async (t) => {
+t.test('an operator whose ACL or password was revoked cannot use the controls while no broker answers', async (t) => {
   await using cluster = await startCluster({
     brokers: 1,
     console: true,
-    sasl: { users: { admin: 'a', kept: 'k', revoked: 'r' } },
+    sasl: { users: { admin: 'a', kept: 'k', revoked: 'r', changed: 'old' }, mechanisms: ['SCRAM-SHA-256'] },
     config: { ...AUTHORIZER, 'super.users': 'User:admin;User:ANONYMOUS' },
   })
   const as = (login: string) => routesAt(cluster.consoleUrl, loggedIn(login))
-  const [admin, kept, revoked] = [as('admin:a'), as('kept:k'), as('revoked:r')]
+  const [admin, kept, revoked, changed] = [as('admin:a'), as('kept:k'), as('revoked:r'), as('changed:old')]
   const resource = { resourceType: 'CLUSTER', patternType: 'LITERAL', resourceName: 'kafka-cluster' }
   const aclOf = (user: string) => ({
     ...resource,
@@ -138,12 +138,13 @@ t.test('an operator whose rights were revoked cannot use the controls while no b
     operation: 'ALTER',
     host: '*',
   })
-  for (const user of ['kept', 'revoked']) await admin.post('acls', aclOf(user))
-  for (const user of [revoked, kept]) await user.until<About>('about', ({ hasControls }) => hasControls)
+  for (const user of ['kept', 'revoked', 'changed']) await admin.post('acls', aclOf(user))
+  for (const user of [revoked, changed, kept]) await user.until<About>('about', ({ hasControls }) => hasControls)
+  await admin.post('users', { name: 'changed', password: 'new' })
   await admin.ok('DELETE', `acls?${new URLSearchParams(aclOf('revoked'))}`)
-  await admin.until<unknown[]>('acls', ({ length }) => length === 1)
+  await admin.until<unknown[]>('acls', ({ length }) => length === 2)
   await cluster.node(1).kill()
-  t.match(await revoked.refusal('POST', 'controls/nodes/1/start'), /^(403|503)/)
+  for (const user of [revoked, changed]) t.match(await user.refusal('POST', 'controls/nodes/1/start'), /^(403|503)/)
   t.notOk(cluster.node(1).isRunning)
   await kept.post('controls/nodes/1/start')
   t.ok(cluster.node(1).isRunning, 'an operator whose rights have stayed the same can start a node')
