@@ -359,6 +359,9 @@ export function errorText(about: string, errorCode: number, message?: string | n
 /** Returns whether an error is a failure of a connection that another attempt may overcome. */
 export const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)
 
+/** Returns whether a request was not sent, because the broker supports no version of its API that this client can use. */
+export const lacksApi = (error: Error): boolean => error instanceof PeerError && error.code === 'EVERSION'
+
 async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Peer> {
   const { clientId, software, security, timeoutMs, slabs } = options
   const limitMs = timeoutMs ?? CONNECT_TIMEOUT_MS

@@ -1,7 +1,7 @@
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import { groupBy } from '../base/group-by.ts'
+import { lacksApi } from '../client/client.ts'
 import { ClientError, NotOffered } from '../client/client-error.ts'
-import { PeerError } from '../net/peer.ts'
 import { FINDING_KINDS, type Finding } from './finding.ts'
 import { count, sentence } from './words.ts'
 
@@ -49,7 +49,7 @@ const isDenied = (errorCode: number): boolean => errorName(errorCode).endsWith('
 
 /** Returns whether an error says that the broker lacks a feature, or that the user lacks a permission. */
 function isNotOffered(error: Error): boolean {
-  if (error instanceof PeerError) return error.code === 'EVERSION'
+  if (lacksApi(error)) return true
   if (!(error instanceof ClientError) || error.errorCode === undefined) return error instanceof NotOffered
   return error.errorCode === ErrorCode.UNSUPPORTED_VERSION || isDenied(error.errorCode)
 }
