@@ -56,6 +56,13 @@ export async function clusterInfo(client: Client, broker: Sender = client): Prom
   return { clusterId, controllerId, brokers: all.sort((one, other) => one.id - other.id) }
 }
 
+/** Asks one broker for the registered brokers. A Kafka without DescribeCluster lists only the live brokers. */
+export async function brokersAt(client: Client, broker: Sender): Promise<readonly BrokerInfo[]> {
+  if (client.serves(API_KEY.DESCRIBE_CLUSTER)) return (await clusterInfo(client, broker)).brokers
+  const { brokers } = await broker.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
+  return brokers.map(({ nodeId: id, host, port, rack }) => ({ id, host, port, rack, isFenced: false }))
+}
+
 /** Returns the operations on the cluster that the ACLs allow this client, as a bit for each operation code. */
 export async function clusterOperations(client: Client): Promise<number> {
   const response = await client.send(API_KEY.DESCRIBE_CLUSTER, { includeClusterAuthorizedOperations: true })

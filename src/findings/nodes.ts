@@ -1,11 +1,10 @@
 // Finds out, within a time limit, which nodes of a cluster run and whether the cluster has an active controller.
 
-import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { NodeEvidence } from '../../protocol/observations.ts'
-import type { Client, Sender } from '../client/client.ts'
+import type { Client } from '../client/client.ts'
 import { ClientError } from '../client/client-error.ts'
-import { type BrokerInfo, clusterInfo } from '../client/cluster-info.ts'
+import { type BrokerInfo, brokersAt } from '../client/cluster-info.ts'
 import { observationsOf } from '../client/observations.ts'
 import { hasQuorum, type QuorumInfo, quorumInfo } from '../client/quorum-info.ts'
 import { type LogDir, logDirsOf } from '../client/replicas.ts'
@@ -80,13 +79,6 @@ export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: 
 async function registeredBrokers(client: Client): Promise<readonly BrokerInfo[]> {
   await client.topics([])
   return brokersAt(client, client)
-}
-
-/** Asks one broker for the registered brokers. A Kafka without DescribeCluster lists only the live brokers. */
-async function brokersAt(client: Client, broker: Sender): Promise<readonly BrokerInfo[]> {
-  if (client.serves(API_KEY.DESCRIBE_CLUSTER)) return (await clusterInfo(client, broker)).brokers
-  const { brokers } = await broker.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
-  return brokers.map(({ nodeId: id, host, port, rack }) => ({ id, host, port, rack, isFenced: false }))
 }
 
 export const knowsLeader = ({ evidence }: ProbedBroker): boolean => (known(evidence)?.quorum.leaderId ?? -1) >= 0
