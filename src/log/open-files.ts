@@ -1,6 +1,9 @@
 import { type Disk, DiskError, type DiskFile } from '../base/disk.ts'
 
-/** Limit of open segment files over all logs. The least recently used one is closed first. */
+/**
+ * The maximum number of segment files that all logs together keep open. At the limit, the least recently used file is
+ * closed.
+ */
 const MAX_OPEN_FILES = 10_000
 
 interface OpenFile {
@@ -13,8 +16,8 @@ interface OpenFile {
 }
 
 /**
- * Open segment files by path. A file in use is never closed: the number of a closed descriptor may already belong to
- * another file.
+ * A cache of open segment files, keyed by path. It never closes a file that is in use, because the operating system
+ * could give the same descriptor number to another file while the old user still works with it.
  */
 export class OpenFiles {
   readonly #disk: Disk
@@ -58,8 +61,9 @@ export class OpenFiles {
   }
 
   /**
-   * Keeps the file at `path` open until `release` is called, even if it is renamed or removed. Slow clients decide how
-   * long that takes, so at most half of the open files are leased; above that the result is undefined.
+   * Returns the file at `path` and keeps it open until `release` is called, even if it is renamed or removed. Returns
+   * undefined if half of the allowed open files are already held in this way. That limit exists because a slow client
+   * can delay the release for a long time.
    */
   lease(path: string): { file: DiskFile; release(): void } | undefined {
     if (!this.#files.get(path)?.leases && this.#leasedFiles >= this.#limit / 2) return undefined
@@ -102,7 +106,10 @@ export class OpenFiles {
     if (open.dropped && open.users === 0) open.file.close()
   }
 
-  /** Ends a use of the file and ignores a failed close, which frees the descriptor anyway and has nobody to report to. */
+  /**
+   * Ends one use of the file, which may close it. An error from closing is ignored: the descriptor is freed anyway, and
+   * there is no caller to report the error to.
+   */
   #leaveQuietly(open: OpenFile): void {
     try {
       this.#leave(open)

@@ -1,11 +1,12 @@
-// Reads that return a range of a segment file instead of its bytes, for sockets that send from the page cache (ADR 21).
+// This file implements log reads that return a position and a length in a segment file instead of the bytes. The socket
+// then sends that range straight from the page cache, with sendfile (ADR 21).
 import type { AcceptsRange } from '../base/chunks.ts'
 import type { Reading } from './disk-reader.ts'
 import type { ReadOptions } from './log-read.ts'
 import type { LogState } from './log-state.ts'
 import type { Segment } from './segment.ts'
 
-/** The place of the batches that a read returns, in the file of their segment. */
+/** The position and size, within a segment file, of the batches that a read returns. */
 export interface Extent {
   position: number
   bytes: number
@@ -13,8 +14,8 @@ export interface Extent {
 }
 
 /**
- * Returns whether a read may return a file range, judging only by the index. This spares reads that need buffers anyway
- * the search for their first batch.
+ * Returns whether a read can be answered with a file range instead of buffers. It consults only the offset index, so
+ * that a read which needs buffers does not search the file for its first batch twice.
  */
 export function mayBeRange(log: LogState, segment: Segment, options: ReadOptions, acceptsRange: AcceptsRange): boolean {
   if (segment.isUnreadable) return false
@@ -23,7 +24,10 @@ export function mayBeRange(log: LogState, segment: Segment, options: ReadOptions
   return isCommitted(log, segment, position + bytes, options.upTo) && acceptsRange(bytes)
 }
 
-/** Finds the bytes that `readBatches` would return if there were no `upTo`. It reads only batch headers. */
+/**
+ * Finds the position and size of the bytes that `readBatches` would return, but ignores the offset limit
+ * `options.upTo`. It reads only batch headers.
+ */
 export function* findExtent(segment: Segment, options: ReadOptions): Reading<Extent | undefined> {
   const located = yield* segment.locate(options.offset)
   if (located === undefined) return undefined

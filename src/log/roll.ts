@@ -15,7 +15,10 @@ import { isCompacted, segmentBytes, type TopicConfig } from './topic-config.ts'
  */
 const MAX_PRODUCERS_AT_ONCE = 5000
 
-/** @throws ProtocolError RECORD_LIST_TOO_LARGE if the batches are larger than a segment */
+/**
+ * Checks that the batches together fit into one segment. Throws a ProtocolError with RECORD_LIST_TOO_LARGE if they do
+ * not.
+ */
 export function ensureFitsSegment(batches: readonly BatchView[], config: TopicConfig): void {
   let bytes = 0
   for (const batch of batches) bytes += batch.sizeInBytes

@@ -55,7 +55,7 @@ export class SegmentGaps {
     return this.#holes[0]?.from
   }
 
-  /** Notes a gap between two segments that was found when the log was loaded. */
+  /** Records an offset gap between two segments that was found while the log was being loaded. */
   found(gap: SegmentGap): void {
     if (!this.#legal.some((legal) => covers(legal, gap))) this.#holes = [...this.#holes, gap]
   }
@@ -101,7 +101,8 @@ export class SegmentGaps {
   }
 
   /**
-   * Writes the gaps that compaction has left, if one was added. Gaps in which no segment begins any more are left out.
+   * Writes the list of the offset gaps that compaction has left to its file, if the list has unsaved changes. A gap is
+   * dropped from the list if it no longer lies between two segments.
    *
    * @returns true if the file was replaced: the caller must sync the directory
    */

@@ -43,7 +43,10 @@ export interface SegmentOptions {
   suffix?: string
 }
 
-/** Number of positions kept for sequential readers: the next offset of each, and where it is in the file. */
+/**
+ * The number of read positions that a segment remembers for sequential readers. Each one maps the offset that a reader
+ * will request next to its position in the file.
+ */
 const MAX_READ_MARKS = 16
 
 /** The number of bytes that are copied at a time when a truncation replaces a segment file with a shorter copy. */
@@ -89,7 +92,7 @@ export class Segment {
    * size.
    */
   #indexesTrimmed = true
-  /** True while the file is longer than its content. */
+  /** True while the segment file is preallocated, and so is longer than the batches in it. */
   #preallocated = false
   /** The highest end position of all file ranges returned by `range`. The file is never overwritten below it. */
   #sharedBytes = 0
@@ -156,7 +159,10 @@ export class Segment {
     this.#indexesTrimmed = false
   }
 
-  /** Largest timestamp, and last offset of the first batch that has it; timestamp -1 if there is none. */
+  /**
+   * The largest timestamp in the segment, together with the last offset of the first batch that contains it. The
+   * timestamp is -1 if no batch has one.
+   */
   get maxTimestamp(): TimestampOffset {
     this.#max ??= this.timeIndex.last()
     return this.#max
@@ -179,7 +185,7 @@ export class Segment {
   }
 
   /**
-   * Adds a batch to sizes and indexes.
+   * Adds a batch to the segment's size and to its indexes, but does not write the batch.
    *
    * @returns the file position at which the batch must be written
    */
@@ -305,17 +311,26 @@ export class Segment {
     return this.#files.useAsync(this.path, (file) => runLending(file, reading, slabs, take))
   }
 
-  /** Runs a search of batch headers, without the thread pool if they are cached (see `runPreferringCache`). */
+  /**
+   * Runs a search that reads batch headers. Headers that are in the page cache are read without the thread pool (see
+   * `runPreferringCache`).
+   */
   readHeaders<T>(reading: Reading<T>, slabs: SlabPool): Promise<T> {
     return this.#files.useAsync(this.path, (file) => runPreferringCache(file, reading, slabs))
   }
 
-  /** Whether an append would overwrite bytes that were sent as a range. That follows a truncation on a full disk. */
+  /**
+   * Whether an append would overwrite bytes that were handed to a socket as a file range. This happens if the segment
+   * had to be truncated in place because the disk had no room for a copy.
+   */
   get endsInSentRange(): boolean {
     return this.sizeBytes < this.#sharedBytes
   }
 
-  /** Returns written bytes as a range of the file, or undefined if too many files are held open by ranges. */
+  /**
+   * Returns a file range, which a socket can send with sendfile, for bytes that are already written. Returns undefined
+   * if such ranges hold too many files open.
+   */
   range(position: number, length: number): FileRange | undefined {
     const lease = this.#files.lease(this.path)
     if (lease === undefined) return undefined
@@ -326,14 +341,18 @@ export class Segment {
     return { isExternal: true, file: lease.file, position, length, onUnreadable, release: lease.release }
   }
 
-  /** Returns the number of bytes read, which is below the length of `into` only at the end of the file. */
+  /**
+   * Reads from `position` of the segment file into the buffer `into`, and returns the number of bytes read. The buffer
+   * is filled unless the file ends first.
+   */
   readInto(position: number, into: Buffer): Promise<number> {
     return this.#files.useAsync(this.path, (file) => file.readAsync(position, into))
   }
 
   /**
-   * Finds the first batch that ends at or above `offset`, from the offset index and then by batch headers. A start does
-   * not check the indexes of closed segments: if the entry does not lead to its batch, the whole segment is searched.
+   * Finds the first batch that ends at or above `offset`. It looks up the offset index and reads batch headers from
+   * there. If the index entry is wrong, it searches the whole segment. That can happen because the indexes of closed
+   * segments are not checked at startup.
    */
   *locate(offset: number): Reading<LocatedBatch | undefined> {
     const indexed = this.offsetIndex.lookup(offset)

@@ -8,8 +8,8 @@ import { writeInPlace } from '../base/replace-file.ts'
 import { PARTITION_METADATA_FILE } from './file-names.ts'
 
 /**
- * `partition.metadata`, which holds the topic id of a directory. Written in place, since there is no older version to
- * lose; the log syncs it in the background.
+ * Reads and writes the file `partition.metadata`, which holds the topic id of a partition's directory. The file is
+ * written in place, since there is no older version to lose. The log syncs it in the background.
  */
 export class TopicIdFile {
   readonly #disk: Disk

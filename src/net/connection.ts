@@ -61,7 +61,7 @@ type Step = 'started' | 'needs data' | 'blocked'
 interface Slot {
   readonly frameBytes: number
   readonly pipelined: boolean
-  /** Request buffer, if it is reused after the response. */
+  /** The buffer that holds the request, if it is to be reused once the response is ready. Otherwise it is undefined. */
   readonly reusable: Buffer | undefined
   reply: Reply | Failure | undefined
 }
@@ -107,7 +107,10 @@ export class Connection implements ClientConnection {
   #countedUnsent = 0
   #state: 'open' | 'draining' | 'ending' | 'closed' = 'open'
   #next: IncomingRequest | Token | undefined
-  /** The request memory that the next frame has taken from the budget, until its header is decoded. */
+  /**
+   * The number of bytes that the next request has reserved in the server's memory budget for requests. It is set only
+   * until the header of that request has been decoded.
+   */
   #admittedBytes: number | undefined
   readonly #inFlight: Slot[] = []
   readonly #closeTasks: (() => void)[] = []

@@ -5,7 +5,7 @@ import { SIZE_BYTES } from './frames.ts'
 
 /** Chunks of a frame up to this size are copied into one buffer, which is cheaper than a gathering write. */
 const SMALL_FRAME_BYTES = 2048
-/** Frames up to this size together are copied into one buffer before the write. */
+/** If the queued frames have at most this many bytes in total, they are copied into one buffer before the write. */
 const SMALL_FLUSH_BYTES = 32768
 
 /** Gathers frames and sends them to a socket in one write. */

@@ -26,7 +26,10 @@ const MISSING_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']
 /** Maximum number of warnings about clients in one period, so that a client cannot fill the disk with log messages. */
 const MAX_WARNINGS = 20
 const WARNING_PERIOD_MS = 10_000
-/** A warning quotes at most this many characters from a client. Client ids and mechanism names can have 32767. */
+/**
+ * A warning quotes at most this many characters of text from a client. A client id or a SASL mechanism name can be
+ * 32,767 bytes long.
+ */
 const MAX_CLIENT_TEXT = 300
 /** Maximum number of checks for idle connections within connections.max.idle.ms. */
 const IDLE_CHECKS = 64
@@ -91,7 +94,10 @@ export class NetServer {
   #overrides: ReadonlyMap<string, number>
   #listenings: Listening[] = []
   #listeners: OpenListener[] = []
-  /** Accepted connections that wait for `serve`, or because of max.connections. */
+  /**
+   * The accepted connections that are not served yet, because `serve` has not been called or max.connections is
+   * reached.
+   */
   readonly #waiting: { socket: Socket; listener: string }[] = []
   #throttle: AcceptThrottle | undefined
   #serving = false

@@ -55,7 +55,7 @@ export async function startChildProcess(): Promise<void> {
   const end = new ProcessShutdown()
   process.once('disconnect', () => end.begin())
   const [{ options, clusterId }] = (await once(process, 'message')) as [ChildOrder]
-  // The channel must not keep this process alive after a failed start.
+  // The IPC channel to the parent process must not keep this process alive after a failed start.
   process.channel?.unref()
   const setup = { ...setUp(options), clusterId, topics: [] }
   const { node } = await runNode(setup, loggerOf(setup), end)

@@ -28,7 +28,8 @@ export class ProcessShutdown {
   constructor({ owned = false }: { readonly owned?: boolean } = {}) {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal())
     if (!isUnderNohup()) process.on('SIGHUP', () => this.#onSignal())
-    // nohup ignores SIGHUP, but Node.js restores the default action at its start.
+    // Under nohup, SIGHUP must be ignored. That takes an empty handler, because Node.js resets the signal to its
+    // default action at startup.
     else process.on('SIGHUP', () => {})
     onNpmExit(() => this.begin())
     if (owned) onInputEnd(() => this.begin())
@@ -88,7 +89,7 @@ function exitUnlessProgress(withinMs: number, flushedLogs: () => number | undefi
 
 async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>): Promise<void> {
   try {
-    // The start may never end if no controller can be reached.
+    // The wait for the node's start has a time limit, because the start never finishes if no controller can be reached.
     await Promise.race([starting, new Promise((resolve) => setTimeout(resolve, START_WITHIN_MS))])
   } catch {
     // The start has failed. Nothing is done here, because the code that began the start reports the error and ends the

@@ -68,13 +68,13 @@ export function announce(text: string): void {
 
 interface RunningNode {
   readonly node: Node
-  /** Opens the console if the configuration has one, and returns its URL. */
+  /** Starts the web console if it is enabled in the configuration, and returns its URL. */
   openConsole(): Promise<string | undefined>
 }
 
 /**
  * Starts a node and resolves when it is ready. `end` stops the node; a failure of the node ends the process.
- * @param secondPort in the image, a further port of the listener at the default port
+ * @param secondPort in the Docker image, an extra port on which the default listener also accepts connections
  */
 export async function runNode(
   setup: NodeSetup,
@@ -174,7 +174,8 @@ export async function prepareCluster(
     logger.error(`${node} stops`, { error: error.stack ?? error.message })
     process.exit(1)
   }
-  // A process that runs several clusters in a row, as chaos does, needs only one listener.
+  // The handler for uncaught exceptions is installed only once, because `odradek chaos` runs several clusters in a row
+  // in one process.
   if (process.listenerCount('uncaughtException') === 0)
     process.on('uncaughtException', (error) => fail(error, 'the cluster'))
   const { values } = resolveConfig(setup.options)

@@ -16,8 +16,9 @@ export function isWholeCluster({ config: { values } }: NodeSetup): boolean {
 }
 
 /**
- * Loads the dump of the setup, if it has one, into a cluster that has nodes in other processes. The node must serve
- * already, since the followers fetch the records from it. A failure stops the process.
+ * Loads the files written by `odradek dump`, if the setup names any, into a cluster that has nodes in other processes.
+ * The node must already be serving requests, since the followers fetch the records from it. A failure stops the
+ * process.
  */
 export async function loadWhileServing(node: Node, setup: NodeSetup, logger: Logger, end: ProcessShutdown) {
   if (setup.dump === undefined) return

@@ -30,7 +30,7 @@ export class MissingSnapshotError extends Error {
 
 interface MetadataLogOptions {
   readonly environment: LogEnvironment
-  /** metadata.log.dir */
+  /** The value of the setting `metadata.log.dir`, below which the metadata log has its directory. */
   readonly dir: string
   readonly config: Pick<QuorumConfig, 'metadata.log.segment.bytes' | 'metadata.log.segment.ms'>
 }
@@ -47,7 +47,10 @@ export class MetadataLog implements LogView {
   readonly #voters = new VoterHistory()
   readonly #environment: LogEnvironment
 
-  /** @throws MissingSnapshotError, QuorumError, DecodeError, ProtocolError CORRUPT_MESSAGE, DiskError */
+  /**
+   * Opens the metadata log and its snapshots, and checks the latest snapshot for damage. Throws MissingSnapshotError,
+   * QuorumError, DecodeError, DiskError, or ProtocolError with CORRUPT_MESSAGE.
+   */
   constructor({ environment, dir, config }: MetadataLogOptions) {
     this.#environment = environment
     this.log = openLog(environment, metadataLogDir(dir), config)
@@ -93,8 +96,8 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Must be called after the empty directory has been formatted. It loads the initial voters from the checkpoint that
-   * formatting wrote.
+   * Loads the initial voters from the snapshot file that formatting wrote. It must be called after an empty directory
+   * has been formatted.
    */
   formatted(): void {
     this.snapshots.refresh()

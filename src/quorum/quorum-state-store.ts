@@ -19,7 +19,7 @@ export class QuorumStateStore {
   /** The new content of the file, if its write was deferred until `settle`. */
   #pending: string | undefined
 
-  /** @param dir directory of the metadata log */
+  /** Creates the store for the file quorum-state in `dir`, which is the directory of the metadata log. */
   constructor(disk: Disk, dir: string) {
     this.#disk = disk
     this.path = fileIn(dir, FILE)

@@ -92,7 +92,10 @@ export class SnapshotStore {
     }
   }
 
-  /** @throws ProtocolError CORRUPT_MESSAGE, DecodeError */
+  /**
+   * Returns the decoded batches of a snapshot. A damaged file causes a DecodeError, or a ProtocolError with
+   * CORRUPT_MESSAGE.
+   */
   batches(id: SnapshotId): Generator<MetadataBatch, void, undefined> {
     return decodeBatches(this.#disk.readFile(this.#path(id)))
   }
@@ -124,7 +127,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Carries out a step of a download. After 'install' the file has been checked and is in place.
+   * Carries out one step of downloading a snapshot from the leader: 'begin', 'write', 'drop' or 'install'. The step
+   * 'install' checks the file and puts it in place.
+   *
    * @throws ProtocolError CORRUPT_MESSAGE if the snapshot is damaged, after removing it; DecodeError
    */
   take(step: SnapshotStep): void {

@@ -3,7 +3,9 @@ import type { Clock } from '../base/time.ts'
 import type { Limit, Limits } from './limits.ts'
 import type { MeterTable, MutationMeter, RateMeter, Windows } from './meters.ts'
 
-/** The meters of a node, by quota. */
+/**
+ * The meters with which a node measures the usage of its clients. There is one table of meters for each kind of quota.
+ */
 export interface ClientMeters {
   readonly windows: Windows
   readonly produce: MeterTable<RateMeter>
@@ -52,7 +54,10 @@ export class RequestUsage {
     if (limit !== undefined) this.#charge(this.#meters.produce, limit, bytes)
   }
 
-  /** Size of the largest Fetch response that a client with an empty meter can get without being throttled. */
+  /**
+   * The size of the largest Fetch response that a client can get without being throttled, if it has fetched nothing
+   * recently.
+   */
   get maxFetchBytes(): number {
     const { count, sizeMs } = this.#meters.windows
     const perSecond = this.#limits.consumer_byte_rate?.perSecond ?? Number.POSITIVE_INFINITY
@@ -122,7 +127,10 @@ export class RequestUsage {
     }
   }
 
-  /** Charges the time in which the request was decoded and handled (KIP-124). Throttles for one window at most. */
+  /**
+   * Charges the time spent on decoding and handling the request to the client's request quota (KIP-124). The resulting
+   * throttle time is at most the length of one quota window.
+   */
   answered(): void {
     const limit = this.#limits.request_percentage
     if (limit === undefined) return

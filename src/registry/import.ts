@@ -1,5 +1,5 @@
-// Adds versions that were copied from another registry, with their ids. Their schemas are not parsed or checked for
-// compatibility, just as the records that another registry has left in `_schemas` are not.
+// This file imports schema versions from another registry, and keeps their ids. The schemas are neither parsed nor
+// checked for compatibility. The same holds for records that another registry has written to the `_schemas` topic.
 import type { CompatibilityLevel } from './config.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
@@ -7,7 +7,10 @@ import { contextOf, memoryOfVersion, type RegistryState } from './state.ts'
 import type { Store } from './store.ts'
 import { configRecord, newVersionRecord, type TopicRecord } from './topic-records.ts'
 
-/** One write to `_schemas` takes versions until their schemas have this many characters together. */
+/**
+ * Imported versions are written to the `_schemas` topic in groups. A group is complete when its schema texts have this
+ * many characters in total.
+ */
 const CHARACTERS_PER_WRITE = 256 * 1024
 const RECORDS_PER_WRITE = 500
 
@@ -74,7 +77,8 @@ function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): 
 function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
-  // Only Odradek derives the GUID from the content. A record without such a GUID counts as another registry's record.
+  // Only Odradek uses the fingerprint of a schema's content as its GUID. A version with any other GUID is therefore
+  // stored as one that another registry has written.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   return { key, value: { ...value, guid, deleted } }
 }

@@ -46,7 +46,7 @@ export class Registry {
     this.lookup = lookupIn(store)
   }
 
-  /** Reads the topic. @throws RegistryError */
+  /** Reads the `_schemas` topic into memory. Rejects with a RegistryError if that fails. */
   load(): Promise<void> {
     return this.#store.read(() => {})
   }
@@ -87,8 +87,9 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Looks a schema up in the store. A miss is thrown as a 404, so that the store can report an error instead of "not
-  // found" if its copy of `_schemas` is outdated.
+  // Looks a schema up in the store, and resolves with undefined if it does not exist. Internally a missing schema is
+  // thrown as a 404 error. That lets the store report a different error if its copy of the `_schemas` topic is
+  // outdated.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))

@@ -56,8 +56,8 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below `end`. The answer is no while an
-   * actively fetching follower has not reached `end`, or has not passed the tombstones that were already removed (ADR
+   * Returns whether compaction may remove tombstones and transaction markers below `end`. It may if every follower that
+   * has fetched recently has reached both `end` and the offset up to which earlier compactions have removed them (ADR
    * 14).
    */
   mayPurge(end: Offset): boolean {

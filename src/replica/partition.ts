@@ -249,8 +249,9 @@ export class Partition {
   }
 
   /**
-   * Truncates the log at a range of lost records, so that the follower fetches everything from there again. An ISR
-   * member does not truncate, since it may have to lead. A leader accepts the loss.
+   * Handles records that are missing from the middle of the log, for example because a segment file was removed. A
+   * follower truncates its log at the first missing offset, and so fetches everything from there again. An ISR member
+   * does not truncate, since it may have to lead. A leader accepts the loss.
    *
    * @param image must be newer than the registration of this broker, which has ended its membership and its leadership
    * @returns whether records were removed
@@ -308,9 +309,9 @@ export class Partition {
   }
 
   /**
-   * Appends stored batches, which keep their offsets, to the log of a leader. The batches get this leader's epoch and
-   * lose their producer, whose id, sequence numbers and transactions mean nothing here. The log must be written
-   * afterwards.
+   * Appends batches that were copied from another log to the log of a leader, and keeps their offsets. Each batch gets
+   * this leader's epoch. Its producer fields are cleared, since producer ids, sequence numbers and transactions of the
+   * source mean nothing here. The caller must have the log written afterwards.
    *
    * @param start the offset at which a new log begins, unless the first batch begins earlier
    */

@@ -80,7 +80,10 @@ export interface ReplicaManagerOptions {
   directoryReports?: () => DirectoryReports
   /** Connections to other brokers. Default: none, which supports only a replication factor of 1. */
   replication?: ReplicationPorts
-  /** Reaches the transaction coordinators. Without it, only transactions whose partitions need no verification work. */
+  /**
+   * The interface through which this broker asks transaction coordinators to verify that a partition belongs to a
+   * transaction. Without it, only appends that need no such verification succeed.
+   */
   transactionCoordinators?: TransactionPartitions
   /** Lets the test controls see each append on a leader. */
   onAppend?: AppendListener | undefined

@@ -31,7 +31,10 @@ export interface AppendRequest {
   timeoutMs: number
   /** Who has sent the batches. Sequence numbers are checked only in batches from clients. */
   origin: 'client' | 'coordinator'
-  /** Version of the Produce request. For other appends it only decides whether a result names the current leader. */
+  /**
+   * The version of the Produce request. For an append that comes from no Produce request, it only decides whether a
+   * result names the current leader.
+   */
   apiVersion: number
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
   transactionalId?: string | undefined
@@ -93,7 +96,10 @@ export interface FetchRequest {
   apiVersion: number
   /** Rack of the consumer; '' if not sent (KIP-392). */
   rackId?: string
-  /** Returns whether records of this size may be a range of their file. If it is unset, all records are buffers. */
+  /**
+   * Returns whether records of the given size may be returned as a range of their segment file, to be sent with
+   * sendfile. If this function is not set, all records are returned in buffers.
+   */
   acceptsRange?: AcceptsRange | undefined
 }
 

@@ -71,7 +71,8 @@ export class SaslServerAuthenticator implements Authenticator {
 
   async token(token: Buffer, connection: ClientConnection): Promise<Reply> {
     const step = await this.#step(token, connection)
-    // A bare token has no error field, so the client learns of a failure only when the connection closes.
+    // After SaslHandshake v0, tokens are sent without a Kafka response around them, so there is no error field. The
+    // client learns of a failure only when the connection closes.
     if (step.kind === 'failed') return this.#fail(this.#messageOf(step))
     return { kind: 'reply', chunks: [step.token] }
   }

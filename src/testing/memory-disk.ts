@@ -1,7 +1,10 @@
 import { assert } from '../base/assert.ts'
 import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from '../base/disk.ts'
 
-/** A change that is about to be made. A simulated machine can stop after each one. */
+/**
+ * Describes one change that is about to be made to the simulated disk. A test can crash the simulated machine after any
+ * such change.
+ */
 export interface DiskOperation {
   kind: 'create' | 'write' | 'truncate' | 'sync' | 'rename' | 'remove' | 'makeDir' | 'syncDir' | 'lock'
   path: string
@@ -357,7 +360,10 @@ export class MemoryDisk implements Disk {
     return this.#now()
   }
 
-  /** Returns the path as the disk spells it. */
+  /**
+   * Returns the normalized path under which a file is stored. If the disk ignores case, it may differ in case from
+   * `path`.
+   */
   #name(path: string): string {
     const name = normal(path)
     if (!this.ignoresCase || name === '' || this.#entries.has(name)) return name
@@ -399,7 +405,10 @@ class FileNode {
   #data = Buffer.alloc(0)
   #synced = Buffer.alloc(0)
   #syncedSize = 0
-  /** Size in the journal: updated by a sync and by a truncation, not by a write. */
+  /**
+   * The file's size as the file system's journal has recorded it. A sync or a truncation updates it, but a write does
+   * not.
+   */
   #journaledSize = 0
   /** The lowest size to which the file has been truncated since its last sync. */
   #cutAt = Number.POSITIVE_INFINITY
@@ -552,7 +561,10 @@ export class MemoryFile implements DiskFile {
     return this.#node.read(position, into)
   }
 
-  /** Returns bytes of the file without copying them. Like the pages that sendfile queues, they change with the file. */
+  /**
+   * Returns a view of the file's bytes without copying them. A later write to the file changes the returned bytes, as
+   * it changes the cached pages that sendfile has queued on a real socket.
+   */
   pages(position: number, length: number): Buffer {
     this.#check()
     return this.#node.pages(position, length)

@@ -263,7 +263,7 @@ class MemoryListening implements Listening {
   }
 }
 
-/** What one direction of a connection needs from the network. */
+/** The interface through which one direction of a simulated connection uses the simulated network. */
 interface Link {
   readonly from: string
   readonly to: string
@@ -301,7 +301,10 @@ class Pipe {
     this.#sink = sink
   }
 
-  /** As in a real system, the writer's buffer is read only when the window has room. */
+  /**
+   * Queues chunks for sending. As in a real system, their bytes are read only when the TCP window has room, and not at
+   * the time of this call.
+   */
   write(chunks: readonly Chunk[], onTaken?: () => void): void {
     const write = new QueuedWrite(chunks, onTaken)
     if (write.bytes === 0) return
@@ -344,7 +347,8 @@ class Pipe {
     const hadQueued = this.queuedBytes > 0
     while (this.#queued.length > 0 && this.#unreadBytes < WINDOW_BYTES) {
       const first = this.#queued[0]!
-      // The owner of a closed socket has released its files.
+      // File ranges cannot be sent after the sending socket has closed, because their files have been released. The
+      // queued bytes are discarded.
       if (first.hasRanges && this.#source.isClosed) {
         this.abandon()
         return
@@ -503,7 +507,8 @@ class MemorySocket implements Socket {
     if (space === undefined) {
       const copy = Buffer.from(chunk)
       this.#handlers.onData(copy)
-      // The buffer was valid only during the call; overwriting it exposes receivers that kept it.
+      // A receiver may use this buffer only during `onData`. It is overwritten afterwards, so that tests fail if a
+      // receiver has kept it.
       copy.fill(STALE)
     } else {
       chunk.copy(space)

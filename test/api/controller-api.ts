@@ -13,7 +13,10 @@ import { controllerOver, ImmediateLog } from '../controller/harness.ts'
 
 const connection = { listener: 'CONTROLLER', remote: { host: '127.0.0.1', port: 1 }, principal: ANONYMOUS }
 
-/** Returns the API of a controller with the metadata `image`, called with encoded requests. */
+/**
+ * Returns a controller's request handlers for a test, which calls them with encoded requests. The controller has the
+ * metadata `image`.
+ */
 export function controllerApi(image: MetadataImage, { active = true } = {}) {
   const controller = controllerOver(new ImmediateLog(), { image })
   const services = {

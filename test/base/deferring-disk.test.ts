@@ -21,7 +21,7 @@ function setUp() {
   return { time, below, disk, state }
 }
 
-t.test('a directory with tiny files reaches the disk only when its time has passed', async (t) => {
+t.test('a new directory with only tiny files is written to the real disk only after a delay', async (t) => {
   const { time, below, disk } = setUp()
   const file = disk.open(LOG, { create: true })
   file.write(0, [Buffer.from('id')])

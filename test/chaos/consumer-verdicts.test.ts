@@ -10,39 +10,49 @@ async function sendEach(scene: Scene, keys: string, topic = scene.topic): Promis
   for (const key of keys) await scene.send([key], { topic })
 }
 
-t.test('a commit beyond the delivered records has skipped them, until they are delivered after all', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.send(['a'])
-  await scene.send(['b', 'c', 'd'])
-  await scene.fetch(0)
-  await scene.fetch(3)
-  await scene.commit(4)
-  t.same(await scene.summary(), ['skipped b@1 c@2'], 'a consumer drops the records of a batch before its fetch offset')
-  t.match((await scene.recorder.judge()).verdicts[0], { clientId: 'reader', groupId: scene.groupId, remedy: /seek/ })
-  await scene.fetch(0, ALL)
-  t.same(await scene.summary(), [])
-  t.match(await scene.recorder.judge(), { counts: { delivered: 6, redelivered: 2 } })
-  t.match(await scene.notes(), /received 2 records again. Such redelivery is legal/)
-})
+t.test(
+  'records below a committed offset are reported as skipped until they have been delivered to the group',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.send(['a'])
+    await scene.send(['b', 'c', 'd'])
+    await scene.fetch(0)
+    await scene.fetch(3)
+    await scene.commit(4)
+    t.same(
+      await scene.summary(),
+      ['skipped b@1 c@2'],
+      'a consumer drops the records of a batch before its fetch offset',
+    )
+    t.match((await scene.recorder.judge()).verdicts[0], { clientId: 'reader', groupId: scene.groupId, remedy: /seek/ })
+    await scene.fetch(0, ALL)
+    t.same(await scene.summary(), [])
+    t.match(await scene.recorder.judge(), { counts: { delivered: 6, redelivered: 2 } })
+    t.match(await scene.notes(), /received 2 records again. Such redelivery is legal/)
+  },
+)
 
-t.test('a kafkajs consumer that seeks past records from before the recording has skipped them', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.controls.produce(
-    scene.topic,
-    [...'abcd'].map((key) => ({ key, value: '' })),
-  )
-  scene.record()
-  const { groupId, topic } = scene
-  const consumer = scene.kafkajs().consumer({ groupId, maxWaitTimeInMs: 20 })
-  t.teardown(() => consumer.disconnect())
-  await consumer.subscribe({ topic, fromBeginning: true })
-  const running = consumer.run({ eachMessage: async () => {} })
-  consumer.seek({ topic, partition: 0, offset: '3' })
-  await running
-  await scene.controls.waitForNoLag(groupId)
-  await consumer.disconnect()
-  t.same(await scene.summary(), ['skipped a@0 b@1 c@2'])
-})
+t.test(
+  'records written before a chaos run are reported as skipped if a kafkajs consumer seeks past them',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.controls.produce(
+      scene.topic,
+      [...'abcd'].map((key) => ({ key, value: '' })),
+    )
+    scene.record()
+    const { groupId, topic } = scene
+    const consumer = scene.kafkajs().consumer({ groupId, maxWaitTimeInMs: 20 })
+    t.teardown(() => consumer.disconnect())
+    await consumer.subscribe({ topic, fromBeginning: true })
+    const running = consumer.run({ eachMessage: async () => {} })
+    consumer.seek({ topic, partition: 0, offset: '3' })
+    await running
+    await scene.controls.waitForNoLag(groupId)
+    await consumer.disconnect()
+    t.same(await scene.summary(), ['skipped a@0 b@1 c@2'])
+  },
+)
 
 t.test('a new group that begins at the end of a partition has skipped nothing', async (t) => {
   const scene = await Scene.open(t)
@@ -57,23 +67,26 @@ t.test('a new group that begins at the end of a partition has skipped nothing', 
   t.same(await scene.summary(), [])
 })
 
-t.test('a reset by an administrator, aborted records, markers and deleted records are not skipped', async (t) => {
-  const scene = await Scene.open(t)
-  await sendEach(scene, 'abc')
-  await scene.fetch(0)
-  await scene.commit(1)
-  await scene.commit(3, { clientId: 'admin' })
-  await scene.transact(['d'], false)
-  await scene.commit(5)
-  t.same(await scene.summary(), [])
-  await sendEach(scene, 'ef')
-  const topics = [{ name: scene.topic, partitions: [{ partitionIndex: 0, offset: 6 }] }]
-  await (await scene.connection('admin')).send(API_KEY.DELETE_RECORDS, { topics, timeoutMs: 30_000 })
-  await scene.fetch(6)
-  await scene.commit(7)
-  t.same(await scene.summary(), [])
-  t.match(await scene.notes(), /never received 1 record that retention or DeleteRecords has removed/)
-})
+t.test(
+  'offset resets by an administrator, aborted records, transaction markers and deleted records are not reported as skips',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await sendEach(scene, 'abc')
+    await scene.fetch(0)
+    await scene.commit(1)
+    await scene.commit(3, { clientId: 'admin' })
+    await scene.transact(['d'], false)
+    await scene.commit(5)
+    t.same(await scene.summary(), [])
+    await sendEach(scene, 'ef')
+    const topics = [{ name: scene.topic, partitions: [{ partitionIndex: 0, offset: 6 }] }]
+    await (await scene.connection('admin')).send(API_KEY.DELETE_RECORDS, { topics, timeoutMs: 30_000 })
+    await scene.fetch(6)
+    await scene.commit(7)
+    t.same(await scene.summary(), [])
+    t.match(await scene.notes(), /never received 1 record that retention or DeleteRecords has removed/)
+  },
+)
 
 t.test('records that compaction has removed are neither lost nor skipped', async (t) => {
   const scene = await Scene.open(t)
@@ -91,19 +104,25 @@ t.test('records that compaction has removed are neither lost nor skipped', async
   t.same(await scene.summary(), [])
 })
 
-t.test('a Fetch counts for a group unless its client is known only in another group', async (t) => {
-  const scene = await Scene.open(t)
-  await sendEach(scene, 'ab')
-  await scene.fetch(0)
-  await scene.fetch(0, { ...ALL, clientId: 'audit' })
-  await scene.commit(2)
-  t.same(await scene.summary(), [])
-  t.match(await scene.notes(), /A Fetch names no group, so the brokers cannot tell whether group \w+ received 1 record/)
-  await scene.commit(2, { clientId: 'audit', groupId: 'auditors' })
-  t.same(await scene.summary(), ['skipped b@1'])
-})
+t.test(
+  'fetched records count as delivered to a group, unless the fetching client is known to belong only to another group',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await sendEach(scene, 'ab')
+    await scene.fetch(0)
+    await scene.fetch(0, { ...ALL, clientId: 'audit' })
+    await scene.commit(2)
+    t.same(await scene.summary(), [])
+    t.match(
+      await scene.notes(),
+      /A Fetch names no group, so the brokers cannot tell whether group \w+ received 1 record/,
+    )
+    await scene.commit(2, { clientId: 'audit', groupId: 'auditors' })
+    t.same(await scene.summary(), ['skipped b@1'])
+  },
+)
 
-t.test('records that a consumer may have fetched before the recording are not skipped', async (t) => {
+t.test('records that a consumer may have fetched before the chaos run began are not reported as skipped', async (t) => {
   const scene = await Scene.open(t)
   await sendEach(scene, 'ab')
   await scene.fetch(0, ALL)
@@ -115,7 +134,7 @@ t.test('records that a consumer may have fetched before the recording are not sk
 })
 
 t.test(
-  'a group has stalled only if records from before the end of the failures wait for the whole time limit',
+  'a group is reported as stalled only if records written before the failures ended stay unconsumed for the whole time limit',
   async (t) => {
     for (const stallMs of [60_000, 20]) {
       const scene = await Scene.open(t, { stallMs })
@@ -137,20 +156,23 @@ t.test(
   },
 )
 
-t.test('an expected key is missing only if its input is committed, and aborted output does not count', async (t) => {
-  const scene = await Scene.open(t, { expect: true })
-  await sendEach(scene, 'abcd')
-  await scene.transact(['aborted input'], false)
-  await scene.fetch(0, ALL)
-  await sendEach(scene, 'a', scene.output)
-  await scene.transact(['b'], false, scene.output)
-  await scene.commit(3)
-  t.same(await scene.summary(), ['missing b@1 c@2'])
-  t.match(await scene.notes(), /The results of 1 record in \w+ were not checked/)
-  await sendEach(scene, 'bcd', scene.output)
-  await scene.commit(6)
-  t.same(await scene.summary(), [])
-})
+t.test(
+  'a key is reported as missing from the output topic only if its input offset is committed, and aborted output is ignored',
+  async (t) => {
+    const scene = await Scene.open(t, { expect: true })
+    await sendEach(scene, 'abcd')
+    await scene.transact(['aborted input'], false)
+    await scene.fetch(0, ALL)
+    await sendEach(scene, 'a', scene.output)
+    await scene.transact(['b'], false, scene.output)
+    await scene.commit(3)
+    t.same(await scene.summary(), ['missing b@1 c@2'])
+    t.match(await scene.notes(), /The results of 1 record in \w+ were not checked/)
+    await sendEach(scene, 'bcd', scene.output)
+    await scene.commit(6)
+    t.same(await scene.summary(), [])
+  },
+)
 
 t.test('expected keys are missing if no consumer reads their topic within the time limit', async (t) => {
   for (const stallMs of [60_000, 20]) {
@@ -165,34 +187,43 @@ t.test('expected keys are missing if no consumer reads their topic within the ti
   }
 })
 
-t.test('an unchecked record is counted once, although both its output and its effect are expected', async (t) => {
-  const scene = await Scene.open(t, { expect: true })
-  await sendEach(scene, 'a')
-  scene.recorder.processed([{ topic: scene.topic, key: 'a' }])
-  t.match(await scene.notes(), /The results of 1 record in orders were not checked/)
-})
+t.test(
+  'the report counts a record whose results were not checked only once, even if both an output and a side effect are expected',
+  async (t) => {
+    const scene = await Scene.open(t, { expect: true })
+    await sendEach(scene, 'a')
+    scene.recorder.processed([{ topic: scene.topic, key: 'a' }])
+    t.match(await scene.notes(), /The results of 1 record in orders were not checked/)
+  },
+)
 
-t.test('more output than input for a key is a verdict only if exactly-once is demanded', async (t) => {
-  for (const exactlyOnce of [false, true]) {
-    const scene = await Scene.open(t, { expect: true, exactlyOnce })
-    await sendEach(scene, 'aab')
-    await scene.transact(['a'], false, scene.output)
-    await sendEach(scene, 'aabb', scene.output)
-    t.same(await scene.summary(), exactlyOnce ? ['twice b@5'] : [])
-    if (!exactlyOnce) t.match(await scene.notes(), /has 1 record more than its input/)
-  }
-})
+t.test(
+  'more output records than input records for a key are reported only if exactly-once processing is required',
+  async (t) => {
+    for (const exactlyOnce of [false, true]) {
+      const scene = await Scene.open(t, { expect: true, exactlyOnce })
+      await sendEach(scene, 'aab')
+      await scene.transact(['a'], false, scene.output)
+      await sendEach(scene, 'aabb', scene.output)
+      t.same(await scene.summary(), exactlyOnce ? ['twice b@5'] : [])
+      if (!exactlyOnce) t.match(await scene.notes(), /has 1 record more than its input/)
+    }
+  },
+)
 
-t.test('reported effects are compared with the input, by position or by key', async (t) => {
-  const scene = await Scene.open(t, { exactlyOnce: true })
-  const { topic, recorder } = scene
-  await sendEach(scene, 'abcd')
-  await scene.fetch(0, ALL)
-  await scene.commit(4)
-  const first = { topic, partition: 0, offset: 0 }
-  recorder.processed([first, first, { topic, key: 'b' }, { topic, key: 'd' }, { topic, key: 'd' }])
-  t.same((await scene.summary()).sort(), ['missing c@2', 'twice a@0 d@3'])
-  t.throws(() => recorder.processed([{ topic, key: 'c' }, { topic } as never]), /needs a partition and an offset/)
-  t.throws(() => recorder.processed([{ topic: 'nowhere', key: 'c' }]), /there is no topic nowhere/)
-  t.equal((await recorder.judge()).counts.processed, 5, 'a call with an invalid effect adds nothing')
-})
+t.test(
+  'the side effects that an application reports are matched with its input records, by offset or by key',
+  async (t) => {
+    const scene = await Scene.open(t, { exactlyOnce: true })
+    const { topic, recorder } = scene
+    await sendEach(scene, 'abcd')
+    await scene.fetch(0, ALL)
+    await scene.commit(4)
+    const first = { topic, partition: 0, offset: 0 }
+    recorder.processed([first, first, { topic, key: 'b' }, { topic, key: 'd' }, { topic, key: 'd' }])
+    t.same((await scene.summary()).sort(), ['missing c@2', 'twice a@0 d@3'])
+    t.throws(() => recorder.processed([{ topic, key: 'c' }, { topic } as never]), /needs a partition and an offset/)
+    t.throws(() => recorder.processed([{ topic: 'nowhere', key: 'c' }]), /there is no topic nowhere/)
+    t.equal((await recorder.judge()).counts.processed, 5, 'a call with an invalid effect adds nothing')
+  },
+)

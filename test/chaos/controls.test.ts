@@ -2,7 +2,7 @@ import t from 'tap'
 import { startCluster } from '../../src/library/start-cluster.ts'
 import { start } from '../instruments/setup.ts'
 
-t.test('the chaos controls refuse wrong calls, and a run without traffic proves nothing', async (t) => {
+t.test('the chaos controls refuse invalid calls, and a run without client traffic is inconclusive', async (t) => {
   const cluster = await startCluster({ controls: 0 })
   t.teardown(() => cluster.stop())
   await t.rejects(cluster.verdict(), /verdict needs a chaos run/)

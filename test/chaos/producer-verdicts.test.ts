@@ -5,44 +5,54 @@ import { Scene } from './recorded-cluster.ts'
 
 const SAME_TIME = { timestamp: Date.now() }
 
-t.test('a retry without idempotence after a lost answer is doubled, with its cause and remedy', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.send(['16'])
-  scene.fail('an answer was lost')
-  await scene.sendUnanswered(['17'], { ...SAME_TIME, codec: Codec.GZIP })
-  await scene.send(['17'], SAME_TIME)
-  const judgement = await scene.recorder.judge()
-  t.match(judgement, { provedNothing: false, counts: { sent: 3, acknowledged: 2, stored: 3 }, verdicts: { length: 1 } })
-  t.match(judgement.verdicts[0], {
-    kind: 'doubled',
-    text: `1 record that client shop sent again without idempotence: ${scene.topic}-0, offset 2, with key 17`,
-    remedy: 'Set enable.idempotence=true.',
-    clientId: 'shop',
-    library: 'Java',
-    cause: { text: 'an answer was lost' },
-    records: [{ topic: scene.topic, partition: 0, offset: 2, key: '17' }],
-  })
-  t.same(JSON.parse(JSON.stringify(judgement)), judgement, 'the judgement is plain data')
-})
-
-t.test('kafkajs is recognized under any client id, and its idempotent producer is not accused', async (t) => {
-  for (const idempotent of [false, true]) {
+t.test(
+  'a retry without idempotence after a lost response is reported as a duplicate, with its cause and remedy',
+  async (t) => {
     const scene = await Scene.open(t)
-    const producer = scene.kafkajs('web').producer({ idempotent })
-    await producer.connect()
-    scene.controls.faults.disconnect('Produce', { times: 1, handled: true })
-    await producer.send({ topic: scene.topic, messages: [{ key: 'a', value: '1' }] })
-    await producer.disconnect()
-    const { verdicts, notes } = await scene.recorder.judge()
-    if (idempotent) t.same(verdicts, [])
-    else {
-      t.match(verdicts, [{ kind: 'doubled', library: 'kafkajs', remedy: /idempotent: true/, count: 1 }])
-      t.match(notes.join(), /cannot prove that 1 record judged as doubled came from a retry/)
-    }
-  }
-})
+    await scene.send(['16'])
+    scene.fail('an answer was lost')
+    await scene.sendUnanswered(['17'], { ...SAME_TIME, codec: Codec.GZIP })
+    await scene.send(['17'], SAME_TIME)
+    const judgement = await scene.recorder.judge()
+    t.match(judgement, {
+      provedNothing: false,
+      counts: { sent: 3, acknowledged: 2, stored: 3 },
+      verdicts: { length: 1 },
+    })
+    t.match(judgement.verdicts[0], {
+      kind: 'doubled',
+      text: `1 record that client shop sent again without idempotence: ${scene.topic}-0, offset 2, with key 17`,
+      remedy: 'Set enable.idempotence=true.',
+      clientId: 'shop',
+      library: 'Java',
+      cause: { text: 'an answer was lost' },
+      records: [{ topic: scene.topic, partition: 0, offset: 2, key: '17' }],
+    })
+    t.same(JSON.parse(JSON.stringify(judgement)), judgement, 'the judgement is plain data')
+  },
+)
 
-t.test('an idempotent retry is not judged as doubled, but a retry with a new sequence number is doubled', async (t) => {
+t.test(
+  'kafkajs is recognized under any client id, and no problem is reported for its idempotent producer',
+  async (t) => {
+    for (const idempotent of [false, true]) {
+      const scene = await Scene.open(t)
+      const producer = scene.kafkajs('web').producer({ idempotent })
+      await producer.connect()
+      scene.controls.faults.disconnect('Produce', { times: 1, handled: true })
+      await producer.send({ topic: scene.topic, messages: [{ key: 'a', value: '1' }] })
+      await producer.disconnect()
+      const { verdicts, notes } = await scene.recorder.judge()
+      if (idempotent) t.same(verdicts, [])
+      else {
+        t.match(verdicts, [{ kind: 'doubled', library: 'kafkajs', remedy: /idempotent: true/, count: 1 }])
+        t.match(notes.join(), /cannot prove that 1 record judged as doubled came from a retry/)
+      }
+    }
+  },
+)
+
+t.test('an idempotent retry is not reported as a duplicate, but a retry with a new sequence number is', async (t) => {
   const scene = await Scene.open(t)
   const producer = { ...(await scene.initProducer()), ...SAME_TIME }
   await scene.sendUnanswered(['a', 'a'], producer)
@@ -66,69 +76,87 @@ t.test('records are lost if the client has reused the sequence number of other r
   ])
 })
 
-t.test('equal records that are sent on purpose are no doubles, even after a lost answer', async (t) => {
-  const scene = await Scene.open(t)
-  scene.fail()
-  await scene.send(['tick', 'tick'], SAME_TIME)
-  await scene.send(['tick'], SAME_TIME)
-  t.same([await scene.summary(), await scene.notes()], [[], ''])
-  await scene.sendUnanswered(['tick'], SAME_TIME)
-  await scene.send(['tick'], SAME_TIME)
-  await scene.sendUnanswered(['tick'])
-  await scene.send(['tick'])
-  t.same(await scene.summary(), [])
-  t.match(await scene.notes(), /cannot tell whether client shop sent 2 records as a retry or on purpose/)
-})
+t.test(
+  'equal records that are sent on purpose are not reported as duplicates, even after a lost response',
+  async (t) => {
+    const scene = await Scene.open(t)
+    scene.fail()
+    await scene.send(['tick', 'tick'], SAME_TIME)
+    await scene.send(['tick'], SAME_TIME)
+    t.same([await scene.summary(), await scene.notes()], [[], ''])
+    await scene.sendUnanswered(['tick'], SAME_TIME)
+    await scene.send(['tick'], SAME_TIME)
+    await scene.sendUnanswered(['tick'])
+    await scene.send(['tick'])
+    t.same(await scene.summary(), [])
+    t.match(await scene.notes(), /cannot tell whether client shop sent 2 records as a retry or on purpose/)
+  },
+)
 
-t.test('an equal record with a new timestamp is not doubled if its library keeps timestamps in retries', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.sendUnanswered(['tick'])
-  await scene.send(['tick'])
-  t.same(await scene.summary(), [])
-  t.match(await scene.notes(), /cannot tell whether client shop sent 1 record as a retry or on purpose/)
-})
+t.test(
+  'an equal record with a new timestamp is not reported as a duplicate if the client library keeps timestamps in retries',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendUnanswered(['tick'])
+    await scene.send(['tick'])
+    t.same(await scene.summary(), [])
+    t.match(await scene.notes(), /cannot tell whether client shop sent 1 record as a retry or on purpose/)
+  },
+)
 
-t.test('a unique timestamp proves a retry among records that are equal on purpose', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.send(['tick'])
-  await scene.sendUnanswered(['tick'], SAME_TIME)
-  await scene.send(['tick'])
-  await scene.send(['tick'], SAME_TIME)
-  t.same(await scene.summary(), ['doubled tick@3'])
-})
+t.test(
+  'among records that are equal on purpose, a retry is recognized because it repeats the timestamp of its first attempt',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.send(['tick'])
+    await scene.sendUnanswered(['tick'], SAME_TIME)
+    await scene.send(['tick'])
+    await scene.send(['tick'], SAME_TIME)
+    t.same(await scene.summary(), ['doubled tick@3'])
+  },
+)
 
-t.test('an equal record from another client, or from a restarted application, is no double', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.sendUnanswered(['a'], SAME_TIME)
-  await scene.send(['a'], SAME_TIME, 'other')
-  await scene.sendUnanswered(['b'], SAME_TIME)
-  scene.recorder.applicationKilled()
-  await scene.send(['b'], SAME_TIME)
-  t.same(await scene.summary(), [])
-})
+t.test(
+  'an equal record from another client, or from a restarted application, is not reported as a duplicate',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendUnanswered(['a'], SAME_TIME)
+    await scene.send(['a'], SAME_TIME, 'other')
+    await scene.sendUnanswered(['b'], SAME_TIME)
+    scene.recorder.applicationKilled()
+    await scene.send(['b'], SAME_TIME)
+    t.same(await scene.summary(), [])
+  },
+)
 
-t.test('a transaction that is aborted and repeated is neither lost nor doubled', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.transact(['a', 'b'], false)
-  await scene.transact(['a', 'b'], true)
-  t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { acknowledged: 4, stored: 2 } })
-})
+t.test(
+  'the records of a transaction that is aborted and repeated are reported neither as lost nor as duplicates',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.transact(['a', 'b'], false)
+    await scene.transact(['a', 'b'], true)
+    t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { acknowledged: 4, stored: 2 } })
+  },
+)
 
-t.test('a retry is reordered only if a later record of the same producer has overtaken it', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.sendRefused(['a'], SAME_TIME)
-  await scene.sendRefused(['b'], SAME_TIME)
-  await scene.send(['x'], {}, 'other')
-  await scene.send(['a'], SAME_TIME)
-  await scene.send(['b'], SAME_TIME)
-  t.same(await scene.summary(), [])
-  await scene.sendRefused(['c'], SAME_TIME)
-  await scene.send(['d'], { timestamp: SAME_TIME.timestamp + 1 })
-  await scene.send(['c'], SAME_TIME)
-  t.same(await scene.summary(), ['reordered c@4'])
-})
+t.test(
+  'a retried record is reported as reordered only if a later record of the same producer has overtaken it',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendRefused(['a'], SAME_TIME)
+    await scene.sendRefused(['b'], SAME_TIME)
+    await scene.send(['x'], {}, 'other')
+    await scene.send(['a'], SAME_TIME)
+    await scene.send(['b'], SAME_TIME)
+    t.same(await scene.summary(), [])
+    await scene.sendRefused(['c'], SAME_TIME)
+    await scene.send(['d'], { timestamp: SAME_TIME.timestamp + 1 })
+    await scene.send(['c'], SAME_TIME)
+    t.same(await scene.summary(), ['reordered c@4'])
+  },
+)
 
-t.test('a record is not reordered behind an older record whose first attempt never reached a broker', async (t) => {
+t.test('a retried record is not reported as reordered if the record that is stored before it is older', async (t) => {
   const scene = await Scene.open(t)
   await scene.sendRefused(['second'], SAME_TIME)
   await scene.send(['first'], { timestamp: SAME_TIME.timestamp - 1 })
@@ -140,7 +168,7 @@ t.test('a record is not reordered behind an older record whose first attempt nev
   t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { stored: 4 } })
 })
 
-t.test('a producer has given up a refused record once it has gone on without that record', async (t) => {
+t.test('a refused record is reported as abandoned once its producer has gone on without retrying it', async (t) => {
   const scene = await Scene.open(t, { stallMs: 20 })
   scene.fail()
   await scene.sendRefused(['a'], {}, 'rdkafka')
@@ -159,7 +187,7 @@ t.test('a producer has given up a refused record once it has gone on without tha
 })
 
 t.test(
-  'an application that ends with code 0 has given up only the failed records that are not in the log',
+  'when an application exits with code 0, only those failed records that are not in the log are reported as abandoned',
   async (t) => {
     const scene = await Scene.open(t)
     await scene.sendUnanswered(['stored'])
@@ -173,7 +201,7 @@ t.test(
   },
 )
 
-t.test('an application that is killed before it can retry has not given up', async (t) => {
+t.test('a failed record is not reported as abandoned if the application is killed before it can retry', async (t) => {
   const scene = await Scene.open(t)
   await scene.sendRefused(['a'])
   scene.recorder.applicationKilled()
@@ -183,21 +211,24 @@ t.test('an application that is killed before it can retry has not given up', asy
   t.match(await scene.notes(), /The application was killed before it could try again/)
 })
 
-t.test('an exit with an error is a verdict that quotes the error and names the preceding failure', async (t) => {
-  const scene = await Scene.open(t)
-  scene.fail('broker 1 was killed')
-  const output = 'starting\nError: no leader\n    at onError (app.js:1:1)\n\nNode.js v20.0.0\nnpm error code 3\n'
-  scene.recorder.exited({ code: 3, signal: null, command: 'node app.js', output })
-  t.match((await scene.recorder.judge()).verdicts, [
-    {
-      kind: 'exited',
-      text: 'node app.js ended with exit code 3: Error: no leader',
-      cause: { text: 'broker 1 was killed' },
-    },
-  ])
-})
+t.test(
+  'if the application exits with an error, the report quotes the error and names the preceding injected failure',
+  async (t) => {
+    const scene = await Scene.open(t)
+    scene.fail('broker 1 was killed')
+    const output = 'starting\nError: no leader\n    at onError (app.js:1:1)\n\nNode.js v20.0.0\nnpm error code 3\n'
+    scene.recorder.exited({ code: 3, signal: null, command: 'node app.js', output })
+    t.match((await scene.recorder.judge()).verdicts, [
+      {
+        kind: 'exited',
+        text: 'node app.js ended with exit code 3: Error: no leader',
+        cause: { text: 'broker 1 was killed' },
+      },
+    ])
+  },
+)
 
-t.test('a run proves nothing unless a failure meets traffic on its partition', async (t) => {
+t.test('a chaos run is inconclusive unless an injected failure affects a partition that has traffic', async (t) => {
   const scene = await Scene.open(t)
   scene.recorder.failure({ kind: 'test', text: 'a failure', partitions: [{ topic: scene.output, partition: 0 }] })
   await scene.send(['a'])
@@ -207,7 +238,7 @@ t.test('a run proves nothing unless a failure meets traffic on its partition', a
 })
 
 t.test(
-  'a full history keeps its earlier verdicts, accuses nothing later, and says what it did not check',
+  'at its limit of records, the recorder keeps the problems found so far, reports no later ones, and says what it did not check',
   async (t) => {
     const scene = await Scene.open(t, { maxRecords: 4, expect: true })
     await scene.sendUnanswered(['a'], SAME_TIME)

@@ -33,7 +33,10 @@ async function startObserved(t: Test, brokers: number, config: Record<string, st
   return cluster
 }
 
-/** Returns each verdict as its kind, followed by the key and the offset of each of its records. */
+/**
+ * Returns one string for each problem that a chaos run has found, such as `skipped b@1`. It has the kind of problem,
+ * and then the key and offset of each affected record.
+ */
 const summaryOf = ({ verdicts }: Judgement): string[] =>
   verdicts.map(({ kind, records }) => [kind, ...records.map(({ key, offset }) => `${key}@${offset}`)].join(' '))
 
@@ -46,7 +49,10 @@ interface SendOptions extends BatchHeader {
 }
 
 interface SceneOptions extends Omit<RecorderOptions, 'expect'> {
-  /** Demands that the keys of `topic` reach `output`. */
+  /**
+   * If true, the recorder checks that each key written to the input topic (`topic`) also appears in the output topic
+   * (`output`).
+   */
   readonly expect?: true
   readonly brokers?: number
   readonly config?: Record<string, string>
@@ -54,7 +60,10 @@ interface SceneOptions extends Omit<RecorderOptions, 'expect'> {
 
 let nextTimestamp = Date.now()
 
-/** A test's cluster, topics and recorder, with a client that sends exactly the requests that the test names. */
+/**
+ * The fixture for tests of chaos reports. It has a cluster, its topics, the recorder that watches and judges the client
+ * traffic, and a client that sends only the requests that the test asks for.
+ */
 export class Scene {
   readonly topic = 'orders'
   readonly output = 'invoices'
@@ -90,7 +99,10 @@ export class Scene {
     this.recorder = new Recorder(this.cluster.observed!, options)
   }
 
-  /** Notes a failure that lasts until the run is healed. */
+  /**
+   * Tells the recorder that a failure has begun, without injecting a real one. It counts as ongoing until the run ends
+   * its failures.
+   */
   fail(text = 'a failure'): void {
     this.recorder.failure({ kind: 'test', text })
   }

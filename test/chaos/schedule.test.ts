@@ -2,7 +2,10 @@ import t from 'tap'
 import { FAILURES } from '../../src/chaos/failures.ts'
 import { drawSchedule } from '../../src/chaos/schedule.ts'
 
-/** Returns the failures that begin within `durationMs`, each with the target that it chooses from ten. */
+/**
+ * Returns the failures that the schedule of a seed begins within `durationMs`. Each comes with the target that it picks
+ * out of ten candidates.
+ */
 function failuresOf(seed: number, durationMs: number, killsApplication = false) {
   const failures = []
   let usedMs = 0
@@ -23,13 +26,16 @@ t.test('the same seed gives the same failures and targets, and another seed give
   t.same(failuresOf(7, 60_000).slice(0, short.length), short, 'a longer run begins with the failures of a shorter run')
 })
 
-t.test('every seed loses a leader, loses an answer and kills the application in its first 15 seconds', async (t) => {
-  const lacking = Array.from({ length: 500 }, (_, seed) => seed).filter((seed) => {
-    const kinds = kindsOf(seed, 15_000, true)
-    return !(['leader cut off', 'answer lost', 'application killed'] as const).every((kind) => kinds.includes(kind))
-  })
-  t.same(lacking, [])
-})
+t.test(
+  'with every seed, the first 15 seconds include the loss of a leader, a lost response and a kill of the application',
+  async (t) => {
+    const lacking = Array.from({ length: 500 }, (_, seed) => seed).filter((seed) => {
+      const kinds = kindsOf(seed, 15_000, true)
+      return !(['leader cut off', 'answer lost', 'application killed'] as const).every((kind) => kinds.includes(kind))
+    })
+    t.same(lacking, [])
+  },
+)
 
 t.test('a run of a minute has every kind of failure, and kills the application only if asked', async (t) => {
   const all = Object.keys(FAILURES).sort()

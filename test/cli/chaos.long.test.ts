@@ -77,16 +77,22 @@ t.test('Ctrl+C ends the command with its descendants, and gives no verdict', asy
   t.equal(await allEnded(program.stderr), 1)
 })
 
-t.test('--seeds tries consecutive seeds, and stops with exit code 2 at the first verdict', async (t) => {
-  const reportsOf = async (exitCode: number) => {
-    const script = `${SEND}; sent.then(() => process.exit(${exitCode}))`
-    const { code, stdout } = await run([...CHAOS, '--seeds', '2', '--json', ...node(script)])
-    const reports = stdout
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line))
-    return [code, ...reports.map(({ seed, verdicts }) => [seed, ...verdicts.map(({ kind }: { kind: string }) => kind)])]
-  }
-  t.same(await reportsOf(0), [0, [1], [2]])
-  t.same(await reportsOf(3), [2, [1, 'exited']])
-})
+t.test(
+  '--seeds tries consecutive seeds, and stops with exit code 2 at the first run that finds a problem',
+  async (t) => {
+    const reportsOf = async (exitCode: number) => {
+      const script = `${SEND}; sent.then(() => process.exit(${exitCode}))`
+      const { code, stdout } = await run([...CHAOS, '--seeds', '2', '--json', ...node(script)])
+      const reports = stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line))
+      return [
+        code,
+        ...reports.map(({ seed, verdicts }) => [seed, ...verdicts.map(({ kind }: { kind: string }) => kind)]),
+      ]
+    }
+    t.same(await reportsOf(0), [0, [1], [2]])
+    t.same(await reportsOf(3), [2, [1, 'exited']])
+  },
+)

@@ -19,7 +19,8 @@ t.test('the program starts from the compile cache of the build', async (t) => {
 /** Copies the built program. `usesCache` runs the copy, and resolves with whether it started from its cache. */
 function copyOfProgram(t: Test) {
   const cwd = t.testdir()
-  // Other tests may be storing caches for their flags.
+  // Only the build's own cache file is copied. Other tests may be writing cache files for other V8 flags at the same
+  // time.
   const filter = (file: string) => !file.includes('.cache') || file.endsWith(CACHE)
   for (const folder of ['bin', 'dist/program'])
     cpSync(join(ROOT, folder), join(cwd, folder), { recursive: true, filter })

@@ -74,7 +74,7 @@ t.test('dump copies topics and groups', async (t) => {
     t.same(new Set(files.map((file) => statSync(path('all', file)).mode & 0o777)), new Set([0o700, 0o600]))
   })
 
-  t.test('--topic takes the groups of the topic, and --group takes the topics of the group', async (t) => {
+  t.test('--topic also dumps the groups of the topic, and --group also dumps the topics of the group', async (t) => {
     await dump(source, path('topic'), '--topic', 'orders')
     t.same(await contentOf(path('topic')), ['billing', 'orders'])
     await dump(source, path('group'), '--group', 'audit')
@@ -92,7 +92,7 @@ t.test('dump copies topics and groups', async (t) => {
     t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['10..22', '4..4'])
   })
 
-  t.test('a range that ends in a gap keeps its end offset', async (t) => {
+  t.test('if --until falls into a gap in the offsets, the loaded partition ends at the end of that gap', async (t) => {
     await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
     const { broker } = await start(t, {}, { load: path('gap') })
     t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['7..20', '4..4'])
@@ -212,39 +212,42 @@ t.test('dump leaves out aborted records and open transactions, and changes nothi
   t.same(await rangesOf(broker.bootstrapServers, 'a'), ['0..6'])
 })
 
-t.test('dump takes the schemas that records name, with their references and compatibility levels', async (t) => {
-  const path = pathsOf(t)
-  const money = { type: 'record', name: 'Money', fields: [] }
-  const order = { type: 'record', name: 'Order', fields: [{ name: 'total', type: 'Money' }] }
-  const texts = { unused: '"int"', money, order, key: '"string"', byId: '"long"', byGuid: '"float"' }
-  const schemas = Object.fromEntries(Object.entries(texts).map(([subject, schema]) => [subject, { schema }]))
-  const { broker: source } = await start(t, ['a'], { schemaRegistry: { schemas } })
-  const url = source.schemaRegistryUrl!
-  const jsonAt = async (address: string) => (await fetch(address)).json() as Promise<{ guid: string }>
-  const { guid } = await jsonAt(`${url}/subjects/byGuid/versions/1`)
-  const id = (number: number) => frame(number, Buffer.alloc(0))
-  await source.produce('a', [
-    { key: id(4), value: id(3) },
-    { value: 'x', headers: { __value_schema_id: id(5) } },
-    { key: 'x', value: null, headers: { __key_schema_id: Buffer.from(`01${guid.replaceAll('-', '')}`, 'hex') } },
-    { key: Buffer.of(0), value: id(99) },
-  ])
-  await fetch(`${url}/subjects/key`, { method: 'DELETE' })
-  for (const [config, compatibility] of Object.entries({ config: 'FULL', 'config/order': 'NONE' })) {
-    const headers = { 'content-type': 'application/json' }
-    await fetch(`${url}/${config}`, { method: 'PUT', headers, body: JSON.stringify({ compatibility }) })
-  }
-  const result = await dump(source, path('named'), '--topic', 'a', '--schema-registry', url)
-  t.match(result, { stdout: '4 records, 0 groups, 5 schemas', stderr: /the registry does not have: 99\n/ })
-  const { broker } = await start(t, {}, { load: path('named'), schemaRegistry: true })
-  const all = '/schemas?deleted=true'
-  const expected = ((await jsonAt(url + all)) as unknown as { id: number }[]).filter((schema) => schema.id !== 1)
-  t.same(await jsonAt(broker.schemaRegistryUrl + all), expected)
-  t.match(await dump(source, path('all'), '--schema-registry', url), { stdout: /6 schemas/ })
-  t.match(await jsonAt(`${broker.schemaRegistryUrl}/config/order`), { compatibilityLevel: 'NONE' })
-  const { broker: whole } = await start(t, {}, { load: path('all'), schemaRegistry: true })
-  t.match(await jsonAt(`${whole.schemaRegistryUrl}/config`), { compatibilityLevel: 'FULL' })
-})
+t.test(
+  'a dump includes the schemas that its records use, with their references and compatibility levels',
+  async (t) => {
+    const path = pathsOf(t)
+    const money = { type: 'record', name: 'Money', fields: [] }
+    const order = { type: 'record', name: 'Order', fields: [{ name: 'total', type: 'Money' }] }
+    const texts = { unused: '"int"', money, order, key: '"string"', byId: '"long"', byGuid: '"float"' }
+    const schemas = Object.fromEntries(Object.entries(texts).map(([subject, schema]) => [subject, { schema }]))
+    const { broker: source } = await start(t, ['a'], { schemaRegistry: { schemas } })
+    const url = source.schemaRegistryUrl!
+    const jsonAt = async (address: string) => (await fetch(address)).json() as Promise<{ guid: string }>
+    const { guid } = await jsonAt(`${url}/subjects/byGuid/versions/1`)
+    const id = (number: number) => frame(number, Buffer.alloc(0))
+    await source.produce('a', [
+      { key: id(4), value: id(3) },
+      { value: 'x', headers: { __value_schema_id: id(5) } },
+      { key: 'x', value: null, headers: { __key_schema_id: Buffer.from(`01${guid.replaceAll('-', '')}`, 'hex') } },
+      { key: Buffer.of(0), value: id(99) },
+    ])
+    await fetch(`${url}/subjects/key`, { method: 'DELETE' })
+    for (const [config, compatibility] of Object.entries({ config: 'FULL', 'config/order': 'NONE' })) {
+      const headers = { 'content-type': 'application/json' }
+      await fetch(`${url}/${config}`, { method: 'PUT', headers, body: JSON.stringify({ compatibility }) })
+    }
+    const result = await dump(source, path('named'), '--topic', 'a', '--schema-registry', url)
+    t.match(result, { stdout: '4 records, 0 groups, 5 schemas', stderr: /the registry does not have: 99\n/ })
+    const { broker } = await start(t, {}, { load: path('named'), schemaRegistry: true })
+    const all = '/schemas?deleted=true'
+    const expected = ((await jsonAt(url + all)) as unknown as { id: number }[]).filter((schema) => schema.id !== 1)
+    t.same(await jsonAt(broker.schemaRegistryUrl + all), expected)
+    t.match(await dump(source, path('all'), '--schema-registry', url), { stdout: /6 schemas/ })
+    t.match(await jsonAt(`${broker.schemaRegistryUrl}/config/order`), { compatibilityLevel: 'NONE' })
+    const { broker: whole } = await start(t, {}, { load: path('all'), schemaRegistry: true })
+    t.match(await jsonAt(`${whole.schemaRegistryUrl}/config`), { compatibilityLevel: 'FULL' })
+  },
+)
 
 t.test('dump handles failures of its source while it reads', async (t) => {
   const path = pathsOf(t)
@@ -306,7 +309,7 @@ t.test('a dump of many Fetch responses with small and large batches has the same
   t.same(await offsetsInFiles(path('dump')), [...batches.keys()])
 })
 
-t.test('a failed write ends the dump, even if a Fetch has failed before with an error that passes', async (t) => {
+t.test('a failed write ends the dump, even if an earlier Fetch has failed with a retriable error', async (t) => {
   const path = pathsOf(t)
   const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([0])], [batchAt([0])]] }])
   const { broker } = await start(t, {}, { load })

@@ -140,18 +140,21 @@ t.test('a search returns the requested headers, and the view of a record can hav
   t.match(await refusal('POST', 'topics/dead/search', { headers: [1] }), /^400 headers must be a list/)
 })
 
-t.test('the example of a subject can be produced, and the record names that subject', async (t) => {
-  await post('topics', { name: 'samples' })
-  for (const [offset, name] of ['orders-value', 'parcels', 'documents'].entries()) {
-    const { json } = await get<Sample>(`subject/sample?name=${name}`)
-    const record = { key: '7', keySubject: 'orders-key', value: json, valueSubject: name }
-    await post('topics/samples/records', { record })
-    const { key, value } = await get<ShownRecord>(`topics/samples/record?place=0:${offset}`)
-    t.match([key, value], [{ decoded: { json: '7' } }, { decoded: { subjects: [name] } }])
-    t.strictSame(Object.keys(JSON.parse(value!.decoded!.json)), Object.keys(JSON.parse(json)))
-  }
-  t.match(await get('subject/sample?name=documents'), { json: '{"n":5,"kind":"a"}' })
-})
+t.test(
+  'the example value for a schema subject can be produced, and the resulting record is shown with that subject',
+  async (t) => {
+    await post('topics', { name: 'samples' })
+    for (const [offset, name] of ['orders-value', 'parcels', 'documents'].entries()) {
+      const { json } = await get<Sample>(`subject/sample?name=${name}`)
+      const record = { key: '7', keySubject: 'orders-key', value: json, valueSubject: name }
+      await post('topics/samples/records', { record })
+      const { key, value } = await get<ShownRecord>(`topics/samples/record?place=0:${offset}`)
+      t.match([key, value], [{ decoded: { json: '7' } }, { decoded: { subjects: [name] } }])
+      t.strictSame(Object.keys(JSON.parse(value!.decoded!.json)), Object.keys(JSON.parse(json)))
+    }
+    t.match(await get('subject/sample?name=documents'), { json: '{"n":5,"kind":"a"}' })
+  },
+)
 
 t.test('the console registers, lists and deletes schemas, and passes on why the registry refuses', async (t) => {
   const register = (schema: string) => post<Registered>('subject', { name: 'a/b', schema })

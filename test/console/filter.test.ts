@@ -9,7 +9,10 @@ import { HttpError } from '../../src/http/routes.ts'
 
 const SEEDED = { seed: 36, numRuns: 300 }
 
-/** Tests a JSON value, and returns the verdict and the marked text with each match in brackets. */
+/**
+ * Applies a filter to a record whose value is `json`. Returns the filter's result, and the matched text with each match
+ * enclosed in « and ».
+ */
 function tested(filter: string, json: string) {
   const hits: Hit[] = []
   const record = { headerCount: 0, headerBytes: Buffer.alloc(0) } as LazyRecord
@@ -53,32 +56,35 @@ t.test('a filter that is printed with quotes and parentheses parses to the same 
   t.doesNotThrow(() => fc.assert(property, SEEDED))
 })
 
-t.test('any text either parses and can be tested, or is refused with a column inside the text', async (t) => {
-  const words = [
-    'a',
-    'key',
-    'header',
-    '__proto__',
-    ' and ',
-    ' or ',
-    'not ',
-    ' contains ',
-    ' = 1',
-    '1e999',
-    ...'.[]()=!<>"\'\\ 0*\ud83d',
-  ]
-  const property = fc.property(fc.array(fc.constantFrom(...words), { maxLength: 12 }), (tokens) => {
-    const filter = tokens.join('')
-    try {
-      tested(filter, '{"a":[{"a":1},"1e999"]}')
-    } catch (error) {
-      ok(error instanceof HttpError && error.status === 400, error as Error)
-      match(error.message, /^The filter has a mistake at column \d+: /)
-      ok(Number(/\d+/.exec(error.message)) <= filter.length + 1)
-    }
-  })
-  t.doesNotThrow(() => fc.assert(property, { ...SEEDED, numRuns: 2000 }))
-})
+t.test(
+  'any text either parses as a filter that can be applied, or is refused with an error position inside the text',
+  async (t) => {
+    const words = [
+      'a',
+      'key',
+      'header',
+      '__proto__',
+      ' and ',
+      ' or ',
+      'not ',
+      ' contains ',
+      ' = 1',
+      '1e999',
+      ...'.[]()=!<>"\'\\ 0*\ud83d',
+    ]
+    const property = fc.property(fc.array(fc.constantFrom(...words), { maxLength: 12 }), (tokens) => {
+      const filter = tokens.join('')
+      try {
+        tested(filter, '{"a":[{"a":1},"1e999"]}')
+      } catch (error) {
+        ok(error instanceof HttpError && error.status === 400, error as Error)
+        match(error.message, /^The filter has a mistake at column \d+: /)
+        ok(Number(/\d+/.exec(error.message)) <= filter.length + 1)
+      }
+    })
+    t.doesNotThrow(() => fc.assert(property, { ...SEEDED, numRuns: 2000 }))
+  },
+)
 
 t.test('the parser reads each character of a filter a fixed number of times, however the filter nests', async (t) => {
   const { exec } = RegExp.prototype
@@ -131,12 +137,15 @@ t.test('a filter compares numbers exactly, texts by their characters, and each i
   )
 })
 
-t.test('a value that is not JSON gives a reason, unless another condition decides the result', async (t) => {
-  t.match(tested('a = 1', '{"a":').verdict, /^it is not JSON/)
-  t.match(tested('a != 1', '{"a":').verdict, /^it is not JSON/)
-  t.equal(tested('a = 1 and key = k', '{"a":').verdict, false)
-  t.equal(tested('a = 1 or key = null', '{"a":').verdict, true)
-})
+t.test(
+  'a filter reports why it cannot test a value that is not JSON, unless another condition decides the result',
+  async (t) => {
+    t.match(tested('a = 1', '{"a":').verdict, /^it is not JSON/)
+    t.match(tested('a != 1', '{"a":').verdict, /^it is not JSON/)
+    t.equal(tested('a = 1 and key = k', '{"a":').verdict, false)
+    t.equal(tested('a = 1 or key = null', '{"a":').verdict, true)
+  },
+)
 
 t.test('the matched fields are marked, and the text before a distant match is left out', async (t) => {
   const json = `{"tax": 12, "note": "${'.'.repeat(400)}", "cents": 12, "state": "PAID"}`

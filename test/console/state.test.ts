@@ -89,7 +89,7 @@ t.test(
 )
 
 t.test(
-  'the console tells the last write and the retention of topics, the configs of a broker, and its faults',
+  'the console shows the last write and the retention of topics, and the configs and injected faults of a broker',
   async (t) => {
     await using broker = await startBroker({
       console: true,

@@ -33,13 +33,16 @@ t.test(
   },
 )
 
-t.test('healthy: a listener for new records only has no findings if missed-records is ignored', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  await broker.produce('orders', ['a'])
-  await consume(t, kafka, 'orders', { fromBeginning: false })
-  await fetched(broker)
-  await staysHealthy(t, broker, { ignore: ['missed-records'] })
-})
+t.test(
+  'healthy: a consumer that wants only new records causes no findings if the missed-records check is turned off',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    await broker.produce('orders', ['a'])
+    await consume(t, kafka, 'orders', { fromBeginning: false })
+    await fetched(broker)
+    await staysHealthy(t, broker, { ignore: ['missed-records'] })
+  },
+)
 
 t.test('healthy: two topics with similar names are not reported if both were created on purpose', async (t) => {
   const { broker, kafka } = await start(t, { 'order-picked': {}, 'order-packed': {} })

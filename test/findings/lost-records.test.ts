@@ -9,7 +9,10 @@ import type { Partition } from '../../src/replica/partition.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
 
-/** Returns the evidence of a restarted follower whose log ends at 10, and that removes the offsets from 4 on. */
+/**
+ * Simulates a restarted follower whose log ends at offset 10 and is truncated to offset 4. Returns what the broker
+ * records about that truncation.
+ */
 function truncated(highWatermark: number): TruncationEvidence[] {
   const log = { logStartOffset: 0, epochOf: () => 0 }
   const follower = { topic: 'orders', index: 0, key: 'id:0', highWatermark, loadedEnd: 10, log } as unknown as Partition
@@ -31,9 +34,12 @@ t.test('records below the high watermark that two replicas remove are reported o
   t.match(finding!.evidence, [/^Broker 2 removed offsets 4 to 9 /])
 })
 
-t.test('what a restarted broker removes is a warning only if the partition has a producer with acks=1', async (t) => {
-  t.same(findingsOf([truncated(4)]), [])
-  t.match(findingsOf([truncated(4)], 'shop'), [
-    { severity: 'warning', summary: /may have lost up to 6/, clientId: 'shop' },
-  ])
-})
+t.test(
+  'a truncation of uncommitted records by a restarted broker causes a warning only if the partition has a producer with acks=1',
+  async (t) => {
+    t.same(findingsOf([truncated(4)]), [])
+    t.match(findingsOf([truncated(4)], 'shop'), [
+      { severity: 'warning', summary: /may have lost up to 6/, clientId: 'shop' },
+    ])
+  },
+)

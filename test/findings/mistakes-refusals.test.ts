@@ -15,7 +15,7 @@ async function afterFailures(t: Test, broker: TestControls, attempt: () => Promi
 }
 
 t.test(
-  'mistake: a wrong password is reported and named by a failed wait, until the client has logged in',
+  'mistake: until the client has logged in, its wrong password is reported, also in the error of a wait that fails',
   async (t) => {
     const config = { 'connection.failed.authentication.delay.ms': 0 }
     const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })

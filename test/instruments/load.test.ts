@@ -201,7 +201,8 @@ for (const [where, topic, partition] of [
     renameSync(path('dump', 'late-0'), path('away'))
     await t.rejects(node.start(), /cannot be loaded/)
     renameSync(path('away'), path('dump', 'late-0'))
-    // Without the file of the unfinished load, this broker serves clients as the other nodes of a cluster would.
+    // The file that marks the load as unfinished is moved aside for a moment. The broker then starts and accepts a
+    // record from a client, as another node of a cluster could.
     const unfinished = unfinishedLoadFile(dataDir)
     renameSync(unfinished, path('aside'))
     await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))

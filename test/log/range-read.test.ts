@@ -83,22 +83,25 @@ t.test('a truncation above all records that were sent as a range does not copy t
   t.equal(world.file(SEGMENT).length, 10 * BATCH_BYTES)
 })
 
-t.test('a crash at any point of a truncation by copy loses no record below the truncation', async (t) => {
-  for (const kind of ['written', 'synced', 'journaled'] as const) {
-    const world = new World()
-    await world.log.flush()
-    await world.range(2)
-    const disks: MemoryDisk[] = []
-    world.disk.observer = () => disks.push(world.disk.copy())
-    world.log.truncateTo(5)
-    const ends = [...disks, world.disk.copy()].map((disk) => {
-      disk.crash(kind)
-      const { log } = new LogWorld({}, { disk })
-      return disk.exists(`${DIR}/${SEGMENT}.deleted`) ? 'a copy is left' : log.logEndOffset
-    })
-    t.same([...new Set(ends)], [20, 5], kind)
-  }
-})
+t.test(
+  'a crash while a segment is being replaced by a truncated copy loses no record below the truncation offset',
+  async (t) => {
+    for (const kind of ['written', 'synced', 'journaled'] as const) {
+      const world = new World()
+      await world.log.flush()
+      await world.range(2)
+      const disks: MemoryDisk[] = []
+      world.disk.observer = () => disks.push(world.disk.copy())
+      world.log.truncateTo(5)
+      const ends = [...disks, world.disk.copy()].map((disk) => {
+        disk.crash(kind)
+        const { log } = new LogWorld({}, { disk })
+        return disk.exists(`${DIR}/${SEGMENT}.deleted`) ? 'a copy is left' : log.logEndOffset
+      })
+      t.same([...new Set(ends)], [20, 5], kind)
+    }
+  },
+)
 
 t.test('on a disk without room for the copy, the segment is truncated in place and never written again', async (t) => {
   const world = new World()

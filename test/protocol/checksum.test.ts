@@ -49,11 +49,12 @@ t.test('checksums of large buffers agree with gzip, and with checksums of small 
   t.equal(crc32c(data), pieces)
 })
 
-t.test('the CRC-32C of a large buffer, which is shortened first, agrees with the crc-32 package', async (t) => {
+t.test('the CRC-32C of a large buffer, which uses a separate algorithm, agrees with the crc-32 package', async (t) => {
   const random = new SeededRandom(1)
   const data = random.bytes(100_000)
   const around = (size: number) => Array.from({ length: 67 }, (_, at) => size - 33 + at)
-  // The sizes lie around the smallest input that is shortened, and around the ends of the first two chunks.
+  // The CRC-32C code reduces a large input, chunk by chunk, to a shorter one with the same checksum. These sizes lie
+  // around the smallest input that is reduced, and around the ends of the first two chunks.
   const sizes = [...around(32_768), ...around(5275 + 32_768), ...around(5275 + 65_536), 99_000]
   const wrong = sizes.filter((size) => {
     const [start, sofar] = [random.below(100), random.bytes(4).readUInt32LE()]

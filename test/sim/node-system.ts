@@ -135,7 +135,10 @@ class PausableSocket implements Socket {
   }
 }
 
-/** Delays asynchronous operations. They take effect after the delay, so that a crash during it loses them. */
+/**
+ * Returns a disk that delays its asynchronous operations. An operation takes effect only after its delay, so a crash in
+ * the meantime loses it.
+ */
 function slowDisk({ disk, host, renaming }: NodeSystemOptions, wait: () => Promise<void>): Disk {
   return {
     open: (path, options) => slowFile(disk.open(path, options), wait),

@@ -24,7 +24,10 @@ const COUNTED_LINES = [
 
 /** Verifies invariants after every simulated step. */
 export interface Checker {
-  /** @param touched nodes that ran code since the last call. @throws Violation */
+  /**
+   * Checks the invariants, and throws a Violation if one is broken. `touched` holds the nodes that have run code since
+   * the last call.
+   */
   check(touched: ReadonlySet<SimNode>): void
 }
 

@@ -6,7 +6,10 @@ import { buildBatch } from '../../protocol/records/build.ts'
 import type { Wire } from '../api/harness.ts'
 import { expect, mix } from './content.ts'
 
-/** The size is no multiple of a page's, so that a truncation cuts a page in two. */
+/**
+ * The size of each record's value. It is not a multiple of the memory page size, so that a truncation of the log falls
+ * in the middle of a page.
+ */
 const VALUE_BYTES = 50_000
 const NOISE = randomBytes(2 * VALUE_BYTES)
 /** Offsets that are this far apart have the same key, so that compaction has records to remove. */

@@ -20,9 +20,12 @@ const CONFIG = {
   'unclean.leader.election.enable': 'true',
 }
 const SEGMENTS = { 'segment.bytes': '8000000' }
-/** This broker has the topics that lose segments. The other two brokers take turns to fail. */
+/**
+ * The id of the broker that is never made to fail. It hosts the topics whose segments are deleted during the test,
+ * while the other two brokers take turns to fail.
+ */
 const STEADY_BROKER = 3
-/** This many batches are more than a broker keeps in memory for a log, and more than a socket's buffers hold. */
+/** A number of batches that is too large both for a log's in-memory cache and for the buffers of a socket. */
 const MANY_BATCHES = 250
 /** The number of connections that the brokers and controllers may open to each other in the course of a run. */
 const NODE_CONNECTIONS = 6
@@ -47,7 +50,10 @@ class FetchesSoak {
   #isOver = false
   #checkedBytes = 0
   #truncations = 0
-  /** The kinds of topic of which a deleted segment was seen to be open while a slow consumer waited. */
+  /**
+   * Records the kinds of test topic for which the broker was seen to hold a deleted segment file open for a slow
+   * consumer. The kind is the first part of the topic's name.
+   */
   readonly #heldOpen = new Set<string>()
 
   constructor(nodes: Nodes, { random, minutes }: SoakRun) {
@@ -158,8 +164,9 @@ class FetchesSoak {
   }
 
   /**
-   * Makes `first` truncate committed records while responses with them wait in its sockets: an unclean election makes
-   * `second` the leader, which writes other records at the same offsets.
+   * Makes the broker `first` truncate committed records while Fetch responses with those records are still waiting to
+   * be sent. To do so, it has `second` become the leader in an unclean election and write different records at the same
+   * offsets.
    */
   async #truncateLog(first: SoakNode, second: SoakNode): Promise<void> {
     const topic = await this.#create('truncated', [first.id, second.id])

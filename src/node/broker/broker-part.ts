@@ -282,7 +282,10 @@ export class BrokerPart {
     return [...quorum.loader.image.cluster.brokers.values()].every(({ id, fenced }) => id === nodeId || fenced)
   }
 
-  /** Returns the partition of a log, if the cluster has assigned a replica of it to this broker. */
+  /**
+   * Returns the metadata of the partition to which a log belongs. Returns undefined unless this broker is one of that
+   * partition's replicas.
+   */
   #placed({ topic, partition, topicId }: Log) {
     const { quorum, live } = this.#resources
     const known = quorum.loader.image.topics.byName.get(topic)
@@ -474,7 +477,10 @@ export class BrokerPart {
   }
 }
 
-/** Caches the last result, since the partitions of a topic are created one after the other with the same configs. */
+/**
+ * Wraps `configOf` so that it caches its last result. This helps because the partitions of a topic are created one
+ * after the other, with the same configs.
+ */
 function cacheLast(configOf: (image: MetadataImage, topic: string) => TopicConfig): typeof configOf {
   let latest: { readonly image: MetadataImage; readonly topic: string; readonly config: TopicConfig } | undefined
   return (image, topic) => {

@@ -26,7 +26,7 @@ export interface StartOptions {
   nodeId?: number
   topics?: readonly TopicToCreate[]
   schemas?: readonly StartSchema[] | undefined
-  /** The dump to load at the start. */
+  /** The copy of topics and group offsets, written by `odradek dump`, that the node loads at startup. */
   dump?: Dump | undefined
   flags?: Readonly<Record<string, string>>
   environment?: Readonly<Record<string, string | undefined>>
@@ -46,7 +46,10 @@ export interface NodeSetup {
   readonly topics: readonly TopicToCreate[]
   /** Schemas that the schema registry registers at the start. */
   readonly schemas?: readonly StartSchema[] | undefined
-  /** The dump to load at the start. `src/instruments` loads it, through `beforeServing`. */
+  /**
+   * The copy of topics and group offsets, written by `odradek dump`, that the node loads at startup. The code in
+   * `src/instruments` loads it in the `beforeServing` hook.
+   */
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
   /** The cluster id of a new node if `clusterId` is not set. If both are undefined, the node takes a random id. */
@@ -113,7 +116,10 @@ function processSetup({ topics = [], schemas, dump, environment = {}, logLevel, 
   }
 }
 
-/** Combines the options into what the nodes of a cluster in one process have in common. Throws ConfigError. */
+/**
+ * Returns the settings that all nodes share when a whole cluster runs in one process. Throws ConfigError if the options
+ * are invalid.
+ */
 export function setUpCluster(options: StartOptions) {
   const { dataDir, flags = {}, environment = {}, file = {} } = options
   const config = resolveConfig({ flags, environment, file })

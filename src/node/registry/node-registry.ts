@@ -41,7 +41,7 @@ export interface NodeRegistry {
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
   /** Adds the schemas of a dump with their ids. Rejects with a RegistryError if an id or a version is taken. */
   readonly import: Registry['import']
-  /** Begins to read `_schemas` in the background, so that the first request does not have to wait for it. */
+  /** Begins to read the `_schemas` topic in the background, so that the first request does not have to wait for it. */
   load(): void
   /**
    * Tells the registry that a test is about to delete the `_schemas` topic on purpose. After that deletion, schema ids

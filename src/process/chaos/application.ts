@@ -12,12 +12,12 @@ const KILLED_WITHIN_MS = 5000
 /** How many characters of the newest output of the command are kept for the report. */
 const KEPT_OUTPUT = 10_000
 
-/** Describes how the command has ended by itself. */
+/** Describes how the user's command ended, when it exited without having been sent a signal. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null
   readonly command: string
-  /** The end of what the command has printed. */
+  /** The last part of the command's output, which is kept for the report. */
   readonly output: string
 }
 
@@ -31,7 +31,9 @@ export class Application implements KillableApplication {
   /** Whether the running command was sent a signal, so that its exit is expected. */
   #isSignalled = false
 
-  /** Prepares the command. `onExit` is called if it ends although it was sent no signal. */
+  /**
+   * Stores the command without starting it. `onExit` is called if the command exits without having been sent a signal.
+   */
   constructor(command: readonly string[], variables: Readonly<Record<string, string>>, onExit: (exit: Exit) => void) {
     this.name = command.join(' ')
     this.#command = command

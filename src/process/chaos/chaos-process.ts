@@ -15,7 +15,10 @@ import { CHAOS_TAIL_BYTES, collectGarbageEarly } from './memory.ts'
 const GRACE_MS = 10_000
 const EXIT_CODE = { nothingFound: 0, noVerdict: 1, verdict: 2 } as const
 
-/** These defaults shorten the failures: a dead broker is noticed sooner, and a restart loads fewer partitions. */
+/**
+ * The default broker settings of a chaos run. They make the cluster recover faster from each injected failure: a dead
+ * broker is noticed sooner, and a restart loads fewer partitions.
+ */
 const DEFAULTS = {
   ...TEST_TIMES,
   'offsets.topic.num.partitions': '3',
@@ -29,13 +32,19 @@ export interface ChaosCommand {
   readonly cluster: ProcessOptions & { readonly brokers: number }
   /** The options of the first run. Each further run takes the next seed. */
   readonly options: ChaosOptions & { readonly seed: number }
-  /** The number of seeds to try. The first seed with a verdict ends the command. */
+  /**
+   * The number of random seeds to try, with one run for each. No further seed is tried once a run has found a problem
+   * in the application.
+   */
   readonly seeds: number
   readonly killsApplication: boolean
   readonly printsJson: boolean
 }
 
-/** Runs the seeds, prints their reports, and sets the exit code. @throws ChaosError if a run gives no verdict */
+/**
+ * Performs one chaos run for each random seed, prints the reports, and sets the exit code. Throws a ChaosError if a run
+ * cannot judge the application.
+ */
 export async function runChaos(chaos: ChaosCommand): Promise<void> {
   collectGarbageEarly()
   let current: Trial | undefined
@@ -64,14 +73,17 @@ export async function runChaos(chaos: ChaosCommand): Promise<void> {
   }
 }
 
-/** Runs the command under the failures of one seed. */
+/** One chaos run: it runs the user's command while the cluster suffers the failures that one random seed determines. */
 class Trial {
   readonly #chaos: ChaosCommand
   readonly #prepared: PreparedCluster
   #application: Application | undefined
   #exit: Exit | undefined
   #isJudged = false
-  /** After Ctrl+C this promise never settles, so that the run prints nothing more while the process ends. */
+  /**
+   * A promise that the run awaits before it goes on. It is normally resolved. Ctrl+C replaces it with a promise that
+   * never settles, so that the run prints nothing more while the process ends.
+   */
   #unlessInterrupted: Promise<void> = Promise.resolve()
 
   constructor(chaos: ChaosCommand, prepared: PreparedCluster) {

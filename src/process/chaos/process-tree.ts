@@ -32,15 +32,17 @@ const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
 })
 
 /**
- * The tree consists of process groups: the group of the child, and the groups that its descendants have created. A
- * group is remembered while it has members, because its processes lose their parent when that parent exits first.
+ * Returns the process tree of a child on Unix. It tracks process groups: that of the child, and those that its
+ * descendants have created. A group is remembered as long as it has members, because a process whose parent has exited
+ * can no longer be found through that parent.
  */
 function unixTree(pid: number): ProcessTree {
   let groups = new Set([pid])
   const livingGroups = (): Set<number> => {
     const all = livingProcesses()
     const members = new Set(all.filter(({ group }) => groups.has(group)))
-    // The loop also visits the members that it adds.
+    // Adds the children of each process and the other processes of its group. Iterating over a Set also visits the
+    // entries that are added meanwhile, so this finds all descendants.
     for (const member of members)
       for (const other of all) if (other.parent === member.pid || other.group === member.group) members.add(other)
     groups = new Set([...members].map(({ group }) => group))
@@ -74,7 +76,10 @@ function livingProcesses(): LivingProcess[] {
   })
 }
 
-/** Reads a line that begins with the pid, the state, the parent and the group of a process from /proc. */
+/**
+ * Reads /proc/NAME/stat and removes the command name, so that the line begins with the pid, the state, the parent and
+ * the process group. Returns the line in a list, which is empty if `name` is not a readable process.
+ */
 function statLine(name: string): string[] {
   if (!/^\d+$/.test(name)) return []
   try {

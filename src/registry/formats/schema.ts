@@ -47,20 +47,31 @@ export interface Schema {
   readonly type: SchemaType
   /** The text to store and to compare. White space and comments do not change it. */
   readonly text: string
-  /** For Protobuf: whether the index of some nested message depends on the `IndexCounting`. */
+  /**
+   * True for a Protobuf schema in which the index of a nested message depends on whether the hidden entry types of
+   * `map` fields are counted (see `IndexCounting`).
+   */
   readonly hasShiftedIndexes?: boolean
   /** Like `text`, but also independent of the order of properties, imports and options, and with full names. */
   normalText(): string
-  /** Like `normalText`, but also independent of what other registries change when they store a schema. */
+  /**
+   * Returns a normalized text like `normalText`, which also ignores the changes that other schema registries make to a
+   * schema when they store it.
+   */
   looseText(): string
-  /** Returns why the compiler of the format would refuse this schema, although the registry can work with it. */
+  /**
+   * Returns the reason why the format's own compiler, such as protoc, would refuse this schema although the registry
+   * can work with it. Returns undefined if there is no such reason.
+   */
   objection?(): string | undefined
   /** The answer for `format=serialized`: a FileDescriptorProto in Base64 for Protobuf, otherwise `text`. */
   serialized(): string
   /** Returns the reasons why this schema cannot read all that `writer` can write; none if it can. */
   incompatibilities(writer: Schema): Incompatibility[]
   /**
-   * Checks a payload: what follows the id in a record. For Protobuf it begins with the indexes of the message.
+   * Checks that a payload fits this schema. The payload is the part of a record's key or value after the schema id. For
+   * Protobuf it begins with the indexes that select the message type.
+   *
    * @throws ValueError if the payload does not fit the schema
    */
   validate(payload: Buffer): void

@@ -12,7 +12,10 @@ export const declarationBudget = (): Budget => new Budget(MAX_DECLARATIONS, tooM
 export const valueBudget = (): Budget =>
   new Budget(MAX_VALUE_STEPS, (excess) => new ValueError(`the value ${excess} with this schema`))
 
-/** An example value with more parts than this would be of no use in a form. */
+/**
+ * The limit on the number of parts in an example value that is generated from a schema. A larger example would be too
+ * long for a user to edit.
+ */
 const MAX_SAMPLE_STEPS = 20_000
 
 /** Below this depth of nested records, an example leaves optional fields and lists empty. */
@@ -23,7 +26,10 @@ export const sampleBudget = (): Budget =>
 
 class TooComplex extends Error {}
 
-/** Runs a comparison. Schemas of two types, and schemas that cannot be compared within the limit, are incompatible. */
+/**
+ * Runs a compatibility check between two schemas. They count as incompatible if their formats differ, or if the check
+ * exceeds its limit on work.
+ */
 export function compare<S extends Schema>(
   reader: S,
   writer: Schema,
@@ -37,7 +43,8 @@ export function compare<S extends Schema>(
     const budget = new Budget(MAX_COMPARISON_STEPS, (excess) => new TooComplex(`the comparison ${excess}`))
     return run(writer as S, budget).slice(0, MAX_INCOMPATIBILITIES)
   } catch (error) {
-    // A comparison validates the values of an `enum`, which fails for a pattern that cannot be run.
+    // A compatibility check can throw a ValueError too: it validates the values of an `enum`, and that fails if the
+    // schema has a `pattern` that cannot be evaluated.
     if (error instanceof TooComplex || error instanceof ValueError)
       return [{ code: 'TOO_COMPLEX', path: 'schema', reason: error.message }]
     throw error

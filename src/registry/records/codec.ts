@@ -35,7 +35,10 @@ function textOf(bytes: Buffer): string {
   return bytes.toString()
 }
 
-/** Reads and writes the keys and values of Confluent's serializers. Its methods reject with a ValueError. */
+/**
+ * Decodes and encodes record keys and values in the wire format of Confluent's serializers. On failure its methods
+ * reject with a ValueError.
+ */
 export class RecordCodec {
   readonly #lookup: SchemaLookup
   readonly #timesAsText: boolean
@@ -115,8 +118,8 @@ export class RecordCodec {
         try {
           if (!latest.has(subject)) latest.set(subject, await this.#latest(subject))
           const bytes = await this.#encode(latest.get(subject)!, textOf(record[part]), message)
-          // The header with a schema id is removed. Readers would prefer it, and take the new prefix for a part of the
-          // payload.
+          // Any header that carries a schema id is removed, because the new bytes begin with their own schema id.
+          // Readers would use the header instead, and mistake that prefix for a part of the payload.
           record = { ...record, [part]: bytes, headers: record.headers.filter(({ key }) => key !== schemaHeader(part)) }
         } catch (cause) {
           if (!(cause instanceof ValueError)) throw cause
@@ -159,7 +162,8 @@ export class RecordCodec {
       try {
         return encode(text)
       } catch (errorOfString) {
-        // If the text is valid JSON, such as 7, the error for that JSON is more helpful than the error for the string.
+        // The text could be encoded neither as JSON nor as a plain string. If it is valid JSON, such as 7, the error
+        // from the JSON attempt is thrown, since it is the more helpful one.
         throw json === undefined ? errorOfString : error
       }
     }

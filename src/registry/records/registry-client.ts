@@ -32,8 +32,8 @@ class RegistryClientError extends ExpectedError {
 export const subjectPath = (subject: string): string => `/subjects/${encodeURIComponent(subject)}`
 
 /**
- * A client of any schema registry. As a `SchemaLookup` it remembers its answers, also the latest version of a subject, so
- * it suits one command or one request.
+ * An HTTP client for any Confluent-compatible schema registry. Its `SchemaLookup` methods cache their results, even the
+ * latest version of a subject, so an instance should be used for only one command or one request.
  */
 export class RegistryClient implements SchemaLookup {
   readonly #url: URL

@@ -25,7 +25,10 @@ export interface SessionRequest {
   /** Partitions in the order of the request. Topic ids are resolved to names where they are known. */
   partitions: readonly SessionPartition[]
   forgotten: readonly { topic: string; topicId: string; partition: number }[]
-  /** Returns the name of a topic id that was unknown when it entered the session; '' if it still is. */
+  /**
+   * Looks up the topic name for a topic id that was unknown when it was added to the session. Returns '' if the id is
+   * still unknown.
+   */
   nameOf?: ((topicId: string) => string) | undefined
 }
 

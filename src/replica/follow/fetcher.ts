@@ -54,7 +54,10 @@ interface Answered {
 export class Fetcher {
   readonly leaderId: number
   readonly #context: FetcherContext
-  /** Partitions in the order of the requests. Those that received records move to the end, so that all get bytes. */
+  /**
+   * The fetch state of each partition, in the order in which Fetch requests list them. A partition that has received
+   * records moves to the end, so that the response's size limit starves no partition.
+   */
   readonly #states = new Map<string, FetchState>()
   readonly #session = new FetchSessionClient()
   readonly #interrupter: FetchInterrupter
@@ -109,8 +112,8 @@ export class Fetcher {
   }
 
   /**
-   * Writes the log before the partition is fetched: a request acknowledges everything below its fetch offset, and
-   * records of a former leader may not be written or synced yet.
+   * Delays fetching a partition until its pending appends are written. A Fetch request acknowledges all records below
+   * its fetch offset, but records from a former leader may not be written or synced yet.
    */
   #writeBeforeFetch(state: FetchState): void {
     state.readyAtMs = Number.POSITIVE_INFINITY
@@ -317,7 +320,10 @@ export class Fetcher {
     return reaction
   }
 
-  /** Truncates after a diverging epoch. The response's high watermark and log start offset are not applied. */
+  /**
+   * Truncates the follower's log when a Fetch response reports a diverging epoch. The high watermark and the log start
+   * offset of that response are not applied.
+   */
   #handleDivergence(state: FetchState, { divergingEpoch }: PartitionAnswer): void {
     this.#truncate(state, truncationForDivergence(state.partition.log, divergingEpoch, state.fetchOffset))
   }
@@ -326,7 +332,8 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // A leader also sends a follower back to offset 0 if the follower's log starts too late. No record is lost then.
+    // A truncation to offset 0 need not mean that records are lost. The leader also demands it to make a follower copy
+    // the whole log again, for example if the follower lacks the beginning of the log.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)

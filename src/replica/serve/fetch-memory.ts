@@ -1,4 +1,7 @@
-/** Memory for the records of all Fetch responses. Above it each response gets only its guaranteed minimum. */
+/**
+ * The memory limit for the records of all Fetch responses together. Once it is reached, each response is limited to a
+ * guaranteed minimum size.
+ */
 export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
 /** A consumer's response may use this fraction of the free memory, so that slow consumers never take all of it. */
 const SHARE_OF_FREE = 1 / 8

@@ -22,7 +22,7 @@ import {
 } from './missed-deletions.ts'
 import { NO_PREFERENCE, preferredReadReplica, REPLICA_SELECTOR } from './preferred-replica.ts'
 
-/** First Fetch version with each behaviour. */
+/** For each feature of Fetch that depends on the request version, the first version that has it. */
 const SINCE = {
   /** From this Fetch version on, the first batch is returned whole, even if it exceeds the size limits. */
   wholeBatch: 3,
@@ -56,8 +56,9 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * The sizes of the disk reads that were cut short only by their partition's limit. A fetch that waits for more
-   * records uses them.
+   * For each partition that was read from disk, the number of bytes found and the offset limit of the read. A fetch
+   * that waits for min_bytes counts these bytes without reading them again. A read is not listed if a limit other than
+   * partition_max_bytes has cut it short.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -291,7 +292,8 @@ class ReadPass {
     if (maxBytes === 0 && !minOneBatch) return result
     const failed = (error: unknown): FetchPartitionResult => {
       const code = errorCodeOf(error)
-      // The state of the partition may have changed during the read, and explains the failure better.
+      // The partition is checked again, because its state may have changed during the failed read. An error from this
+      // check explains the failure better than the error of the read.
       const unfit = this.#check(partition, asked)
       return this.#refuse(asked, unfit === ErrorCode.NONE ? code : unfit)
     }
@@ -338,7 +340,11 @@ class ReadPass {
     return isFollower(this.#request) && mayMissDeletions(partition, this.#request.replicaId, asked)
   }
 
-  /** Returns a result without records if a follower must not get these records (ADR 14), and undefined otherwise. */
+  /**
+   * Checks whether compaction has removed tombstones or transaction markers that the fetching follower has not seen
+   * (ADR 14). If that may be so, it returns a result without records, to be sent instead. Otherwise it returns
+   * undefined.
+   */
   #checkDeletions(
     partition: Partition,
     asked: FetchPartition,
@@ -346,7 +352,8 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // A compaction during the read has made the check necessary. The follower's next Fetch gets buffers to check.
+    // A file range cannot be checked for removed tombstones, so no records are sent. This happens only if a compaction
+    // ran during the read. The follower's next Fetch is read into buffers, which can be checked.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }

@@ -125,7 +125,10 @@ class ParkedFetch implements DelayedOperation<Partition> {
     return true
   }
 
-  /** Returns whether the state of this partition completes the fetch. */
+  /**
+   * Returns whether the waiting fetch should be answered now because of the partition at index `place`, for example
+   * since it has an error or enough new bytes.
+   */
   #isEnough(place: number): boolean {
     const partition = this.#partitions[place]!
     const asked = this.#asked[place]!

@@ -7,7 +7,10 @@ import { isCompacted, isDeleted } from '../../log/topic-config.ts'
 import type { Partition } from '../partition.ts'
 import type { FetchPartition } from '../types.ts'
 
-/** Notes a follower that fetches with an empty log. To be called before the records are read. */
+/**
+ * If a follower fetches with an empty log, this records how far compaction had removed tombstones when the follower
+ * began its copy. Call it before the records are read.
+ */
 export function noteEmptyFollower({ leaderState, log }: Partition, replicaId: number, asked: FetchPartition): void {
   if (asked.fetchOffset > Math.max(0, asked.logStartOffset)) return
   const remote = leaderState?.remote(replicaId)
@@ -24,7 +27,10 @@ export function mayMissDeletions(
   return isCompacted(log.config) || log.compactedTo !== undefined
 }
 
-/** Returns whether the records read for such a follower may lack a tombstone or transaction marker that it needs. */
+/**
+ * Returns whether the records that were read for a follower may lack a tombstone or transaction marker that it needs.
+ * Call it only if `mayMissDeletions` has returned true.
+ */
 export function missesDeletions({ fetchOffset }: FetchPartition, records: readonly Buffer[]): boolean {
   return hasGaps(batches(records.length === 1 ? records[0]! : Buffer.concat(records)), fetchOffset)
 }

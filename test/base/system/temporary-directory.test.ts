@@ -37,16 +37,19 @@ t.test('removing a temporary directory does not follow links', async (t) => {
   t.same([existsSync(temporary), readdirSync(kept)], [false, ['file']])
 })
 
-t.test("only in a temporary directory is a coordinator's empty partition created late", async (t) => {
-  const { disk } = createSystem()
-  const temporary = makeTemporaryDirectory()
-  const dirs = [
-    join(temporary, '__consumer_offsets-7'),
-    join(temporary, 'orders-7'),
-    join(t.testdir(), '__consumer_offsets-7'),
-  ]
-  for (const dir of dirs) disk.makeDir(dir)
-  t.same(dirs.map(existsSync), [false, true, true])
-  t.ok(dirs.every((dir) => disk.exists(dir)))
-  await removeTemporaryDirectory(temporary)
-})
+t.test(
+  'creating the directory of an empty __consumer_offsets partition is deferred only in a temporary directory',
+  async (t) => {
+    const { disk } = createSystem()
+    const temporary = makeTemporaryDirectory()
+    const dirs = [
+      join(temporary, '__consumer_offsets-7'),
+      join(temporary, 'orders-7'),
+      join(t.testdir(), '__consumer_offsets-7'),
+    ]
+    for (const dir of dirs) disk.makeDir(dir)
+    t.same(dirs.map(existsSync), [false, true, true])
+    t.ok(dirs.every((dir) => disk.exists(dir)))
+    await removeTemporaryDirectory(temporary)
+  },
+)

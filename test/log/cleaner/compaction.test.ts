@@ -337,7 +337,8 @@ t.test('a compaction that cannot decompress a batch from the leader leaves the l
   put(w, 'a=1 a=2')
   const records = [{ timestamp: NOW_MS, key: Buffer.from('a'), value: null }]
   const header = buildBatch({ baseOffset: 2, leaderEpoch: 0, records }).subarray(0, BatchField.RECORDS)
-  // With a skippable frame at its end, the data goes to the WebAssembly on every version of Node.
+  // A skippable zstd frame, which holds no content, is appended. That makes the WebAssembly decoder handle the data
+  // instead of Node's own zstd, on every version of Node.
   const batch = Buffer.concat([header, ODD_ZSTD_FRAME, Buffer.from('502a4d1800000000', 'hex')])
   batch.writeInt32BE(batch.length - 12, BatchField.LENGTH)
   batch.writeInt16BE(Codec.ZSTD, BatchField.ATTRIBUTES)

@@ -7,7 +7,7 @@ import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { ODD_ZSTD_FRAME } from './odd-zstd-frame.ts'
 
 const options = { skip: !('zstdCompressSync' in zlib) && 'this Node has no zstd' }
-/** The numbers of three parameters of libzstd's encoder. */
+/** The numeric ids by which libzstd's encoder identifies three of its parameters. */
 const [LEVEL, HAS_CONTENT_SIZE, HAS_CHECKSUM] = [100, 200, 201]
 
 const random = new SeededRandom(1)

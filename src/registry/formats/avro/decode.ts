@@ -92,8 +92,8 @@ class Decoder {
   #union(union: UnionType): Json {
     const branch = this.#choice(union.branches, this.#int(), 'a branch of the union')
     const value = this.#value(branch, '')
-    // A float such as "NaN" and a date printed as text are both strings in JSON, so a reader could mistake them for a
-    // value of another branch of the union.
+    // A union value is wrapped in an object with the name of its branch if the JSON would otherwise be ambiguous. That
+    // includes a float such as "NaN" and a date printed as text, since both are JSON strings.
     const isWord = typeof value === 'string' && (branch.kind === 'float' || branch.kind === 'double')
     const isTime = typeof value === 'string' && timeTypeOf(branch) !== undefined
     const needsName =

@@ -80,7 +80,10 @@ function divided(count: number | bigint, unit: number): [number, number] {
   return rest < 0 ? [quotient - 1, rest + unit] : [quotient, rest]
 }
 
-/** Prints a day since 1970. It avoids `toISOString`, which takes longer than decoding the rest of a typical record. */
+/**
+ * Formats a number of days since 1970-01-01 as an ISO 8601 date. It avoids `toISOString`, which takes longer than
+ * decoding the rest of a typical record.
+ */
 function dateText(day: number): string | undefined {
   const date = new Date(day * 86_400_000)
   const year = date.getUTCFullYear()

@@ -27,7 +27,8 @@ export class ProtobufSchema implements Schema {
   readonly #file: DescFile
 
   constructor(source: string, dependencies: readonly Dependency[]) {
-    // A descriptor is printed and parsed again, since the registry stores the text and that text must be valid.
+    // A schema that arrives as a binary descriptor is converted to `.proto` text and parsed again, since the registry
+    // stores that text and it must be valid.
     const text = isSerialized(source) ? print(loadFile(source, dependencies)) : source
     const linked = loadFile(text, dependencies)
     // Errors for a descriptor have no line numbers, since its sender has never seen the printed text.
@@ -94,7 +95,10 @@ function sortFields(message: DescriptorProto): void {
   message.nestedType.forEach(sortFields)
 }
 
-/** Prints a file. That can fail for a descriptor, whose custom options are decoded here for the first time. */
+/**
+ * Returns the `.proto` text of a parsed file. This can fail if the file arrived as a binary descriptor, because its
+ * custom options are decoded here for the first time.
+ */
 function print(linked: LinkedFile): string {
   try {
     return printProto(linked, false)

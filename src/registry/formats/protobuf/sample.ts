@@ -3,7 +3,10 @@ import { type Json, objectOf } from '../json.ts'
 import { MAX_SAMPLE_DEPTH, sampleBudget } from '../tasks.ts'
 import { pb } from './library.ts'
 
-/** Examples of the well-known types that have a JSON form of their own. Other well-known types are left out as null. */
+/**
+ * Example values for those of Protobuf's well-known types (google.protobuf.*) that have a special JSON form. The
+ * example for any other well-known type is null.
+ */
 const WELL_KNOWN: Readonly<Record<string, Json>> = {
   'google.protobuf.Timestamp': '2026-01-31T18:30:00Z',
   'google.protobuf.Duration': '1s',
