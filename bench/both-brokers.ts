@@ -10,8 +10,8 @@ const JVM_FLAGS = [
   '-XX:+UseG1GC',
   '-XX:MaxGCPauseMillis=20',
   '-XX:InitiatingHeapOccupancyPercent=35',
-  // Apache Kafka's start script lacks this flag. It keeps the JIT compiler threads alive, so that the bench can tell
-  // from their CPU time when the JVM has warmed up.
+  // This flag keeps the JVM's JIT compiler threads alive, so that the bench can tell from their CPU time when the JVM
+  // has warmed up. Apache Kafka's start script does not set it.
   '-XX:-UseDynamicNumberOfCompilerThreads',
 ]
 const CONFIG = {

@@ -1,4 +1,5 @@
-// The application of the bench `chaos`. It writes as many records as its argument says, reads them in a group, and ends.
+// This program is the application that the `chaos` benchmark runs. It produces as many records as its argument says,
+// consumes them in a consumer group, and exits.
 import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 

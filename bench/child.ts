@@ -27,7 +27,10 @@ export interface StartedBroker extends Target {
   readonly output: string
 }
 
-/** Starts bin/odradek.js as a user would. `spawnedAt` is a time of performance.now(). */
+/**
+ * Starts a broker by running bin/odradek.js, as a user would. In the result, `spawnedAt` is the value of
+ * performance.now() when the process was started.
+ */
 export function startBroker(
   dataDir: string,
   args: readonly string[] = [],

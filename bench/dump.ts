@@ -13,7 +13,11 @@ import { batchOf, createTopic, PRODUCE_VERSION, produceRequest } from './workloa
 const TOPIC = 'orders'
 const PARTITIONS = 4
 const BATCH_BYTES = 64 * 1024
-/** The limits above which the bench fails. Ten times the data may take up to 15 times as long. */
+/**
+ * The benchmark fails if a result exceeds one of these limits. `growth` is the factor by which the time may grow for
+ * ten times the data. `megabytes` is the peak memory of a dump. `perKcat` is the time of a dump divided by the time
+ * that kcat needs to read the same topic.
+ */
 const MAX = { growth: 15, megabytes: 200, perKcat: 1 }
 const LOOK_AT_MEMORY_MS = 10
 

@@ -68,7 +68,7 @@ export interface Settings {
   commit: string | null
   /** The workloads that guard, compare, growth and cost should run. An empty list means all. */
   workloads: readonly string[]
-  /** The options `--merge` and `--trial`, which only the bench `compare` uses. */
+  /** These two fields say whether `--merge` and `--trial` were given. Only the `compare` benchmark uses them. */
   merges: boolean
   isTrial: boolean
 }

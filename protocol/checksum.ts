@@ -6,9 +6,15 @@ import { Crc32cFolder } from './crc32c-folder.ts'
 
 /** Below this size plain JavaScript is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 400
-/** From this size on, it is faster to shorten the input of a CRC-32C first. */
+/**
+ * From this input size on, a CRC-32C is faster if `Crc32cFolder` first reduces the input to a short buffer with the
+ * same checksum.
+ */
 const SHORTEN_FROM_BYTES = 32 * 1024
-/** Plain JavaScript reads this many bytes in less time than the native package needs to load. */
+/**
+ * The native checksum package is loaded only after this many bytes. For fewer bytes, computing the checksums in
+ * JavaScript takes less time than loading the package.
+ */
 const LOAD_NATIVE_AFTER_BYTES = 64 * 1024
 
 /** Continues the checksum `sofar` (0 at the start). The result may be signed or unsigned. */
@@ -41,7 +47,10 @@ function nativeChecksums({ length }: Buffer): NativeChecksums | null {
 
 let folder: Crc32cFolder | null | undefined
 
-/** Creates the folder at its first use, or returns null if this process cannot run its WebAssembly. */
+/**
+ * Returns the shared `Crc32cFolder`, which shortens the input of a CRC-32C, and creates it at the first call. Returns
+ * null if this process cannot run its WebAssembly code.
+ */
 function crc32cFolder(): Crc32cFolder | null {
   if (folder === undefined) {
     try {

@@ -50,7 +50,8 @@ export class Crc32cFolder {
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)
     }
-    // The last bytes are not cleared, so they add nothing to each other: their places in the history hold zeros.
+    // The last DEGREE bytes become the result. They receive the XORs of earlier bytes, but must not be XORed into each
+    // other. So the area from which `#fold` would read them is filled with zeros.
     memory.fill(0, CHUNK_AT, CHUNK_AT + DEGREE)
     bytes.copy(memory, RESULT_AT, cleared)
     this.#fold(RESULT_AT, RESULT_AT + DEGREE, HISTORY_AT)

@@ -46,9 +46,9 @@ export interface ObservedRequests {
   }[]
 }
 
-/** The name that stands in place of an API for a connection that was closed before the client had logged in. */
+/** The value that a failure has as its API name if the connection was closed before the client had logged in. */
 export const LOGIN = 'Login'
-/** The errors of a failed login. Only the first is an error code of the protocol. */
+/** The error names for a failed login. Only SASL_AUTHENTICATION_FAILED is an error of the Kafka protocol. */
 export const LOGIN_ERROR = {
   SASL: 'SASL_AUTHENTICATION_FAILED',
   TLS: 'TLS_HANDSHAKE_FAILED',
@@ -83,7 +83,9 @@ export interface ObservedGroupEvent {
 
 /** A group or a compaction that makes no progress for this long is reported as stalled. */
 export const STALL_MS = 10 * 60_000
-/** Rebalances and requests older than this are left out of the answer to the `evidence` question. */
+/**
+ * The diagnostic data (`Evidence`) that a broker reports leaves out rebalances and requests that are older than this.
+ */
 export const RECENT_MS = 30 * 60_000
 
 export interface ClientEvidence {
@@ -164,7 +166,7 @@ export interface TruncationEvidence {
    */
   readonly reason: 'acks=1' | 'replicated' | 'unknown'
   readonly leaderEpoch: number
-  /** The records were between the offset `from` and the offset before `to`. */
+  /** The removed records had the offsets from `from` (inclusive) to `to` (exclusive). */
   readonly from: number
   readonly to: number
   readonly records: number
@@ -178,7 +180,7 @@ export interface Evidence {
   readonly partitions: readonly PartitionEvidence[]
   /** The topics that this broker has created because a client asked for their metadata. */
   readonly autoCreated: readonly { readonly topic: string; readonly clientId: string; readonly atMs: number }[]
-  /** The truncations of the last RECENT_MS. */
+  /** The log truncations that have happened on this broker within the last RECENT_MS milliseconds. */
   readonly truncations: readonly TruncationEvidence[]
   /** The replicated partitions that this broker leads and that a client writes to with acks=1. */
   readonly acksOne: readonly { readonly topic: string; readonly partition: number; readonly clientId: string }[]
@@ -188,7 +190,10 @@ export interface Evidence {
 export interface NodeEvidence {
   /** The offset up to which the broker has applied the metadata log. */
   readonly metadataOffset: number
-  /** The leader's id is -1 if the broker knows no leader, or if the leader has stopped answering the broker. */
+  /**
+   * The leader and the voters of the metadata quorum. `leaderId` is -1 if the broker knows no leader, or if the leader
+   * has stopped answering the broker.
+   */
   readonly quorum: { readonly leaderId: number; readonly voters: readonly number[] }
   /** The replicas that are out of the ISR, apart from the new replicas of a reassignment. */
   readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
@@ -208,7 +213,10 @@ export interface OffsetTrend {
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }
 
-/** The offsets of the last minutes. The number of a sample is its real time divided by TREND_STEP_MS. */
+/**
+ * Offsets that the broker has sampled over the last minutes. Samples are identified by number: the wall-clock time of
+ * the sample divided by TREND_STEP_MS.
+ */
 export interface Trends {
   /** The numbers of the oldest and the newest sample, or null if the broker has no samples. */
   readonly samples: { readonly first: number; readonly last: number } | null

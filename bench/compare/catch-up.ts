@@ -15,8 +15,9 @@ const TIMEOUT_MS = 120_000
 const REMOVAL_MS = 500
 
 /**
- * A reassignment adds a second replica to partitions whose records are in the leader's page cache. The time runs from
- * the request until all new replicas are in sync, and the CPU time is that of all nodes.
+ * This workload measures how fast new replicas catch up. It adds a second replica to partitions whose records are in
+ * the leader's page cache. It measures the time from the reassignment request until all new replicas are in sync, and
+ * the CPU time of all nodes.
  */
 export const catchUp: Workload = {
   partitions: PARTITIONS,

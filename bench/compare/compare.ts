@@ -5,7 +5,10 @@ import { ResultTable, summarize, tableRows } from './report.ts'
 import { ROWS } from './rows.ts'
 import { type Row, Testbed } from './testbed.ts'
 
-/** A row that takes longer, with the start and the warm-up of its brokers, counts as failed. */
+/**
+ * The time limit for measuring one row of the comparison table, including the start and the warm-up of its brokers. A
+ * row that takes longer counts as failed.
+ */
 const ROW_WITHIN_MS = 600_000
 
 /**

@@ -96,7 +96,8 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // The rounds write so little that they can share their topic.
+  // A workload with a `prepare` function uses one topic for all rounds. These rounds write too little to need a topic
+  // each.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

@@ -49,7 +49,7 @@ function headOf({ rounds, megabytes, seconds }: Settings): string {
 export class ResultTable {
   readonly #head: string
   readonly #names: readonly string[]
-  /** The lines of each row, by its name. */
+  /** The Markdown text of each table row, by the name of the row. A row may take several lines. */
   readonly #rows = new Map<string, string>()
 
   /** @param names the names of all rows, in the order of the table */

@@ -13,8 +13,9 @@ const topicsOf = (partitions: number): string[] =>
   Array.from({ length: partitions / TOPIC_PARTITIONS }, (_, at) => `idle-${at}`)
 
 /**
- * Returns a row that restarts a node with this many empty partitions. The rows share their nodes, so they must come in
- * ascending order. `maxRounds` limits the rounds of a row in which Apache Kafka needs long for each start.
+ * Returns a row of the comparison table that measures the restart of a node with this many empty partitions. These rows
+ * share their nodes, so they must run in ascending order of `partitions`. `maxRounds` limits the number of restarts
+ * where Apache Kafka takes long to start.
  */
 export const restartRow = (name: string, partitions: number, maxRounds = Number.POSITIVE_INFINITY): Row => ({
   name,

@@ -30,9 +30,15 @@ const PAIRS = {
 export type PairName = keyof typeof PAIRS
 type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Name]>>['contenders']
 
-/** The pairs in which a JVM must be warm before the first row. */
+/**
+ * The pairs of compared brokers or clusters that get a warm-up load before their first measurement, so that Apache
+ * Kafka's JVM has compiled its hot code.
+ */
 const WARMED_UP: readonly PairName[] = ['one node', 'three nodes']
-/** A start can take minutes to fail, so the remaining rows of a pair are given up after this many failures. */
+/**
+ * After a pair of brokers has failed to start this many times, the remaining measurements that need it are given up.
+ * Each failed start can take minutes.
+ */
 const MAX_FAILED_STARTS = 2
 
 /** A row of the comparison table. */
@@ -81,7 +87,7 @@ export class Testbed {
     }
   }
 
-  /** Stops the pairs that are not among `needed`. */
+  /** Stops each running pair of brokers or clusters whose name is not in `needed`. */
   async keepOnly(needed: readonly (PairName | undefined)[]): Promise<void> {
     for (const [name, pair] of this.#pairs) {
       if (needed.includes(name)) continue
@@ -90,7 +96,10 @@ export class Testbed {
     }
   }
 
-  /** Stops a pair and the Java clients after a failed row, whose load may still run. The next row starts them anew. */
+  /**
+   * Stops a pair of brokers and the Java clients after a failed measurement, because its load may still be running. The
+   * next measurement starts them again.
+   */
   async discard(pair: PairName | undefined): Promise<void> {
     await this.#java?.end()
     this.#java = undefined

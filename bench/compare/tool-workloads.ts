@@ -43,7 +43,7 @@ export const kcatConsume = (argsFor: (run: Run) => string[]): Workload => ({
   partitions: PARTITIONS,
   share: 1,
   async prepare(run) {
-    // Two halves use the same file of lines as the rows of `kcatProduce`.
+    // The topic is filled in two halves, so that kcat can reuse the half-size input file of the `kcatProduce` workload.
     for (let half = 0; half < 2; half++) await kcatProduce().measure({ ...run, bytes: run.bytes / 2 })
   },
   measure: (run) => rated(run.contender, run.bytes, () => kcat(run, ['-c', String(recordsOf(run)), ...argsFor(run)])),

@@ -2,7 +2,10 @@ import { type Contender, cpuSecondsOf, type Figures, jitSecondsOf } from './cont
 
 /** A figure counts as improved if it is better than in every earlier round by more than this share. */
 const IMPROVEMENT = 0.03
-/** The shares of a JVM's CPU time below which its compiler threads count as idle, and as nearly done. */
+/**
+ * These thresholds apply to the share of a JVM's CPU time that its JIT compiler threads use. Below the first, the
+ * compiler counts as idle. Below the second, it counts as nearly done.
+ */
 const IDLE_JIT_SHARE = 0.02
 const LOW_JIT_SHARE = 0.1
 /** After this many rounds in a row without an improvement, a broker is warm even if its JVM still compiles. */
@@ -14,7 +17,9 @@ export interface WarmUpRound {
   readonly jitShare: number
 }
 
-/** Runs `measure`, and adds the share of the compiler threads to its figures. */
+/**
+ * Runs `measure`. Returns its figures, and the share of the broker's CPU time that JIT compiler threads used meanwhile.
+ */
 export async function withJitShare(contender: Contender, measure: () => Promise<Figures>): Promise<WarmUpRound> {
   const [cpu, jit] = [cpuSecondsOf(contender), jitSecondsOf(contender)]
   const figures = await measure()

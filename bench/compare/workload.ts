@@ -30,7 +30,7 @@ export interface Clients {
 export interface Run extends Clients {
   readonly contender: Contender
   readonly topic: string
-  /** A name that no other round has, for a group. */
+  /** A group id that no other round of the benchmark uses. */
   readonly group: string
   /** Number of bytes that the workload writes or reads in one round. */
   readonly bytes: number
@@ -94,7 +94,7 @@ class Rounds {
     if (contender.all.length > 1) await sleep(FOLLOWER_START_MS)
     if (prepare !== undefined) {
       await prepare({ ...this.#run, topic, group: topic })
-      // Otherwise the kernel would write the records to the disk during one of the rounds.
+      // Flush the prepared records to the disk now, so that the kernel does not write them during a measured round.
       execFileSync('sync')
     }
     await settle(contender)

@@ -1,4 +1,5 @@
-// Works out from a shop's own account, and from the topics as they are after the run, which records a verdict must name.
+// Computes which records `odradek chaos` must report as lost, doubled and so on. It compares the event log that the
+// sample application (the "shop") has written with the content of the topics after the run.
 import assert from 'node:assert/strict'
 
 /**
@@ -20,7 +21,7 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // A send without an answer may have been written to a connection whose broker was dead already.
+    // An unanswered record need not be reported, because it may have been sent to a broker that was already dead.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
     // The client may have fetched an order ahead, and dropped it when it was killed or lost its partitions.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
@@ -31,7 +32,7 @@ function expectedKeys(account, { orders, invoices }) {
 }
 
 /**
- * Asserts that the report and the shop's account agree record by record.
+ * Asserts that the chaos report names the same records as the sample application's own event log (`account`) implies.
  *
  * @param kinds the kinds of verdicts that must be complete, even if the report does not have them
  */
@@ -50,7 +51,10 @@ const without = (keys, others) => keys.filter((key) => !others.includes(key))
 const within = (keys, others) => keys.filter((key) => others.includes(key))
 const extraCopies = (keys) => keys.filter((key, at) => keys.indexOf(key) < at)
 
-/** Returns the keys of the orders that their partition has behind an order that the shop has sent later. */
+/**
+ * Returns the keys of the orders that are out of sequence: each is stored in its partition after an order that was sent
+ * later.
+ */
 function overtaken(orders, sent) {
   const isOvertaking = (one, other) =>
     one.partition === other.partition && one.offset < other.offset && sent.indexOf(one.key) > sent.indexOf(other.key)

@@ -4,7 +4,10 @@ import { fileURLToPath } from 'node:url'
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))
 
-/** These options make a JVM start sooner and use less CPU time. run.sh writes the archive of classes. */
+/**
+ * These options make a JVM start sooner and use less CPU time. They use an archive of preloaded classes (class data
+ * sharing), which run.sh creates.
+ */
 const SMALL_JVM = [
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',
@@ -23,7 +26,10 @@ export const COMMANDS = {
 const EXPECT = ['--kill-app', '--expect', 'orders:invoices']
 const EXACTLY_ONCE = [...EXPECT, '--exactly-once']
 
-/** Each bug has the argument that turns it on, the verdict that must find it, and the clients that have it. */
+/**
+ * The deliberate bugs of the sample applications. Each entry has the argument that turns the bug on, the verdict that
+ * `odradek chaos` must give for it, and the client libraries whose application has the bug.
+ */
 export const BUGS = [
   { bug: 'acks-1', title: 'acks=1', verdict: 'lost', clients: ['kafkajs', 'Java', 'librdkafka'], flags: [] },
   {

@@ -1,4 +1,5 @@
-// Runs the shops of applications.js under `odradek chaos`, several at once, and prints TAP. See run.sh for the options.
+// Runs the sample applications of applications.js under `odradek chaos`, several at once, and prints the results in the
+// Test Anything Protocol (TAP). See run.sh for the options.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -41,7 +42,10 @@ function chaos(args, { env = {} } = {}) {
   })
 }
 
-/** Runs a shop under one seed, and asserts that the verdicts agree with the shop's account. Resolves with the report. */
+/**
+ * Runs a sample application under `odradek chaos` with one seed. Asserts that the verdicts agree with the application's
+ * own event log, and resolves with the report.
+ */
 async function runShop(command, flags, seed, kinds) {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-chaos-'))
   const [dataDir, account] = [join(dir, 'data'), join(dir, 'account')]
@@ -63,7 +67,8 @@ async function runShop(command, flags, seed, kinds) {
 async function readTopics(dataDir) {
   const cluster = await startCluster({ dataDir, config: { 'broker.session.timeout.ms': 60_000 } })
   const read = async (topic) => {
-    // After a restart the high watermark is behind, until a write with acks=all has succeeded in the partition.
+    // Write one more record to each partition. After a restart, the high watermark may lag until a write with acks=all
+    // has succeeded.
     await cluster.produce(
       topic,
       [0, 1, 2].map((partition) => ({ partition, value: 'the end' })),

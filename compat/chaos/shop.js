@@ -1,4 +1,5 @@
-// The shop for kafkajs. Its argument names a bug; see applications.js.
+// A sample order-processing application for `odradek chaos`, written with kafkajs. Its argument names a deliberate bug
+// to turn on; see applications.js.
 import { appendFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,7 +13,7 @@ const brokers = process.env.KAFKA_BOOTSTRAP_SERVERS.split(',')
 const PATIENT = { retries: 1000, initialRetryTime: 100, maxRetryTime: 500 }
 let running = true
 
-/** Appends a line to the application's own account. */
+/** Appends an event to the application's log file, against which the test later checks the chaos report. */
 const note = (event, key = '-') => appendFileSync(process.env.ACCOUNT, `${event} ${key}\n`)
 const kafkaOf = (clientId) => new Kafka({ clientId, brokers, logLevel: logLevel.NOTHING, retry: PATIENT })
 

@@ -25,7 +25,9 @@ async function produceCarelessly(bootstrap, signal) {
   await producer.disconnect()
 }
 
-/** Adds the scenario of the page Chaos. If SCREENSHOTS names a folder, the scenario saves the page there. */
+/**
+ * Declares the test of the console's "Chaos" page. If SCREENSHOTS names a folder, the test saves a screenshot there.
+ */
 export function chaos(tab) {
   const { page, rows, sees } = tab
   const check = async (cluster) => {

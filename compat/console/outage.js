@@ -13,7 +13,7 @@ export function outage({ tab, url }) {
   const shows = (text, within = stateLine) => within.getByText(text).first().waitFor({ timeout: SHOWN_WITHIN_MS })
   const fact = (name) => page.locator('.facts div', { hasText: name }).locator('dd')
   const control = async (path) => assert((await fetch(`${url}/api/controls/${path}`, { method: 'POST' })).ok)
-  /** Returns the texts of the marks that the browser draws in the theme's green. */
+  /** Returns the label of each status indicator that the page shows in green, the color for a healthy state. */
   const greenMarks = () =>
     page.evaluate(() => {
       const probe = document.body.appendChild(document.createElement('i'))

@@ -96,7 +96,7 @@ scenario(
       await java('Incident', 'fill', source.bootstrapServers, String(ORDER_ID))
       const expected = await recordsAt(source.bootstrapServers)
       const resumed = await java('Incident', 'resume', source.bootstrapServers)
-      // Node 2 is the only bootstrap server of the dump, and leads the largest topic.
+      // Make the dump depend on node 2: it becomes the leader of the largest topic, and is the only bootstrap server.
       for (const partition of PARTITIONS) await source.moveLeader('truncated', partition, 2)
       const args = ['--rate', '100K', '--schema-registry', source.schemaRegistryUrl]
       const dumping = dump(source.node(2).bootstrapServers, 'odradek', ...args)

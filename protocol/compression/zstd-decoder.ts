@@ -88,7 +88,10 @@ class Decoder {
     return this.#isBetweenFrames
   }
 
-  /** The size of the output buffer for the next step in strict mode. */
+  /**
+   * The size of the output buffer for the next call of libzstd in strict mode. That mode refuses the same frames as the
+   * Java client, which depends on the buffer size at the start of a frame.
+   */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
     return this.#isBetweenFrames ? outputBytesAt(this.#memory, inputAt) : PIECE_BYTES
@@ -125,7 +128,8 @@ class Decoder {
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
   if (skipped === undefined) return
-  // If the native decoder has given up, the WebAssembly decides, so a newer Node refuses nothing more than Node 20.
+  // The WebAssembly decoder also retries data that the native decoder has refused, so that all versions of Node accept
+  // the same data. Output that the native decoder has already yielded is skipped.
   for (const piece of wasmPieces(data, strict)) {
     yield piece.subarray(skipped)
     skipped = Math.max(0, skipped - piece.length)

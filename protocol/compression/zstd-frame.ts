@@ -19,7 +19,10 @@ const DESCRIPTOR_AT = 4
 const FLAG_SINGLE_SEGMENT = 0x20
 const FLAG_CHECKSUM = 0x04
 const CHECKSUM_BYTES = 4
-/** The sizes of two fields of the frame header, for each value of their two bits in the header descriptor. */
+/**
+ * The sizes in bytes of the frame header's dictionary id and content size. Each array is indexed by that field's
+ * two-bit flag in the header's descriptor byte.
+ */
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4]
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8]
 const BLOCK_HEADER_BYTES = 3
@@ -27,8 +30,9 @@ const BLOCK_HEADER_BYTES = 3
 const RLE_BLOCK = 1
 
 /**
- * Returns the size of the output buffer for the first step in a producer's frame. libzstd skips the check of the window
- * size if a frame fits that buffer. With a buffer as small as the Java client's, it refuses the same frames.
+ * Returns the size of the output buffer with which to begin decompressing a producer's frame. libzstd checks a frame's
+ * window size only if the frame's content does not fit in that buffer. A buffer as small as the Java client's therefore
+ * makes libzstd refuse the same frames as that client.
  */
 export const outputBytesAt = (bytes: Buffer, frameAt: number): number =>
   (bytes[frameAt + DESCRIPTOR_AT]! & FLAG_SINGLE_SEGMENT) === 0 ? JAVA_BUFFER_BYTES : PIECE_BYTES

@@ -12,13 +12,15 @@ interface ZlibStream {
   }
   /** After `writeSync`, the numbers of unused bytes of the output and of the input. */
   readonly _writeState: Uint32Array
-  /** An error of libzstd destroys the stream. */
+  /** True once the stream is unusable, as it is after an error of libzstd. */
   readonly destroyed: boolean
   on(event: 'error', listener: () => void): ZlibStream
   destroy(): void
 }
 
-/** The value of `ZSTD_e_continue`, with which Node does not take the end of the input for the end of the stream. */
+/**
+ * The value of the flush mode `ZSTD_e_continue`. It tells Node that more input may follow, so the stream stays open.
+ */
 const CONTINUE = 0
 /** A frame that holds the text "ok", with which the private properties are tested before their first use. */
 const SAMPLE_FRAME = '28b52ffd20021100006f6b'
@@ -33,7 +35,9 @@ export function canDecodeNatively(data: Buffer): boolean {
   return isUsable && data.length <= INPUT_BYTES && isOneFrame(data)
 }
 
-/** Returns whether a stream of this runtime decodes two frames in a row. */
+/**
+ * Tests whether this runtime's zstd stream works as this file needs, by decoding a sample frame twice with one stream.
+ */
 function decodesSample(): boolean {
   const decodes = () => Array.from(nativePieces(Buffer.from(SAMPLE_FRAME, 'hex'), true), String).join() === 'ok'
   try {
@@ -66,7 +70,8 @@ export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer,
     return undefined
   } finally {
     idleOutput = output
-    // After a long output, the decoder may hold a window of that size.
+    // Keep the stream for reuse only if it has read the whole frame and the output was small. After a large output, the
+    // decoder may hold a buffer of that size.
     if (read === frame.length && yielded <= KEEP_MEMORY_BYTES) idleStream = stream
     else stream.destroy()
   }

@@ -4,7 +4,10 @@ import type { Clock, Timers } from './time.ts'
 
 /** A new directory stays in memory for at most this long. */
 export const DEFER_MS = 2000
-/** A longer write goes to the disk. The header of a record batch has 61 bytes, so records never stay in memory. */
+/**
+ * The size of the largest write that is kept in memory instead of going to the disk. The header of a record batch has
+ * 61 bytes, so records always go to the disk.
+ */
 const MAX_DEFERRED_BYTES = 60
 
 export interface DeferringOptions {
@@ -151,7 +154,8 @@ export class DeferringDisk implements Disk {
     try {
       this.#store(dir)
     } catch (error) {
-      // The directory stays in memory. The next operation that needs it tries again, and reports the error to its log.
+      // After a disk error the directory stays in memory. The next operation that needs it tries to write it again, and
+      // passes the error to its caller.
       if (!(error instanceof DiskError)) throw error
     }
   }

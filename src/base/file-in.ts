@@ -5,9 +5,9 @@ let lastDir = '.'
 let prefix = ''
 
 /**
- * Returns the same as `path.join(dir, name)` for the name of a file, but normalizes `dir` only once for several calls in
- * a row. With `path.join` alone, a start normalizes so many paths that V8 starts its optimizing compiler for that work,
- * which adds 4 MiB to the memory of an idle broker.
+ * Returns the same as `path.join(dir, name)` for a file name, but normalizes `dir` only once for several calls in a
+ * row. This saves 4 MiB in an idle broker: with `path.join` alone, the many calls at startup make V8 start its
+ * optimizing compiler.
  */
 export function fileIn(dir: string, name: string): string {
   if (dir !== lastDir) {

@@ -1,7 +1,7 @@
 import type { Judgement } from './verdicts/verdict.ts'
 
-// This file declares the types of chaos for users' tests. They are published with the package, so the file must not
-// import other parts of the broker.
+// This file declares the types with which users' tests control a chaos run, which injects failures into a cluster. They
+// are published with the package, so the file must not import other parts of the broker.
 
 export interface ChaosOptions {
   /** The number from which the failures are drawn. The same seed gives the same failures. Default: a random seed. */
@@ -10,7 +10,10 @@ export interface ChaosOptions {
   readonly duration?: string | number | undefined
   /** Pairs of topics, such as `orders:invoices`. Each key of the first topic must reach the second topic. */
   readonly expect?: readonly string[] | undefined
-  /** If true, a key that reaches the output twice, or a record that is reported as processed twice, is a verdict. */
+  /**
+   * If true, the report counts it as a fault when a key reaches the output topic twice, or when a record is reported as
+   * processed twice.
+   */
   readonly exactlyOnce?: boolean | undefined
   /**
    * How long the application may make no progress after the last failure, before it counts as stalled. Default: 60

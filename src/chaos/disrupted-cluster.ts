@@ -31,7 +31,10 @@ export interface ChaosTarget {
   readonly hasOwnMinIsr: boolean
 }
 
-/** The cluster of a chaos run: its nodes and faults, the waits for its state, and its recovery after a failure. */
+/**
+ * Gives a chaos run control of its cluster. It provides the nodes and the fault injection, waits for the cluster to
+ * reach a state, and restores the cluster after a failure.
+ */
 export class DisruptedCluster {
   readonly view: ClusterView
   readonly faults: Faults
@@ -60,7 +63,10 @@ export class DisruptedCluster {
     return leader < 0 ? undefined : leader
   }
 
-  /** Makes all waits of this object throw, so that no failure touches a cluster that is stopping. */
+  /**
+   * Makes all waiting methods of this object throw, so that no further failure is injected into a cluster that is
+   * stopping.
+   */
   close(): void {
     this.#isClosed = true
     for (const end of this.#pauses) end()

@@ -1,4 +1,5 @@
-// The failures of a chaos run. Each stays within what three replicas with min.insync.replicas=2 promise to survive.
+// Implements the failures that a chaos run injects. A cluster with three replicas and min.insync.replicas=2 is designed
+// to survive each of them.
 import type { Fault } from '../api/faults/fault.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../api/internal-topics.ts'
 import { coordinatorPartition } from '../base/hash.ts'
@@ -9,7 +10,7 @@ import type { DisruptedCluster } from './disrupted-cluster.ts'
 import type { Recorder } from './evidence/recorder.ts'
 import type { FailureKind, PlannedFailure } from './schedule.ts'
 
-/** How long a failure waits for the request or the group member that it aims at. */
+/** How long the injection of a failure waits for a suitable request or group member to appear. */
 const TARGET_WITHIN_MS = 3000
 /** How long the schedule waits for traffic from an application that it has started again. */
 const RESTART_WITHIN_MS = 30_000
@@ -34,8 +35,9 @@ export interface FailureContext extends PlannedFailure {
 }
 
 /**
- * Causes one failure, and may resolve with the words that complete its description. It does not call `begin` if the
- * application gives it no target. The caller starts and reconnects the nodes afterwards.
+ * A function that injects one failure. It may resolve with text to append to the failure's description. If the
+ * application uses nothing that the failure could hit, the function returns without calling `begin`. The caller
+ * restarts and reconnects the nodes afterwards.
  */
 type Failure = (context: FailureContext) => Promise<string | undefined>
 
@@ -51,7 +53,10 @@ export const FAILURES: Readonly<Record<FailureKind, Failure>> = {
   'application killed': killApplication,
 }
 
-/** A leader that is cut off still accepts writes with acks=1. It is killed once another broker has taken over. */
+/**
+ * Kills the leader of a partition, or cuts it off from the other nodes. A leader that is cut off still accepts writes
+ * with acks=1. It is killed once another broker has taken over.
+ */
 async function loseLeader(context: FailureContext, how: 'cut off' | 'killed'): Promise<string | undefined> {
   const { cluster, begin, holdMs } = context
   const target = choosePartition(context)
@@ -69,7 +74,7 @@ async function loseLeader(context: FailureContext, how: 'cut off' | 'killed'): P
   return `${how === 'cut off' ? ' and then killed' : ''}; ${outcome}`
 }
 
-/** The broker handles a request, and then closes the connection instead of answering. */
+/** Makes responses get lost: the broker handles a request, and then closes the connection instead of answering. */
 async function loseAnswers({ cluster, recorder, begin, holdMs }: FailureContext): Promise<string | undefined> {
   const { partitions, groups, transactionalIds } = recorder.inUse()
   const lose = (api: string, clientId?: string) => ({
@@ -93,7 +98,10 @@ async function loseAnswers({ cluster, recorder, begin, holdMs }: FailureContext)
   return apis.size === 0 ? ', but no request was under way' : `; answers to ${[...apis].join(' and ')} were lost`
 }
 
-/** The followers of one partition copy nothing, until the leader is alone in the ISR and refuses acks=all. */
+/**
+ * Stops the followers of one partition from replicating, until the leader is alone in the ISR and refuses writes with
+ * acks=all.
+ */
 async function lagFollowers(context: FailureContext): Promise<string | undefined> {
   const { cluster, begin, holdMs } = context
   const target = choosePartition(context)
@@ -115,7 +123,10 @@ async function lagFollowers(context: FailureContext): Promise<string | undefined
   })
 }
 
-/** A coordinator moves when the partition of the internal topic that holds its state gets another leader. */
+/**
+ * Moves the coordinator of a group or transactional id to another broker. It does so by changing the leader of the
+ * internal topic's partition that holds the coordinator's state.
+ */
 async function moveCoordinator({ cluster, recorder, begin, choose, holdMs }: FailureContext): Promise<undefined> {
   const chosen = choose([
     ...groupIdsInUse(recorder).map((key) => ({ key, topic: GROUP_METADATA_TOPIC, what: 'group' })),
@@ -169,7 +180,10 @@ async function restartAllNodes({ cluster, begin }: FailureContext): Promise<unde
   }
 }
 
-/** The members that the application leaves behind are removed at once, which saves waiting for their session timeout. */
+/**
+ * Kills the application and starts it again. Its old group members are removed before the restart, which saves waiting
+ * for their session timeout.
+ */
 async function killApplication(context: FailureContext): Promise<undefined> {
   const { cluster, recorder, application, begin, holdMs, isCancelled } = context
   if (application === undefined) return

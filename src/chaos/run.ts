@@ -32,7 +32,8 @@ export class ChaosRun {
     this.settings = settings
     this.#hooks = hooks
     const { expect, exactlyOnce, patienceMs } = settings
-    // The recorder calls the application stalled one check before `finish` stops waiting for it.
+    // `stallMs` is one polling interval shorter than the wait in `finish`, so that the application already counts as
+    // stalled when that wait ends.
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
   }
 
@@ -41,7 +42,7 @@ export class ChaosRun {
     await this.#cluster.recover()
     await this.#cluster.requireTwoInSync()
     this.#failures = this.#runSchedule()
-    // An error of the schedule is thrown later, by `finish`.
+    // This handler only prevents an unhandled rejection. `finish` awaits the same promise later, and throws its error.
     this.#failures.catch(() => {})
   }
 
@@ -51,7 +52,7 @@ export class ChaosRun {
     return this.recorder.hasTraffic
   }
 
-  /** Makes the current failure the last failure, and ends all waits for the application. */
+  /** Stops the run from injecting further failures after the current one, and ends all waits for the application. */
   cancel(): void {
     this.#isCancelled = true
   }

@@ -36,7 +36,9 @@ export interface PlannedFailure {
 }
 
 /**
- * Yields failures without end. After the first few, they come in rounds that have each kind once.
+ * Yields an endless sequence of planned failures. After the first few, they come in rounds, and each round has every
+ * kind of failure once.
+ *
  * @param killsApplication whether the schedule includes kills of the application
  */
 export function* drawSchedule(seed: number, killsApplication: boolean): Generator<PlannedFailure, never> {

@@ -7,7 +7,10 @@ import type { Judgement, Verdict } from './verdicts/verdict.ts'
 /** A partition's time line shows at most this many ranges of lost records. */
 const MAX_LOST_RANGES = 100
 
-/** Returns the course of a run for the console. While the run is not judged, `losses` are the losses so far. */
+/**
+ * Returns the timeline of a chaos run, which the web console draws. Until the run has a final `judgement`, the lost
+ * records are taken from `losses`, which has the losses found so far.
+ */
 export function timelineOf(
   history: History,
   { series }: ReplicaSamples,

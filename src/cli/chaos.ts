@@ -88,7 +88,10 @@ async function chaos(args: ChaosArguments): Promise<void> {
   await runChaos({ command, cluster: { ...cluster, brokers }, options, seeds, ...output })
 }
 
-/** Tells the two meanings of --seed apart: `start` takes topic=file, and `chaos` also takes a number. */
+/**
+ * Returns whether a value of --seed has the form topic=file, which names records to load. Any other value is the random
+ * seed of the chaos run.
+ */
 const isRecordFile = (value: string): boolean => value.includes('=')
 
 /** Checks the flags that describe the run, before a cluster is started for it. */

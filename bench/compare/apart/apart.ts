@@ -87,7 +87,10 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
   }
 }
 
-/** Repeats the step of each client for a time. Each client's rate is measured up to the end of its last step. */
+/**
+ * Runs each client's operation (its "step") in a loop for `seconds`. A client's rate is measured up to the end of its
+ * last operation.
+ */
 async function runFor(seconds: number, cluster: Cluster, steps: readonly Step[]): Promise<Figures> {
   cluster.failures = 0
   const startMs = performance.now()

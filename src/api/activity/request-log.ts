@@ -4,7 +4,10 @@ import type { RequestHeader } from '../../base/request.ts'
 import type { DecodedRequest } from '../respond.ts'
 import type { SeenRequest } from './seen-request.ts'
 
-/** Sees each request before it is handled, and again with its response after all injected faults have been applied. */
+/**
+ * An observer that is called with each request before it is handled. It is called again with the response, after all
+ * injected faults have been applied.
+ */
 export interface Witness {
   requested(decoded: DecodedRequest): void
   answered(decoded: DecodedRequest, response: unknown): void
@@ -29,7 +32,9 @@ const API_NAMES = new Map<number, string>(API_TABLE.map(({ key, name }) => [key,
 
 /** Keeps the most recent requests of each client, so that tests can inspect them. */
 export class RequestLog {
-  /** Collects the evidence of a chaos run while that run is recorded. */
+  /**
+   * The observer that records requests and responses for a chaos test. It is set only while such a test is recording.
+   */
   witness: Witness | undefined
   /** The logged requests by client id and then by API key. Clients are in the order of their first request. */
   readonly #clients = new Map<string, Map<number, Entry[]>>()

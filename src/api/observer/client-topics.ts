@@ -8,7 +8,10 @@ import { pushBounded } from './bounded.ts'
 const MAX_TOPICS = 100
 /** A client is reported if it opens a new connection for each of this many Produce requests within this time. */
 const SINGLE_USE = { requests: 20, withinMs: 60_000 }
-/** A timestamp in milliseconds is taken for seconds if it is at least this number (September 2001) and has 32 bits. */
+/**
+ * A record timestamp is assumed to be in seconds by mistake if it fits in 32 bits and is at least this number, which as
+ * seconds is September 2001.
+ */
 const LEAST_SECONDS = 1e9
 
 interface Use {
@@ -25,7 +28,8 @@ function use(uses: Map<string, Use>, topic: string, nowMs: number): Use | undefi
     return known
   }
   if (uses.size === MAX_TOPICS) {
-    // A client that uses more topics all the time keeps its first topics. Replacing them would cost time in each request.
+    // The map is full. Its oldest topic is replaced only if it was not used recently, because otherwise a client with
+    // many topics would cause a replacement in each request.
     const [oldest, { lastMs }] = uses.entries().next().value!
     if (nowMs - lastMs <= RECENT_MS) return undefined
     uses.delete(oldest)

@@ -4,7 +4,10 @@ import type { Partition } from '../../replica/partition.ts'
 import { BoundedMap } from './bounded.ts'
 import type { ObserverOptions } from './observer.ts'
 
-/** Records that a leader has acknowledged to a producer with acks=1. They lie between the offsets `from` and `to`. */
+/**
+ * Describes a run of records, between the offsets `from` and `to`, that a leader has acknowledged to a producer with
+ * acks=1.
+ */
 interface EarlyAck {
   readonly clientId: string
   readonly leaderEpoch: number
@@ -18,8 +21,9 @@ const MAX_PARTITIONS = 10_000
 const MAX_ENTRIES = 32
 
 /**
- * Returns the number of records that a request has for a partition, at the place that the partition has in the response.
- * Returns 1 if the order differs because a topic was refused, and for the message set of an old client.
+ * Returns the number of records that a Produce request has sent to a partition. `at` is the partition's position in the
+ * response, which is normally also its position in the request. Returns 1 if the positions differ because a topic was
+ * refused, or if an old client has sent a legacy message set.
  */
 function recordsSent(sent: ProduceRequest['topicData'][number] | undefined, at: number, partition: Partition): number {
   const data =

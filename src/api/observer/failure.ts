@@ -41,7 +41,10 @@ const topicOf = ({ name, topic, topicId }: Fields, nameOf: NameOf): unknown =>
 const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' && value ? shortened(value) : undefined
 
-/** Returns what the first error with this code in a response is about, and its message. */
+/**
+ * Finds the first error with this code in a response. Returns the topic, group id and transactional id that the error
+ * concerns, and its error message.
+ */
 export function subjectOf(request: unknown, response: unknown, code: number, nameOf: NameOf) {
   const path = pathTo(response, code) ?? []
   const around = [...path, (request ?? {}) as Fields]

@@ -36,7 +36,10 @@ export interface ObserverOptions {
   readonly trends: TrendOptions
   /** Returns whether a fault that a test has injected may be the cause of this error code. */
   isInjected(code: number): boolean
-  /** The acknowledgements of all nodes in a test, which outlive a restart. By default the broker keeps its own. */
+  /**
+   * A record of the writes acknowledged with acks=1, which all nodes of a test cluster share and which outlives a
+   * node's restart. By default the broker keeps its own record.
+   */
   readonly earlyAcks?: EarlyAcks | undefined
 }
 

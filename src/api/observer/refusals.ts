@@ -22,10 +22,13 @@ export class Refusals {
     this.#series.set(key, { ...failure, api, count: count + 1, sinceMs, lastMs: nowMs })
   }
 
-  /** Ends the series of an API after a successful request. `isAbout` says whether the request named a topic. */
+  /**
+   * Resets the counts of consecutive failures of an API after a successful request. `isAbout` returns whether that
+   * request named a given topic.
+   */
   succeeded(api: string, isAbout: (topic: string) => boolean, groupId: unknown): void {
     for (const [key, one] of this.#series) {
-      // A client that may ask for metadata has logged in.
+      // A successful Metadata request proves that the client has logged in, so its failed logins are forgotten.
       if (one.api === LOGIN && api === 'Metadata') this.#series.delete(key)
       if (one.api !== api || FENCING.test(one.error)) continue
       const isSame = (one.topic === undefined || isAbout(one.topic)) && (one.groupId ?? groupId) === groupId

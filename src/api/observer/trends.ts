@@ -52,7 +52,8 @@ export class OffsetTrends {
   }
 
   #take(sample: number): void {
-    // The samples have a gap if the process was suspended or the system clock was set.
+    // Discard the earlier samples if one was missed, as happens when the process is suspended or the system clock is
+    // set.
     if (this.#samples?.last !== sample - 1) this.clear()
     const current: CurrentOffset[] = []
     for (const offset of this.#options.offsets()) {

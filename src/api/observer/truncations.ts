@@ -5,7 +5,7 @@ import type { EarlyAcks } from './early-acks.ts'
 
 const MAX_TRUNCATIONS = 200
 
-/** Remembers the truncations of this broker's replicas that have removed acknowledged records, or may have. */
+/** Remembers each log truncation on this broker that has certainly or possibly removed acknowledged records. */
 export class Truncations {
   readonly #recent: TruncationEvidence[] = []
 

@@ -8,12 +8,18 @@ import { systemRandom } from './random.ts'
 import { isTemporary } from './temporary-directory.ts'
 import { systemClock, systemTimers } from './time.ts'
 
-/** The directories of the partitions of the coordinators' topics, which a short test leaves empty. */
+/**
+ * Matches the name of a partition directory of the coordinators' internal topics. These partitions usually stay empty
+ * in a short test.
+ */
 const COORDINATOR_PARTITION = /^__(consumer_offsets|transaction_state|share_group_state)-\d+$/
 
 const mayDefer = (dir: string): boolean => isTemporary(dir) && COORDINATOR_PARTITION.test(basename(dir))
 
-/** Returns the disk of this machine. In a temporary directory, it creates empty partitions late (ADR 20). */
+/**
+ * Returns the disk of this machine. Inside a temporary directory, it delays creating the directories of empty
+ * partitions of the coordinators' internal topics (ADR 20).
+ */
 const deferringDisk = (): Disk =>
   new DeferringDisk(createSystemDisk(), { clock: systemClock, timers: systemTimers, mayDefer })
 

@@ -31,7 +31,10 @@ export function hasLibc(): boolean {
 export const callLibc = (signature: Signature, ...args: Argument[]): number =>
   binding!.load(describe(signature, args, false)) as number
 
-/** Calls a C function on Node's thread pool. The caller must refer to buffers until the promise has resolved. */
+/**
+ * Calls a C function on Node's thread pool. The caller must keep a reference to each buffer argument until the promise
+ * has resolved, so that the buffer is not garbage-collected.
+ */
 export const callLibcOnThread = (signature: Signature, ...args: Argument[]) =>
   binding!.load(describe(signature, args, true)) as Promise<{ value: number; errnoCode: number }>
 

@@ -39,8 +39,9 @@ export async function sendRange(
       const sent = await sendDirectly(fd, range, position, length)
       advance(sent)
       if (sent === length || !hasMore()) continue
-      // The socket is full, or something has failed. A read reports the error of a file, and a write through the stream
-      // reports the error of a socket or waits until the socket has room.
+      // sendfile has stopped early, because the socket is full or because of an error. So a small part is copied the
+      // ordinary way. The read throws if the file has failed. The write reports a socket error, or waits until the
+      // socket has room.
       const piece = await read(range, position, Math.min(COPIED_BYTES, end - position))
       advance(piece.length)
       await write(socket, piece)

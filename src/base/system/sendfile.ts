@@ -5,7 +5,9 @@ import { callLibc, callLibcOnThread, hasLibc, type Signature } from './libc.ts'
 const FCNTL: Signature = ['fcntl', 'int', 'int', 'int', 'int']
 const SENDFILE: Signature = ['sendfile', 'long', 'int', 'int', 'buffer', 'long']
 const F_DUPFD_CLOEXEC = 1030
-/** EPERM, EINVAL and ENOSYS, by which a sandbox or a file system refuses every call of sendfile. */
+/**
+ * The errno values EPERM, EINVAL and ENOSYS. They mean that a sandbox or a file system does not allow sendfile at all.
+ */
 const REFUSALS = [1, 22, 38]
 
 let isRefused = false
@@ -21,7 +23,8 @@ export const hasSendfile = (): boolean => !isRefused && hasLibc()
  */
 export async function sendfile(socketFd: number, fileFd: number, position: number, length: number): Promise<number> {
   if (!hasSendfile()) return 0
-  // Node closes a broken socket at once, and the next connection may get its number. So the thread uses a duplicate.
+  // The thread gets a duplicate of the socket's descriptor. Node closes a broken socket at once, and a new connection
+  // could then reuse the original descriptor number while sendfile still writes to it.
   const duplicate = callLibc(FCNTL, socketFd, F_DUPFD_CLOEXEC, 0)
   if (duplicate < 0) return 0
   try {

@@ -6,7 +6,8 @@ import { hasSendfile } from './sendfile.ts'
 import { MIN_STEP_BYTES } from './steps.ts'
 
 /**
- * Data up to this size is written at once, because splitting it into two steps would not shorten the delay for others.
+ * Data up to this size is sent in a single write. Splitting it into two writes would not shorten the wait of other
+ * connections.
  */
 const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 
@@ -80,7 +81,8 @@ export class SocketWriter {
   end(): void {
     this.#isEnding ||= this.#backlog.some(isRange)
     if (this.#isEnding) {
-      // Without this setting, Node ends the socket as soon as the peer has closed its side, in the middle of a range.
+      // Allow a half-open socket. Otherwise Node would end the socket as soon as the peer closes its side, even while a
+      // file range is still being sent.
       this.#socket.allowHalfOpen = true
       return
     }
@@ -119,7 +121,8 @@ export class SocketWriter {
     await sendRange(this.#socket, this.#fd, range, (bytes) => {
       this.#backlogBytes -= bytes
     })
-    // An empty callback takes the place of the range, so that the next step also runs if nothing follows.
+    // Replace the file range in the queue by an empty callback, so that the next write step runs even if nothing else
+    // is queued.
     this.#backlog[0] = () => {}
     this.#step(MIN_STEP_BYTES)
   }

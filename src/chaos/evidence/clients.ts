@@ -5,7 +5,10 @@ export interface Client {
   readonly clientId: string
   /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
   library: string | null
-  /** True if the client has begun a connection as kafkajs does, which never names itself. */
+  /**
+   * True if the client has opened a connection with the same first request as kafkajs. This is a guess, since kafkajs
+   * does not send its software name.
+   */
   mayBeKafkajs: boolean
   /** The groups that this client id has joined or committed offsets for. */
   readonly groupIds: Set<string>
@@ -39,6 +42,6 @@ export function libraryOf({ softwareName }: ClientConnection, clientId: string):
   return softwareName ? (libraryNamed(softwareName) ?? softwareName) : (libraryNamed(clientId) ?? null)
 }
 
-/** Returns the library in whose terms a remedy for this client is written. */
+/** Returns the client's known or guessed library, so that advice for this client can name that library's settings. */
 export const likelyLibrary = ({ library, mayBeKafkajs }: Client): string | null =>
   library ?? (mayBeKafkajs ? 'kafkajs' : null)

@@ -38,7 +38,7 @@ export class Column {
   }
 }
 
-/** Numbers in ascending order, which tell how often each occurs in far less memory than a Map would need. */
+/** A sorted list of numbers that can count how often a number occurs. It needs far less memory than a Map of counts. */
 export class SortedNumbers {
   readonly #numbers: Float64Array
 

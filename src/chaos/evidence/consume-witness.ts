@@ -122,7 +122,10 @@ export class ConsumeWitness {
     }
   }
 
-  /** Returns the history of a group that is about to get a position in a partition, and counts a new position. */
+  /**
+   * Returns the history of a group, before the group's read position in a partition is recorded. If the group has no
+   * position there yet, the new position is counted against the history's limit of objects.
+   */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)
     if (!group.positions.has(partition)) this.#history.countObject()

@@ -3,10 +3,10 @@ import type { Partition } from '../../replica/partition.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
-/** The share of the history's limit that records from before the recording may take. */
+/** Records that were written before the recording began may use at most this fraction of the history's record limit. */
 const MAX_SHARE = 0.5
 
-/** Reads the committed records into the history that a partition had before the recording began. */
+/** Reads the committed records that a partition already had when the recording began, and adds them to the history. */
 export async function readEarlierRecords(
   history: History,
   partition: PartitionHistory,
@@ -34,7 +34,8 @@ export async function readEarlierRecords(
       partition.earlierReadTo = partition.earlierEnd!
       return
     }
-    // The records of a send have consecutive offsets, so a batch that compaction has thinned becomes several sends.
+    // The history stores records in runs of consecutive offsets ("sends"), so a batch is split where compaction has
+    // left gaps.
     for (let start = 0, end = 1; end <= offsets.length; end++) {
       if (offsets[end] === offsets[end - 1]! + 1) continue
       const send = sends.add(sourceIndex, first + end, 0)

@@ -16,9 +16,15 @@ export interface Failure extends FailureNotice {
   metTraffic: boolean
 }
 
-/** Traffic up to this long before or after a failure has met the failure, since some failures last only a moment. */
+/**
+ * Client traffic counts as affected by a failure if it is at most this long before or after the failure. The margin is
+ * needed because some failures last only a moment.
+ */
 const NEAR_MS = 1000
-/** A failure can still be the cause of a fault that shows this long after the failure has ended. */
+/**
+ * A problem of the application is still attributed to an injected failure if it appears within this time after the
+ * failure has ended.
+ */
 const AFTERMATH_MS = 15_000
 const MAX_FAILURES = 10_000
 
@@ -53,14 +59,15 @@ export class Failures {
     this.#withoutTraffic = active.filter(({ metTraffic }) => !metTraffic)
   }
 
-  /** Returns whether a time is at most a moment before the first failure, or later. */
+  /** Returns whether the first injected failure had begun by `atMs`, or began at most NEAR_MS later. */
   hadBegunBy(atMs: number): boolean {
     return this.all.length > 0 && atMs >= this.all[0]!.atMs - NEAR_MS
   }
 
   /**
-   * Returns the cause of what went wrong with a send. On a slow machine a send may still be unanswered or unreplicated
-   * when the next failure begins, so that failure is the cause if no failure was near the time of the send.
+   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If no failure was near
+   * that time, it returns the next failure within AFTERMATH_MS, since on a slow machine the batch may still have been
+   * unanswered or unreplicated then.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
     return (

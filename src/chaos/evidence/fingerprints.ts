@@ -28,7 +28,10 @@ export class Fingerprints {
   readonly #maxRecords: number
   readonly #content = new Hasher()
   readonly #header = new Hasher()
-  /** The number of bytes of the current record's value that the sink has still to receive. Its headers follow them. */
+  /**
+   * The number of bytes of the current record's value that have not arrived yet. The bytes after them are the record's
+   * headers.
+   */
   #valueBytesLeft = 0
 
   constructor(maxRecords: number) {

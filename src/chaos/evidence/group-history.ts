@@ -2,7 +2,10 @@ import type { Client } from './clients.ts'
 import type { PartitionHistory } from './partition-history.ts'
 import { gapsInAll, type Range } from './ranges.ts'
 
-/** Offsets that a commit has passed although no Fetch response had covered them. */
+/**
+ * A range of offsets that a group has skipped: it has committed a later offset, but no Fetch response had delivered
+ * them.
+ */
 interface Jump extends Range {
   readonly client: Client
   readonly memberId: string
@@ -11,7 +14,10 @@ interface Jump extends Range {
 
 /** Describes how far one consumer group has read in one partition. */
 export interface Position {
-  /** The offset from which the next commit counts: the last offset that the group has committed or fetched. */
+  /**
+   * The offset that the group has last committed, or has last read with OffsetFetch. The next commit is checked for
+   * skipped records from this offset on.
+   */
   base: number
   /** The offset at which the group began in this recording. */
   readonly start: number
@@ -31,7 +37,7 @@ export interface Commit {
 const MAX_JUMPS = 1000
 const MAX_MEMBERS = 1000
 
-/** What the recorder knows about one consumer group. */
+/** Holds the members, read positions and commits of one consumer group, as recorded during a chaos run. */
 export class GroupHistory {
   readonly groupId: string
   readonly clients = new Set<Client>()
@@ -86,7 +92,8 @@ export class GroupHistory {
     const readers = partition.readersFor(this.groupId)
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // A reader that is in no group may be another program, so the latest start is the only one that is safe.
+      // If no known client of the group has fetched, the other readers may belong to another program. Assume the
+      // highest start offset, so that no record is wrongly reported as skipped.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })
@@ -100,7 +107,10 @@ export class GroupHistory {
     position.base = offset
   }
 
-  /** A commit from outside the group is a reset, unless it comes from a consumer that assigns its own partitions. */
+  /**
+   * Returns whether a commit is an administrator's offset reset. A non-transactional commit without a member id counts
+   * as a reset, unless it comes from a consumer that assigns its own partitions.
+   */
   #isReset(partition: PartitionHistory, { client, memberId, isTransactional }: Commit): boolean {
     return memberId === '' && !isTransactional && (this.#hasHadMembers || !partition.readers.has(client))
   }

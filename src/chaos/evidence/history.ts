@@ -17,7 +17,7 @@ export const MAX_OBJECTS = 100_000
 /** A partition counts as this many objects, since its list of appends takes 16 KiB from the beginning. */
 const PARTITION_WEIGHT = 40
 
-/** The end of the application's process that was not caused by the run. */
+/** Describes how the application's process exited, if it exited by itself and was not stopped by the chaos run. */
 export interface Exit {
   readonly code: number | null
   readonly signal: string | null
@@ -32,7 +32,10 @@ export interface Effects {
   readonly byKey: Column
 }
 
-/** The evidence of a run, in bounded memory. It draws no conclusions: `src/chaos/verdicts` does. */
+/**
+ * Stores what clients have sent, received and committed during a chaos run, in bounded memory. The code in
+ * `src/chaos/verdicts` analyzes this data.
+ */
 export class History {
   readonly view: ClusterView
   readonly maxRecords: number
@@ -47,7 +50,10 @@ export class History {
   readonly counts = { delivered: 0, redelivered: 0, processed: 0 }
   /** The times at which the application was killed. */
   readonly killsMs: number[] = []
-  /** The time that verdicts call 0 s. All times in the history count from the beginning of the recording. */
+  /**
+   * The moment that reports show as 0 s. Like all times in the history, it is in milliseconds since the recording
+   * began.
+   */
   originMs = 0
   healedMs: number | undefined
   stoppingMs: number | undefined
@@ -76,7 +82,10 @@ export class History {
     return Math.fround(this.#clock.monotonicMs() - this.#beganMs)
   }
 
-  /** Returns a time of the history as it is shown, which counts from the beginning of the run. */
+  /**
+   * Converts a time since the start of the recording into the time that reports show, which counts from the start of
+   * the run.
+   */
   shownMs(atMs: number): number {
     return Math.max(Math.round(atMs - this.originMs), 0)
   }
@@ -134,7 +143,10 @@ export class History {
     return this.groups.get(groupId)!
   }
 
-  /** Returns the index of a source in `sends.sources`. `known` holds the indexes of the sources of one connection. */
+  /**
+   * Returns the index of a source (the producer, partition and acks of a batch) in `sends.sources`, and adds the source
+   * if it is new. `known` caches these indexes for one connection.
+   */
   sourceIndex(source: Source, known: Map<string, number> = this.#brokerSources): number {
     const { partition, acks, producerId, isTransactional } = source
     const key = `${partition.topicId} ${partition.index} ${acks} ${producerId} ${isTransactional}`

@@ -11,7 +11,7 @@ export interface Reader {
   /** The offsets that Fetch responses have covered, including those of markers and of compacted records. */
   readonly delivered: Ranges
   readonly firstOffset: number
-  /** The offset from which the client had to read: see `PartitionHistory.startFor`. */
+  /** The first offset that the client was expected to read. Earlier records do not count as skipped by it. */
   readonly start: number
   lastFetchMs: number
   lastDeliveryMs: number
@@ -20,15 +20,24 @@ export interface Reader {
 /** The number of recent ListOffsets answers that are remembered for each partition. */
 const MAX_LISTED_OFFSETS = 100
 
-/** What the recorder knows about one partition. A topic that is deleted and created again gets new histories. */
+/**
+ * Holds the appends to one partition and the reads from it, as recorded during a chaos run. A topic that is deleted and
+ * created again gets new histories.
+ */
 export class PartitionHistory {
   readonly topic: string
   readonly topicId: string
   readonly index: number
   readonly topicHash: number
-  /** The sends that any leader has appended, in the order of the appends. */
+  /**
+   * The numbers in `History.sends` of the batches that leaders of this partition have appended, in the order of the
+   * appends.
+   */
   readonly appends = new Column(Uint32Array)
-  /** The sends that stand for the committed records below `earlierEnd`, as far as they have been read from the log. */
+  /**
+   * The numbers in `History.sends` of the committed batches that were written before the recording began, as far as
+   * they have been read from the log.
+   */
   readonly earlierSends: number[] = []
   readonly readers = new Map<Client, Reader>()
   readonly producers = new Set<Client>()
@@ -43,7 +52,9 @@ export class PartitionHistory {
   produced = 0
   delivered = 0
   lastUsedMs = Number.NEGATIVE_INFINITY
-  /** The leader epochs of the log that has survived, including the epochs whose records retention has deleted. */
+  /**
+   * The leader epochs in the log of the latest known leader, including the epochs whose records retention has deleted.
+   */
   #epochs: readonly EpochEntry[] = []
   #leaderEpoch = -1
   readonly #listedOffsets: number[] = []
@@ -69,7 +80,9 @@ export class PartitionHistory {
     return !this.hasUnknownRecords && this.earlierReadTo >= (this.earlierEnd ?? Number.POSITIVE_INFINITY)
   }
 
-  /** Takes over the leader epochs of a leader's log, unless a later leader is known already. */
+  /**
+   * Copies the leader epochs from a leader's log into this history. Does nothing if a newer leader is already known.
+   */
   follow({ leaderEpoch, log }: Partition): void {
     this.earlierEnd ??= log.logEndOffset
     const [first, ...later] = log.epochs.entries

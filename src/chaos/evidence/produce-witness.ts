@@ -20,7 +20,10 @@ const MAX_APPENDS_SEARCHED = 10_000
 /** Records the batches that producers send, where a leader appends them, and what the producers are told. */
 export class ProduceWitness {
   readonly #history: History
-  /** The send of each batch that a request in progress carries. A leader appends that very buffer. */
+  /**
+   * Maps the buffer of each batch in an unanswered Produce request to its number in `History.sends`. The leader appends
+   * the same buffer object, so an append can be matched to its request.
+   */
   readonly #sendOfBytes = new WeakMap<Buffer, number>()
   readonly #sendsOfRequest = new WeakMap<ProduceRequest, Map<PartitionHistory, number>>()
   readonly #sourcesOfLink = new WeakMap<Link, Map<string, number>>()
@@ -97,7 +100,10 @@ export class ProduceWitness {
     return false
   }
 
-  /** Adds a send to the history and returns its number. Returns undefined if it is malformed or the history is full. */
+  /**
+   * Adds a batch that a producer has sent to the history, and returns its number there. Returns undefined if the batch
+   * is malformed or the history is full.
+   */
   #add(bytes: Buffer, partition: PartitionHistory, link: Link | undefined, acks: number): number | undefined {
     const history = this.#history
     const { sends, records } = history

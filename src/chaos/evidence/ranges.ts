@@ -6,7 +6,10 @@ export interface Range {
   to: number
 }
 
-/** A set with more separate ranges than this closes its first gap, so it may then claim offsets that were never added. */
+/**
+ * The maximum number of separate ranges in a `Ranges` object. Beyond it the first two ranges are merged, so the object
+ * may then contain offsets that were never added.
+ */
 const MAX_RANGES = 1000
 
 /** A set of offsets, kept as sorted ranges that do not touch each other. */

@@ -43,7 +43,10 @@ export interface InUse {
 }
 
 const DEFAULT_MAX_RECORDS = 2_000_000
-/** This is longer than the default session timeout of 45 seconds, for which a group waits for a killed member. */
+/**
+ * The default time without progress after which the application counts as stalled. It exceeds the default session
+ * timeout of 45 seconds, for which a group waits for a killed member.
+ */
 const DEFAULT_STALL_MS = 50_000
 const CONSUMER_APIS = ['Fetch', 'ListOffsets', 'OffsetFetch']
 const SAMPLE_MS = 200
@@ -56,7 +59,10 @@ const constant =
   (): Value =>
     value
 
-/** Records what an application does on all nodes of a cluster in this process, and has that evidence judged. */
+/**
+ * Records what an application does on all nodes of a cluster in this process. Its `judge` method checks the recording
+ * for faults such as lost or duplicated records.
+ */
 export class Recorder implements Recording {
   readonly onAppend: AppendListener
   readonly #cluster: ObservedCluster
@@ -65,7 +71,7 @@ export class Recorder implements Recording {
   readonly #catchUp: CatchUp
   readonly #samples = new OrderedTasks<'sample'>()
   readonly #replicas: ReplicaSamples
-  /** The time line as it was when the run was last judged. */
+  /** The timeline of the run that the web console shows, saved at the last call of `judge`. */
   #judgedTimeline: ChaosTimeline | undefined
   #timer: Timer | undefined
   #isStopped = false
@@ -97,7 +103,7 @@ export class Recorder implements Recording {
     return this.#history.nowMs - this.#history.originMs
   }
 
-  /** Makes this moment the time 0 of the verdicts. */
+  /** Sets the current time as the origin from which the times in the report are counted. */
   startClock(): void {
     this.#history.originMs = this.#history.nowMs
   }
@@ -192,7 +198,10 @@ export class Recorder implements Recording {
     return judgement
   }
 
-  /** Ends the recording. The console keeps the time line of a run that was judged, but the history is released. */
+  /**
+   * Ends the recording and frees the recorded history. If `judge` was called, the web console can still show the run's
+   * timeline.
+   */
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()
@@ -209,7 +218,10 @@ export class Recorder implements Recording {
     })
   }
 
-  /** Makes the history of each partition follow its current leader, and finds the topics that `expect` names. */
+  /**
+   * Updates the history of each partition from its current leader's log. It first creates histories for the topics that
+   * the `expect` option or a reported side effect names.
+   */
   #followLeaders(): void {
     const history = this.#history
     for (const topic of [
@@ -225,7 +237,10 @@ export class Recorder implements Recording {
     }
   }
 
-  /** Reads what requests do not show: the records from before the recording, and the offsets that groups have now. */
+  /**
+   * Reads the data that cannot be learned from observed requests: the records written before the recording began, and
+   * the groups' current committed offsets.
+   */
   #sample(withOffsets: boolean): Promise<void> {
     const history = this.#history
     return this.#samples.run('sample', async () => {

@@ -61,7 +61,8 @@ function add(series: Series, sample: PartitionSample): void {
   const last = samples.at(-1)
   if (last !== undefined && rolesOf(last) === rolesOf(sample) && sample.atMs - last.atMs < series.stepMs) return
   if (samples.push(sample) < MAX_SAMPLES) return
-  // Every second sample is dropped, but a change of the leader or the ISR stays until such changes alone fill the series.
+  // The list of samples is full, so every second sample is dropped. Samples in which the leader or the ISR has changed
+  // are kept. If too many samples remain, the oldest are dropped too.
   const thinned = samples.filter((one, at) => at % 2 === 0 || rolesOf(one) !== rolesOf(samples[at - 1]!))
   series.samples = thinned.slice(-0.75 * MAX_SAMPLES)
   series.stepMs = (2 * (sample.atMs - samples[0]!.atMs)) / MAX_SAMPLES

@@ -50,7 +50,8 @@ export class RequestWitness implements Witness {
     const { header, connection } = decoded.incoming
     const hasResponse = response !== null && !(response instanceof CloseConnection)
     const isSent = hasResponse && connection.isOpen !== false
-    // A send that was recorded before the history became full still gets its answer.
+    // The response to a Produce request is noted even if the history is full, since the request may have been recorded
+    // earlier.
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)

@@ -13,7 +13,7 @@ export interface Source {
   readonly isTransactional: boolean
 }
 
-/** The value in `answers` of a batch for which the client has received no response. */
+/** This value is stored in place of an error code for a batch for which the client has received no response. */
 export const NO_ANSWER = -100
 
 export const Flag = {
@@ -85,7 +85,7 @@ export class Sends {
     return this.recordEnd(send) - this.firstRecord(send)
   }
 
-  /** Returns the send that carried a record. */
+  /** Returns the number of the send (one attempt to write one batch) that contained the record with this number. */
   sendOf(record: number): number {
     return firstIndex(this.length, (send) => this.#recordEnds.get(send) > record)
   }

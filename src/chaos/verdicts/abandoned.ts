@@ -1,4 +1,5 @@
-// The verdict `gave up`: a send failed, the record is not in the log, and the producer never sent it again.
+// Finds the records for the verdict `gave up`: an attempt to write the record failed, the producer never retried it,
+// and so the record was never stored.
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import type { Client } from '../evidence/clients.ts'
 import type { History } from '../evidence/history.ts'
@@ -28,8 +29,9 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The shortest and the longest time for which a retry is awaited after the producer has written to the partition again.
- * In between, the time grows with the time that the producer has spent on the record, as its backoff does.
+ * The lower and upper bound of the time to wait for the retry of a failed record. The wait begins with the producer's
+ * next successful write to the partition. Within these bounds, it grows with the time that the producer has already
+ * spent on the record, as a retry backoff does.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
@@ -72,7 +74,10 @@ export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Fail
   }))
 }
 
-/** Returns the time at which the application was stopped, exited or filled the history, or else the present time. */
+/**
+ * Returns the time until which the application was observed. That is when it was stopped, when it exited, or when the
+ * history became full. If none of these has happened, it returns the current time.
+ */
 export const observedUntilMs = ({ stoppingMs, exit, fullMs, nowMs }: History): number =>
   Math.min(stoppingMs ?? nowMs, exit?.atMs ?? nowMs, fullMs ?? nowMs)
 
@@ -106,7 +111,10 @@ export function findGivenUp(producers: ProducerCase, rules: Rules, report: Repor
   }
 }
 
-/** Returns for each given send when its client next sent a batch to the same partition that was acknowledged. */
+/**
+ * For each given batch, returns the time at which the same client next sent an acknowledged batch to the same
+ * partition.
+ */
 function nextSuccesses(
   { history: { sends }, fates }: ProducerCase,
   wanted: ReadonlySet<number>,
@@ -126,8 +134,8 @@ const keyInTopic = ({ sends, records }: History, send: number, record: number): 
   records.keys.get(record) + sends.sourceOf(send).partition.topicHash
 
 /**
- * Returns the first send that has stored each of the keys of some attempts. An application that builds a failed record
- * again may give it another value, for example with a new time in it.
+ * For the key of each given attempt, finds the first batch that stored a record with this key. Only keys are compared,
+ * because an application that rebuilds a failed record may give it another value, such as one with a new time in it.
  */
 function firstStoredByKey({ history, fates }: ProducerCase, attempts: readonly Attempt[]): Map<number, number> {
   const { sends } = history

@@ -7,7 +7,10 @@ import { findRetries } from './retries.ts'
 import { backlogsOf } from './stalled.ts'
 import type { Rules } from './verdict.ts'
 
-/** Results that are missing for committed input are awaited until their number has not changed for this long. */
+/**
+ * How long to wait for outputs that are missing although their input records are committed. The time starts again
+ * whenever the number of missing outputs changes.
+ */
 const RESULTS_MS = 10_000
 /** The pause between two checks of the history is this many times as long as a check, to leave the brokers CPU time. */
 const REST_FACTOR = 5
@@ -40,7 +43,10 @@ export class CatchUp {
     return this.#pending
   }
 
-  /** Returns what is left to do, each with a number that falls as the application goes on. */
+  /**
+   * Returns the work that is still outstanding, such as unconsumed records. Each item has a description, and a count
+   * that falls as the application makes progress.
+   */
   #debts(): [count: number, text: string][] {
     const history = this.#history
     const { sends, nowMs, healedMs = nowMs } = history

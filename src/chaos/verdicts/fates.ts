@@ -11,7 +11,7 @@ export const Fate = {
   ABSENT: 0,
   /** A consumer with read_committed can receive the records, unless retention or compaction has removed them since. */
   STORED: 1,
-  /** The records were stored by an earlier send, which the leader has recognized. */
+  /** The leader recognized the batch as a retry of a batch that it had already stored, and did not append it again. */
   DUPLICATE: 2,
   IN_OPEN_TRANSACTION: 3,
   ABORTED: 4,
@@ -19,7 +19,10 @@ export const Fate = {
   UNKNOWN: 5,
 } as const
 
-/** Knows, for one moment of a run, which sends are in the logs and which sends their producers believe to be there. */
+/**
+ * A snapshot of the outcome of each batch that producers have sent: whether the batch is stored in the log, and which
+ * response its producer has received.
+ */
 export class Fates {
   /** The partitions that exist and have a leader. No other partition is judged. */
   readonly partitions: readonly PartitionHistory[]
@@ -38,7 +41,8 @@ export class Fates {
       return leader !== undefined
     })
     const judged = new Set(this.partitions)
-    // Responses are sent in the order of the requests, so no response follows a missing response on its connection.
+    // The connections on which a response was lost. Responses are sent in order, so all later requests on such a
+    // connection also count as unanswered.
     const broken = new Set<Link | undefined>()
     for (let send = 0; send < sends.length; send++) {
       const { link, partition, acks } = sends.sourceOf(send)
@@ -63,7 +67,10 @@ export class Fates {
     return this.#answers[send] === ErrorCode.NONE
   }
 
-  /** Calls `visit` for each record of a partition whose send has one of the given fates, in the order of the offsets. */
+  /**
+   * Calls `visit`, in offset order, for each record of a partition whose batch has one of the given outcomes (`Fate`
+   * values).
+   */
   eachRecord(
     partition: PartitionHistory,
     { from, to }: Range,
@@ -88,7 +95,10 @@ export class Fates {
     return partition.hasKept(offsets.get(send), leaderEpochs.get(send))
   }
 
-  /** Goes through a partition's appends backwards, so that the marker of a transaction is seen before its records. */
+  /**
+   * Determines for each batch of a partition whether it is stored, aborted or in an open transaction. The appends are
+   * visited backwards, so that a transaction's marker is seen before its records.
+   */
   #settle(partition: PartitionHistory): void {
     const { sends } = this.#history
     const outcomes = new Map<number, number>()

@@ -56,7 +56,7 @@ export function judgeLosses(history: History): Verdict[] {
   return report.verdicts
 }
 
-/** Says which evidence is missing. */
+/** Adds notes to the report about the parts of the run that could not be recorded or checked. */
 function noteGaps(history: History, fates: Fates, report: Report): void {
   if (history.fullMs !== undefined)
     report.note(

@@ -39,7 +39,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // A record that is committed before it is processed gets lost when the application is killed.
+      // The loss is dated to the first kill of the application after the record was sent. A kill is what loses a record
+      // whose offset was committed before the record was processed.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -58,7 +59,10 @@ export class Outputs {
     )
   }
 
-  /** Finds the results beyond one for each input record. They are verdicts with `exactlyOnce`, and otherwise a note. */
+  /**
+   * Finds the input records that have led to more than one output record or side effect. With `exactlyOnce` they are
+   * reported as faults, and otherwise only in a note.
+   */
   findTwice(report: Report): void {
     const { expect } = this.#rules
     for (const output of new Set(expect.map((pair) => pair.output))) {
@@ -124,8 +128,8 @@ export class Outputs {
   }
 
   /**
-   * Returns the offsets from before the end of the failures that some group has not committed. Such a record would be
-   * delivered again, so its result is not missing.
+   * Returns the range of records that were written before the failures ended, and that some group has not committed
+   * yet. These records would be delivered again, so their outputs do not count as missing.
    */
   #unfinishedIn(partition: PartitionHistory): Range {
     const history = this.#history
@@ -229,7 +233,10 @@ export class Outputs {
     return this.#fates.partitions.filter((partition) => partition.topic === topic)
   }
 
-  /** Returns whether all partitions of a topic can be judged, and with `isComplete` also whether all records are known. */
+  /**
+   * Returns whether all partitions of a topic exist and have a leader, so that they can be checked. With `isComplete`,
+   * the history must also have all of the topic's records.
+   */
   #isKnown(topic: string, isComplete = false): boolean {
     const known = this.#partitionsOf(topic).filter((partition) => !isComplete || partition.isComplete)
     return known.length === this.#history.view.findTopic(topic)?.partitions.size
@@ -244,7 +251,10 @@ export class Outputs {
     return keys.toSorted()
   }
 
-  /** Returns the consumer of a partition. If several groups read the partition, the brokers cannot tell which is meant. */
+  /**
+   * Returns the client and the group that consume a partition. Either is left out if it is ambiguous, as the group is
+   * when several groups read the partition.
+   */
   #consumerOf(partition: PartitionHistory): { client?: Client | undefined; groupId?: string | undefined } {
     const groups = [...this.#history.groups.values()].filter(
       ({ positions, clients }) => positions.has(partition) && clients.size > 0,

@@ -1,4 +1,5 @@
-// The verdicts about records that a producer has written: lost and doubled.
+// Finds the records that were acknowledged but lost (the verdict `lost`), or stored more than once (the verdict
+// `doubled`).
 import type { History } from '../evidence/history.ts'
 import { Flag } from '../evidence/sends.ts'
 import { Fate, type Fates } from './fates.ts'
@@ -10,11 +11,17 @@ import type { Attempt } from './retries.ts'
 export interface ProducerCase {
   readonly history: History
   readonly fates: Fates
-  /** The attempts of each record that was sent again or was never acknowledged. */
+  /**
+   * Has one list for each record that was sent again or was never acknowledged. The list holds all attempts to write
+   * that record.
+   */
   readonly retries: readonly Attempt[][]
 }
 
-/** Finds the records that were acknowledged and are not in the log. */
+/**
+ * Reports the records that a broker acknowledged to the producer, but that were never appended or were later removed by
+ * a truncation.
+ */
 export function findLost({ history, fates, retries }: ProducerCase, report: Report): void {
   const { sends } = history
   const excused = new Set(retries.flatMap((attempts) => excusedAmong(attempts, fates)).map(({ record }) => record))
@@ -51,7 +58,9 @@ function lossCharge({ sends, failures }: History, send: number): Charge {
   return { ...common, what: `${sentWith} acks=${acks}`, remedy: remedyFor('acks', client) }
 }
 
-/** Finds the extra copies of records that were stored although their producer did not learn of it. */
+/**
+ * Reports the duplicates that arose when a record was stored, but its producer did not learn of that and sent it again.
+ */
 export function findDoubled({ history, fates, retries }: ProducerCase, report: Report): void {
   for (const attempts of retries) {
     let original: Attempt | undefined

@@ -1,6 +1,9 @@
 import { type Client, likelyLibrary } from '../evidence/clients.ts'
 
-/** The remedy for one fault in the settings of each library. `other` uses the names of Apache Kafka's own settings. */
+/**
+ * The advice for fixing one fault, by client library, in terms of that library's settings. `other` is for all other
+ * libraries, and uses the setting names of Apache Kafka's clients.
+ */
 type Remedies = { readonly other: string } & Readonly<Record<string, string>>
 
 const IDEMPOTENCE: Remedies = {
@@ -82,7 +85,7 @@ const REMEDIES = {
   },
 } satisfies Record<string, Remedies>
 
-/** Returns the remedy for a fault in the settings of the client's library. */
+/** Returns the advice for fixing a fault, worded with the setting names of the client's library. */
 export function remedyFor(fault: keyof typeof REMEDIES, client: Client | undefined): string {
   const remedies: Remedies = REMEDIES[fault]
   const library = (client && likelyLibrary(client)) ?? 'other'

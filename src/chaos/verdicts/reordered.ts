@@ -47,8 +47,9 @@ function isOvertaken(
 }
 
 /**
- * Returns whether the producer of `attempts` has created the record `other` later. A later arrival does not prove that,
- * since an earlier attempt may never have reached a broker. So the sequence numbers or the timestamps must agree.
+ * Returns whether the record `other` was created after the record of `attempts`, by the same producer. The sequence
+ * numbers or the timestamps must show this. The order of arrival is no proof, since an earlier attempt may never have
+ * reached a broker.
  */
 function isLater({ sends, records }: History, other: Attempt, attempts: readonly Attempt[]): boolean {
   const first = attempts[0]!

@@ -28,12 +28,13 @@ const MAX_CANDIDATES = 16
 const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
 
 /**
- * Finds the records that a producer had reason to send again, and returns the attempts of each, first attempt first.
+ * Finds the records that a producer had reason to send again. Returns the attempts to write each record, oldest first.
  *
- * A request does not say that it is a retry. An equal record counts as a retry only if the producer could not know that
- * the earlier record was stored. If the application also sends that content on purpose, only an equal sequence number
- * or a unique timestamp makes a retry certain. If the library keeps timestamps in its retries, an equal record with
- * another timestamp comes from the application, and the brokers cannot tell why the application has sent it.
+ * Retries must be inferred, because a request does not say that it is a retry. An equal record counts as a retry only
+ * if the producer could not know that the earlier record was stored. If the application also sends that content on
+ * purpose, only an equal sequence number or a unique timestamp makes a retry certain. Some libraries keep the timestamp
+ * in a retry. With those, an equal record with another timestamp was sent by the application itself, for an unknown
+ * reason.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -148,7 +149,10 @@ class RetryFinder {
     }
   }
 
-  /** Links each attempt to the oldest earlier attempt that it can repeat and that has the same `signOf`. Returns the retries. */
+  /**
+   * Links each attempt to the oldest earlier attempt of which it may be a retry. Two attempts are linked only if
+   * `signOf` returns the same string for both. Returns the attempts that were found to be retries.
+   */
   #pair(
     attempts: readonly Attempt[],
     signOf: (attempt: Attempt) => string | undefined,
@@ -175,14 +179,20 @@ class RetryFinder {
     return retries
   }
 
-  /** A retry comes on another connection, or after the earlier attempt has got an error. */
+  /**
+   * Returns whether the second attempt can be a retry of the first. It must have come on another connection, or after
+   * the first attempt had failed.
+   */
   #canFollow({ send: earlier }: Attempt, { send: later }: Attempt): boolean {
     const { sends } = this.#history
     if (sends.sourceOf(earlier).link !== sends.sourceOf(later).link) return true
     return earlier !== later && this.#isUnconfirmed(earlier) && sends.answeredMs.get(earlier) <= sends.sentMs.get(later)
   }
 
-  /** An application that was killed may do its work again, which is redelivery and no retry. */
+  /**
+   * Returns whether the application was killed between an attempt and the previous attempt. The second attempt is then
+   * work that the restarted application has repeated, and not a retry of the producer.
+   */
   #isKilledBefore({ send, previous }: Attempt): boolean {
     const { sends, killsMs } = this.#history
     return killsMs.some(

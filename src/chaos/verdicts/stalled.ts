@@ -10,7 +10,10 @@ import { remedyFor } from './remedies.ts'
 import { nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
-/** The records from before the end of the failures that a group has not committed in one partition. */
+/**
+ * The range of records in one partition that were written before the injected failures ended, and that a group has not
+ * committed yet.
+ */
 export interface Backlog extends Range {
   readonly groupId: string
   readonly partition: PartitionHistory

@@ -34,7 +34,9 @@ export interface Verdict {
 /** The outcome of a run, as plain data. */
 export interface Judgement {
   readonly verdicts: readonly Verdict[]
-  /** True if no failure met any traffic, so that the lack of a verdict means nothing. */
+  /**
+   * True if the application had no traffic during any injected failure. An empty list of verdicts then proves nothing.
+   */
   readonly provedNothing: boolean
   /** Sentences about what was not checked, what the brokers cannot tell, and what is legal but worth knowing. */
   readonly notes: readonly string[]
@@ -56,7 +58,9 @@ export interface Judgement {
   }
 }
 
-/** What the user demands of the application. `RecorderOptions` describes the fields. */
+/**
+ * The settings that say which guarantees the application is checked against. `RecorderOptions` describes the fields.
+ */
 export interface Rules {
   readonly expect: readonly { readonly input: string; readonly output: string }[]
   readonly exactlyOnce: boolean

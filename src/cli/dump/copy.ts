@@ -16,7 +16,10 @@ import type { PlannedTopic } from './plan.ts'
 const FETCH_BYTES = 2 * 1024 * 1024
 const PARTITIONS_PER_FETCH = 64
 const LEADERS_AT_ONCE = 4
-/** With a limit for the rate, one Fetch asks for the bytes of this time, so that the source sees no bursts. */
+/**
+ * If the transfer rate is limited, each Fetch asks for only as many bytes as the limit allows in this many seconds.
+ * This avoids bursts of load on the source cluster.
+ */
 const FETCH_SECONDS = 0.1
 
 export interface CopyOptions {
@@ -100,7 +103,8 @@ class Fetcher {
         // A Fetch for the following offsets is sent before the write, so that the broker works while the dump writes.
         writing = this.#writeSoon(answers).catch((error) => this.#failForGood(error))
         for (const { copy, errorCode } of answers) await this.#checkError(copy, leaderId, errorCode)
-        // A leader that has sent nothing is behind the end offset, as a new leader is until its followers have fetched.
+        // An empty response means that the leader's high watermark is still below the offset to copy up to. This
+        // happens with a new leader until its followers have fetched, so it is treated as a temporary error.
         const isEmpty = partitions.every(({ errorCode, next }) => errorCode === ErrorCode.NONE && next === undefined)
         if (isEmpty && throttleTimeMs === 0) check(ErrorCode.OFFSET_NOT_AVAILABLE, partitionText(active[0]!))
         await this.#pause(partitions, sentMs, throttleTimeMs)
@@ -110,7 +114,10 @@ class Fetcher {
     }
   }
 
-  /** Records the failure of a write. It replaces any earlier failure, after which the dump could otherwise continue. */
+  /**
+   * Stores the error of a failed file write, which ends the dump. It replaces any earlier error, because that error
+   * might allow a retry.
+   */
   #failForGood(error: Error): void {
     this.failure = error
   }
@@ -128,7 +135,8 @@ class Fetcher {
     const advanced = answers.filter(advance)
     const held = advanced.flatMap(({ batches }) => batches[0]?.buffer ?? [])
     for (const buffer of held) hold(buffer)
-    // The client sends its requests at the end of the current iteration of the event loop, after the first wait ends.
+    // Wait for two iterations of the event loop, so that the next Fetch is sent before the write. One is not enough,
+    // because the client sends its requests only at the end of the current iteration.
     await nextIteration()
     await nextIteration()
     for (const answer of advanced) this.#write(answer)

@@ -1,5 +1,5 @@
-// Decides what a dump takes. Only requests that change nothing are sent. FindCoordinator is not among them, since it
-// creates `__consumer_offsets` in a cluster that lacks this topic.
+// Decides which topics, offset ranges and groups go into a dump. It sends only requests that change nothing in the
+// cluster. It avoids FindCoordinator, which creates `__consumer_offsets` if that topic is missing.
 import { groupBy } from '../../base/group-by.ts'
 import { type Client, check, type TopicMetadata } from '../../client/client.ts'
 import { CONFIG_SOURCE, type Config, topicConfigs } from '../../client/configs.ts'
@@ -16,10 +16,13 @@ import { problemOfTopicName } from '../../metadata/topic-names.ts'
 import { CommandError } from '../command-error.ts'
 import { startPositions } from '../consume-range.ts'
 
-/** These configs decide which records a topic accepts and keeps, so they are also taken if the brokers set them. */
+/**
+ * The topic configs that a dump includes even if the topic only inherits them from the brokers. They decide which
+ * records a topic accepts and keeps.
+ */
 const INHERITED = ['cleanup.policy', 'max.message.bytes', 'message.timestamp.type', 'retention.bytes', 'retention.ms']
 
-/** What the user has asked for. An empty list means that no names were given. */
+/** The user's choice of what to include in the dump. An empty list means that no names were given. */
 export interface Selection {
   readonly topics: readonly string[]
   readonly groups: readonly string[]
@@ -146,7 +149,7 @@ function ownConfigs(configs: readonly Config[]): Record<string, string> {
   return Object.fromEntries(configs.filter(isSet).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
 }
 
-/** Returns a sentence for each group that is at an offset from which the loaded cluster could not be read. */
+/** Returns a warning for each group that has a committed offset outside the range of offsets in the dump. */
 function positionsOutside(groups: readonly DumpedGroup[], ranges: readonly Position[]): string[] {
   const byKey = new Map(ranges.map((range) => [partitionKey(range), range]))
   return groups.flatMap(({ groupId, offsets }) => {

@@ -10,8 +10,9 @@ import { type RegistryClient, subjectPath } from '../../registry/records/registr
 import { warn } from '../progress.ts'
 
 /**
- * Binary keys that begin with a zero byte look like schema ids, so records can seem to name millions of schemas. Beyond
- * this number, taking all schemas is cheaper than asking for each.
+ * If records refer to more schemas than this, the dump copies the whole registry, which is cheaper than requesting each
+ * schema. Binary keys that begin with a zero byte look like schema ids, so records can seem to refer to millions of
+ * schemas.
  */
 const MAX_NAMED = 1000
 const REQUESTS_AT_ONCE = 8
@@ -19,7 +20,10 @@ const MAX_SHOWN = 5
 
 /** Collects the schemas that records name, in the prefix of a key or value, or in a header. */
 export class NamedSchemas {
-  /** The ids and the GUIDs. It is undefined once the dump must take all schemas, since it cannot tell which it needs. */
+  /**
+   * The ids and GUIDs of the schemas that the records refer to. It becomes undefined if the needed schemas cannot be
+   * determined, and the dump then copies all schemas.
+   */
   names: Set<number | string> | undefined = new Set()
 
   scan(batch: BatchView): void {
@@ -30,7 +34,8 @@ export class NamedSchemas {
         if (record.value !== null) this.#add(() => unframe(record.value!, record.headers, 'value')?.name)
       }
     } catch (error) {
-      // A batch that cannot be decoded may be the cause of the incident. It stays in the dump, which takes all schemas.
+      // A batch that cannot be decoded stays in the dump, since it may be what the user is investigating. Its schemas
+      // are unknown, so the dump copies all schemas.
       if (!(error instanceof ProtocolError)) throw error
       this.names = undefined
     }

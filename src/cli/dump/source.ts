@@ -11,7 +11,7 @@ import { withClient } from '../with-client.ts'
 
 const CLIENT_ID = 'odradek-dump'
 const RETRY_MS = 200
-/** The errors that pass when a leader or a coordinator has moved. */
+/** The temporary errors that occur while a leader or a coordinator moves. The dump retries after them. */
 const PASSING: ReadonlySet<number | undefined> = new Set([
   ...LEADER_CHANGED,
   ...COORDINATOR_PENDING,
@@ -28,7 +28,9 @@ export class Source {
   readonly #brokers = new Set<string>()
   /** The client's time limit. It is undefined until the cluster has answered for the first time. */
   #timeoutMs: number | undefined
-  /** When the first attempt since the last progress has failed. */
+  /**
+   * The time of the first failure since the dump last made progress. It is undefined if nothing has failed since then.
+   */
   #failingSinceMs: number | undefined
 
   constructor(bootstrap: Bootstrap) {
