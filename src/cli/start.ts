@@ -144,8 +144,8 @@ export const startCommand: CommandModule = {
 }
 
 /**
- * Rethrows an error. In the Docker image, the message of a ConfigError gets the names of environment variables, since
- * users set configs through them there.
+ * Rethrows an error. In the Docker image, where users set configs through environment variables, it first adds the
+ * names of those variables to the message of a ConfigError.
  */
 function nameVariables(error: unknown): never {
   if (error instanceof ConfigError && imageVolume() !== undefined)
@@ -158,7 +158,7 @@ async function start(args: StartArguments): Promise<void> {
   if (args.child) return startChild()
   const options = await processOptions(args)
   if (args.processes !== undefined) return (await machineProcesses()).startProcesses(options, args.processes)
-  // Imported here, so that the other commands start without loading the broker.
+  // The broker's code is imported only here, so that the other commands start without loading it.
   const { startClusterProcess, startProcess } = await import('../process/process.ts')
   await (args.brokers > 1 ? startClusterProcess({ ...options, brokers: args.brokers }) : startProcess(options))
 }

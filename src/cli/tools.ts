@@ -26,7 +26,7 @@ import { topicsCommand } from './topics.ts'
 import { transactionsCommand } from './transactions.ts'
 import { usersCommand } from './users.ts'
 
-/** Adds all commands but `start`. */
+/** Registers all commands except `start` with the command-line parser. */
 export function addTools(program: Argv): void {
   program
     .command(topicsCommand)

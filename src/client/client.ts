@@ -9,16 +9,16 @@ import { formatHostPort } from '../net/listener.ts'
 import { type Peer, PeerError, type SendOptions } from '../net/peer.ts'
 import { ClientError } from './client-error.ts'
 
-/** Time limit for connecting and for the first response, by default. */
+/** The default time limit for connecting to a broker and for receiving its first response. */
 const CONNECT_TIMEOUT_MS = 10_000
-/** Time limit for every later response, by default. */
+/** The default time limit for each response after the first response of a connection. */
 const REQUEST_TIMEOUT_MS = 30_000
 
 const RETRY_MS = 100
 const RECONNECT_MS = 250
-/** Codes of PeerError that mean wrong settings of the client, so that another attempt would fail too. */
+/** The codes of connection errors (PeerError) that are caused by wrong client settings. A retry would fail again. */
 const LASTING_FAILURES: readonly string[] = ['EAUTH', 'ETLS', 'EPROTOCOL', 'EVERSION']
-/** Temporary errors: the coordinator is being elected, or loads its groups or transactions. */
+/** The error codes which mean that a coordinator is still being elected, or is still loading its state. */
 export const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -54,7 +54,10 @@ export interface ClientOptions {
   readonly security: ClientSecurity
   /** Time limit for connecting and for each response. */
   readonly timeoutMs?: number | undefined
-  /** Makes `connect` try again while no server answers. `onFirst` gets the reason before the first retry. */
+  /**
+   * If set, `connect` keeps retrying for `forMs` milliseconds while no server answers. Before the first retry, it calls
+   * `onFirst` with the reason for the failure.
+   */
   readonly retry?: { readonly forMs: number; onFirst(reason: string): void } | undefined
   /**
    * A hint that is appended to the error message if the bootstrap server closes the connection instead of answering.
@@ -83,7 +86,7 @@ export interface TopicMetadata {
   partitions: { partitionIndex: number; leaderId: number; replicaNodes: number[]; isrNodes: number[] }[]
 }
 
-/** Carries requests to one broker: a Peer, or calls within this process. */
+/** Carries requests to one broker, either over a network connection (a Peer) or by direct calls within this process. */
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
@@ -233,7 +236,8 @@ export class Client {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
       const { closedHint } = this.#options
-      // A server that has answered Metadata has accepted this client, so the hint would mislead.
+      // The hint about a closed connection is added only before the first Metadata response. A server that has answered
+      // Metadata has accepted this client, so the hint would mislead.
       if (
         closedHint === undefined ||
         this.#brokers.size > 0 ||
@@ -256,7 +260,10 @@ export class Client {
     return this.#connection(nodeId, `${nodeId}`)
   }
 
-  /** Like `broker`, but returns another connection, for a request that would hold up the requests behind it. */
+  /**
+   * Returns a second connection to a broker. Use it for a slow request, which would delay all later requests on the
+   * broker's usual connection.
+   */
   secondConnection(nodeId: number): Promise<Connection> {
     return this.#connection(nodeId, `${nodeId} second`)
   }

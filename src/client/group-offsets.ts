@@ -11,7 +11,7 @@ import { nestedInTopics, partitionText, type TopicPartition } from './topic-part
 const FETCH_VERSION = 8
 /** A version of OffsetCommit that names topics instead of topic ids. */
 const COMMIT_VERSION = 8
-/** The generation and member id for an offset commit that does not come from a member of the group. */
+/** The generation and member id that an offset commit carries if its sender is not a member of the group. */
 const NO_MEMBER = { generationId: -1, memberId: '' }
 
 export interface CommittedOffset extends TopicPartition {
@@ -84,7 +84,7 @@ export async function offsetsOfGroup(coordinator: Connection, { groupId, type }:
   return groups[0]?.offsets.filter(({ offset }) => offset >= 0) ?? []
 }
 
-/** Commits offsets as a member of the group, or without `member` for a group that has no members. */
+/** Commits offsets on behalf of `member`. If `member` is not given, the group must have no members. */
 export async function commitOffsets(
   coordinator: Connection,
   groupId: string,
@@ -130,7 +130,10 @@ export async function alterOffsets(
   checkAll(outcomes)
 }
 
-/** Deletes the committed offsets of partitions. If the request fails as a whole, each partition has its error. */
+/**
+ * Deletes a group's committed offsets in the given partitions. If the whole request fails, its error is reported for
+ * every partition.
+ */
 export async function deleteOffsets(
   coordinator: Connection,
   groupId: string,

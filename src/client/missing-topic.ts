@@ -5,7 +5,7 @@ import { ClientError } from './client-error.ts'
 
 /** Matches the sentence with which `errorText` reports a missing topic. */
 const MISSING = /There is no topic (\S+)\.(?= \()/g
-/** A message about many missing topics gets suggestions only for this many topics. */
+/** The maximum number of missing topics in one error message for which a similar name is suggested. */
 const MAX_SUGGESTIONS = 10
 
 /**

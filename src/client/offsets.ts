@@ -13,7 +13,10 @@ import {
   type TopicPartition,
 } from './topic-partitions.ts'
 
-/** Special timestamps of ListOffsets. */
+/**
+ * The special timestamps with which ListOffsets asks for the latest offset, the earliest offset, or the offset of the
+ * record with the highest timestamp.
+ */
 export const OFFSET_OF = { LATEST: -1, EARLIEST: -2, MAX_TIMESTAMP: -3 } as const
 
 export const ISOLATION = { READ_UNCOMMITTED: 0, READ_COMMITTED: 1 } as const

@@ -6,7 +6,7 @@ import { type Client, type Connection, check } from './client.ts'
 import { ISOLATION, type IsolationLevel } from './offsets.ts'
 import { type LedPartition, NO_LEADER, nestedInTopics, partitionText, type TopicPartition } from './topic-partitions.ts'
 
-/** Fetch version that names topics instead of topic ids. */
+/** The version of Fetch to send. This version identifies topics by name, so no topic ids are needed. */
 const FETCH_VERSION = 11
 
 export interface ReadBatch {
@@ -19,8 +19,10 @@ export interface ReadBatch {
 }
 
 /**
- * Returns the batches from an offset on, at least one unless the log ends there, and does not wait for more. Only
- * read_committed tells which transactions were aborted, and only read_uncommitted reads past an open transaction.
+ * Reads the batches of a partition from an offset on, without waiting for new records. It returns at least one batch
+ * unless the log ends at that offset. It uses both isolation levels: only read_committed tells which transactions were
+ * aborted, and only read_uncommitted reads past an open transaction.
+ *
  * @throws ClientError or PeerError
  */
 export async function readBatches(

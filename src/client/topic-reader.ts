@@ -14,10 +14,10 @@ const MAX_WAIT_MS = 500
 const MAX_BYTES = 32 * 1024 * 1024
 const PARTITION_MAX_BYTES = 1024 * 1024
 const RETRY_MS = 200
-/** Fetch version that names topics instead of topic ids. */
+/** The version of Fetch to send. This version identifies topics by name, so no topic ids are needed. */
 const FETCH_VERSION = 11
 
-/** Errors after which another broker leads the partition, now or soon. */
+/** The error codes which mean that the partition's leader has changed, or is about to change. */
 export const LEADER_CHANGED: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.LEADER_NOT_AVAILABLE,
@@ -163,7 +163,10 @@ export class TopicReader {
   }
 }
 
-/** Returns the records from `offset` on; the first batch may begin before it. */
+/**
+ * Decodes the fetched records of one partition. Records below `offset`, which the first batch may contain, are left
+ * out.
+ */
 function decode(
   answer: Answer,
   offset: number,

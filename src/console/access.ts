@@ -18,8 +18,8 @@ export class Access {
   readonly guard: Guard
   readonly #hasUsers: boolean
   /**
-   * The logins known to be allowed to use the test controls. They are remembered, so that a user can start a node when
-   * all brokers are down. Each login maps to the digest of its rights, and counts only while that digest stays the same.
+   * Caches the logins that may use the test controls, so that a user can start a node even when all brokers are down.
+   * Each login maps to a hash of the user's rights. The entry is valid only while that hash stays the same.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages

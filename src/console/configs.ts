@@ -4,7 +4,7 @@ import { RESOURCE } from '../metadata/image.ts'
 import type { Config } from './answers.ts'
 import { byName } from './endpoint.ts'
 
-/** The keys of topics and brokers that people look for most, in the order in which they are shown. */
+/** The topic and broker config keys that users look for most often, in the order in which they are shown. */
 const COMMON_KEYS = [
   ...['cleanup.policy', 'retention.ms', 'retention.bytes', 'listeners', 'advertised.listeners', 'log.dirs'],
   ...['auto.create.topics.enable', 'num.partitions', 'default.replication.factor', 'min.insync.replicas'],

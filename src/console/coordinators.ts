@@ -8,7 +8,10 @@ import { sentence } from './sentence.ts'
 const TOPIC_OF = { groups: '__consumer_offsets', transactions: '__transaction_state' } as const
 type Kind = keyof typeof TOPIC_OF
 
-/** Collects the groups or transactions of all brokers. `unchecked` says in sentences which items may be missing. */
+/**
+ * Collects the groups or transactions from all brokers. The result's `unchecked` holds messages for the user that say
+ * which items may be missing.
+ */
 export async function fromCoordinators<Item>(
   client: Client,
   kind: Kind,
@@ -27,7 +30,10 @@ export async function fromCoordinators<Item>(
   return { items: (await Promise.all(answers)).flat(), unchecked: unchecked.sort() }
 }
 
-/** Returns a sentence if a partition of the internal topic has no leader, since no broker lists what is stored there. */
+/**
+ * Returns a warning for the user if a partition of the coordinators' internal topic has no leader. No broker lists the
+ * groups or transactions that are stored in such a partition.
+ */
 async function withoutCoordinator(client: Client, kind: Kind): Promise<string[]> {
   const topic = TOPIC_OF[kind]
   try {
@@ -40,7 +46,8 @@ async function withoutCoordinator(client: Client, kind: Kind): Promise<string[]>
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     if (error.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return []
-    // The user may not describe the internal topic, so any fenced broker may have been a coordinator.
+    // The user lacks permission to describe the internal topic, so its leaders are unknown. Assume that any fenced
+    // broker may have been a coordinator.
     const fenced = (await clusterInfo(client)).brokers.filter(({ isFenced }) => isFenced)
     return fenced.map(({ id }) => `Some ${kind} may be missing: broker ${id} is down.`)
   }

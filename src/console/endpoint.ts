@@ -24,8 +24,9 @@ export interface RouteOptions {
   /** Marks a POST that changes nothing, which a read-only console allows. */
   readonly onlyReads?: boolean
   /**
-   * Marks a route that reads all topics or all groups, or decodes records. In a broker's process such a route runs on
-   * a worker thread (thread/main.ts). There its clock shows the real time, and its schema registry only looks up schemas.
+   * Marks an expensive route: one that reads all topics or all groups, or decodes records. If the console shares a
+   * process with a broker, such a route runs on a worker thread (thread/main.ts). On that thread, the clock shows the
+   * real time even if a test has set it forward, and the schema registry can only look up schemas.
    */
   readonly readsAll?: boolean
 }

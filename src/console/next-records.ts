@@ -1,4 +1,5 @@
-// Finds the records that a group reads next. Their age is the group's lag in time.
+// Finds the records that a consumer group will read next. The age of these records tells how far the group is behind in
+// time.
 import { ExpectedError } from '../../protocol/expected-error.ts'
 import { lazyRecords } from '../../protocol/records/lazy-record.ts'
 import type { Client } from '../client/client.ts'
@@ -13,7 +14,10 @@ import { sentence } from './sentence.ts'
 
 /** Each partition costs a fetch, so only this many partitions are read for one request. */
 const MAX_PARTITIONS = 24
-/** The most batches in a row without a record, such as transaction markers, that are passed over in one partition. */
+/**
+ * The maximum number of consecutive batches without a data record, such as transaction markers, that are skipped while
+ * searching a partition for its next record.
+ */
 const MAX_BATCHES = 8
 
 /** Returns the first record at or after each offset. `led` has the leaders of the partitions. */

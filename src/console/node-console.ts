@@ -93,7 +93,10 @@ function listenerOf(node: Node): string {
   return chosen.name
 }
 
-/** Whether the broker's certificate allows more on a listener than a client without a certificate may do. */
+/**
+ * Returns whether a client that presents the broker's certificate has more rights on a listener than a client without a
+ * certificate.
+ */
 function givesMoreRights(config: BrokerConfig, { security }: Node, listener: string): boolean {
   const clientAuth = security.tls?.listener(listener)?.server.clientAuth
   return clientAuth === 'required' || (clientAuth === 'requested' && Boolean(config['authorizer.class.name']))

@@ -30,8 +30,8 @@ type Partition = TopicMetadata['partitions'][number]
 export const HEALTH_ORDER: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
 
 /**
- * Returns the topics without the leaders and in-sync replicas whose brokers refuse connections. The metadata keeps
- * listing a dead broker until the controller fences it, and for good while there is no active controller.
+ * Returns the topics' metadata with the brokers that refuse connections removed as leaders and from the ISRs. The
+ * metadata lists a dead broker until the controller fences it, which never happens while no controller is active.
  */
 export async function withoutDeadBrokers(client: Client, topics: readonly TopicMetadata[]): Promise<TopicMetadata[]> {
   const ids = [...client.brokers.keys()]

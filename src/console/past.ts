@@ -32,8 +32,8 @@ export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScop
 }
 
 /**
- * Returns the offsets in one sample, by partition and group. If several brokers have an offset, as all replicas have a
- * high watermark, the highest offset counts.
+ * Returns the offsets that the brokers recorded at one sampling time, by partition and group. If several brokers
+ * recorded the same value, such as the high watermark of a replicated partition, the highest offset is used.
  */
 function offsetsAt(trends: readonly OffsetTrend[], sample: number): Map<string, CommittedOffset> {
   const offsets = new Map<string, CommittedOffset>()

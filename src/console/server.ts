@@ -29,7 +29,9 @@ const MAX_BODY_BYTES = 1024 * 1024
 export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   readonly at: HttpAddress
   readonly target: Target
-  /** Protects the console of a cluster without SASL logins. Null means that there is no password. */
+  /**
+   * The console's own password, which is used if the cluster has no SASL logins. Null means that there is no password.
+   */
   readonly password: string | null
   readonly isReadOnly: boolean
   /**
@@ -42,7 +44,10 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   readonly controlled: Controlled | undefined
   /** Returns the metadata of the nodes in this process, which shows whether a user's rights have changed. */
   readonly images?: (() => NodeImages) | undefined
-  /** Runs the `readsAll` routes of a console in a broker's process. Closing the console ends the thread. */
+  /**
+   * The worker thread that runs the expensive (`readsAll`) routes if the console shares a process with a broker.
+   * Closing the console ends the thread.
+   */
   readonly thread?: RouteThread
 }
 

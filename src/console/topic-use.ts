@@ -12,8 +12,9 @@ const NO_RECORD = -1
 type Newest = ReadonlyMap<string, { readonly end: number; readonly timestamp: number }>
 
 /**
- * The highest timestamp of each partition at the last call, with the end offset of that time. A broker reads its log to
- * find the timestamp, so the console asks again only after the end offset has changed.
+ * Caches the highest record timestamp of each partition, together with the end offset that the partition had when it
+ * was looked up. A broker must read its log to find the timestamp, so the console asks again only after the end offset
+ * has changed.
  */
 const lastNewest = new WeakMap<Client, Newest>()
 

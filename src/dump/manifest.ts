@@ -18,7 +18,7 @@ export const MANIFEST_FILE = 'manifest.json'
 export const MAX_MANIFEST_BYTES = 256 * 1024 * 1024
 const FORMAT = 1
 
-/** A dump cannot be written, read or loaded. The message names the file or the topic. */
+/** The error that is thrown when a dump cannot be written, read or loaded. Its message names the file or the topic. */
 export class DumpError extends ExpectedError {
   override name = 'DumpError'
 }
@@ -71,7 +71,10 @@ export interface Manifest extends DumpContent {
 
 export const checksumText = (crc: number): string => crc.toString(16).padStart(8, '0')
 
-/** The checksum covers the values and not the text, so that an editor or Git may change line ends and indentation. */
+/**
+ * Returns the checksum of a manifest's fields. It covers their values and not the file's text, so that an editor or Git
+ * may change line ends and indentation.
+ */
 const checksumOf = (fields: object): string => checksumText(crc32c(Buffer.from(sortedJson(fields))))
 
 /** Returns the path of a segment file. A manifest has no paths of its own: they follow from the topic's name. */

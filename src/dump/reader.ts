@@ -20,7 +20,10 @@ const READ_BYTES = 1024 * 1024
 /** Facts about the records of a topic, which are collected while its files are verified. */
 export interface TopicFacts {
   records: number
-  /** The smallest of the batches' maximum timestamps, which are what retention looks at. Infinity without any. */
+  /**
+   * The maximum timestamp of the topic's oldest batch, which decides when retention first deletes records. It is
+   * Infinity if no batch has a timestamp.
+   */
   oldestMs: number
   /** The size of the largest partition. */
   partitionBytes: number
@@ -119,7 +122,10 @@ async function sizeInside(realDir: string, file: string): Promise<number> {
   return found.size
 }
 
-/** Yields the batches of a segment file, and checks the file's size before them and its checksum after them. */
+/**
+ * Yields the batches of a segment file. It verifies the file's size before the first batch, and its checksum after the
+ * last batch.
+ */
 async function* readSegment(realDir: string, file: string, segment: DumpedSegment): AsyncGenerator<BatchView[]> {
   const size = await sizeInside(realDir, file)
   if (size !== segment.bytes) throw new Error(`it has ${size} bytes, but the manifest says ${segment.bytes}`)
@@ -148,7 +154,10 @@ async function* readSegment(realDir: string, file: string, segment: DumpedSegmen
   }
 }
 
-/** Checks that a log can take the batch after offset `next`, and that the batch reaches into the partition's range. */
+/**
+ * Throws unless the batch is a valid v2 batch that begins at or after offset `next`, and ends within the partition's
+ * range from `startOffset` to `endOffset`.
+ */
 function checkBatch(batch: BatchView, next: number, startOffset: number, endOffset: number): void {
   const { baseOffset, lastOffset } = batch
   if (batch.magic !== 2) throw new Error(`the batch at offset ${baseOffset} has the record format ${batch.magic}`)

@@ -39,7 +39,10 @@ export class DumpWriter {
   /** The directories in which this dump has created a file or another directory. */
   readonly #changedDirs = new Set<string>()
 
-  /** The directory must be new or empty, so that a dump never replaces files or mixes with them. */
+  /**
+   * Creates the dump's directory. Throws a DumpError if it exists and is not empty, so that a dump never replaces other
+   * files or mixes with them.
+   */
   constructor(dir: string) {
     this.#dir = dir
     if (writing(dir, () => existsSync(dir) && readdirSync(dir).length > 0))

@@ -11,8 +11,10 @@ const GROUP_WRITES = 0o020
 const OTHERS_WRITE = 0o002
 
 /**
- * Calls `unpackInto` with one directory after the other until it succeeds, and returns that directory. The directories are
- * the user's cache, a cache of this user in the system's temporary directory, and a new directory that is removed at exit.
+ * Tries `unpackInto` on up to three directories, and returns the first directory for which it succeeds. The first is in
+ * the user's cache directory, the second is in a per-user cache in the system's temporary directory, and the third is a
+ * new directory that is removed at exit.
+ *
  * @param name the name of this build's directory inside a cache
  * @throws with the reason for each directory, and what to do
  */
@@ -65,7 +67,10 @@ function privateDirectory(parent: string, name: string): string {
   return directory
 }
 
-/** Many systems give each user a group with the user's own id, and let that group write. Such a group has no other user. */
+/**
+ * Returns whether a user other than the owner may write to a file. Write access for the group is accepted if the group
+ * id equals the id of an owner other than root, since many systems give each user such a private group.
+ */
 function othersMayWrite({ mode, uid, gid }: fs.Stats): boolean {
   return (mode & OTHERS_WRITE) !== 0 || ((mode & GROUP_WRITES) !== 0 && (gid !== uid || uid === 0))
 }
@@ -78,7 +83,7 @@ function directoryUntilExit(): string {
     try {
       fs.rmSync(directory, { recursive: true, force: true })
     } catch {
-      // Windows does not delete native code that this process has loaded.
+      // Ignore the error: Windows cannot delete a native addon that this process has loaded.
     }
   })
   return directory

@@ -4,7 +4,10 @@
 import Module from 'node:module'
 import { sep } from 'node:path'
 
-/** Node does not document this function. The executable contains its own Node, which compat/executable tests. */
+/**
+ * `_resolveLookupPaths` is an undocumented function of Node. Relying on it is safe, because the executable contains a
+ * fixed version of Node, which the tests in compat/executable cover.
+ */
 const loader = Module as unknown as { _resolveLookupPaths(request: string, parent: unknown): string[] | null }
 const lookupPaths = loader._resolveLookupPaths
 

@@ -71,7 +71,8 @@ function isIntact(target: string, { size, checksum }: ProgramFile, chunk: Buffer
 
 function replace(target: string, content: Uint8Array): void {
   fs.mkdirSync(dirname(target), { recursive: true, mode: 0o700 })
-  // Containers that share a cache often have the same process id.
+  // The temporary name includes the time as well as the process id, since processes in containers that share a cache
+  // often have the same id.
   const temporary = `${target}.${process.pid}-${process.hrtime.bigint()}`
   try {
     fs.writeFileSync(temporary, content, { mode: 0o700, flag: 'wx' })
@@ -81,7 +82,10 @@ function replace(target: string, content: Uint8Array): void {
   }
 }
 
-/** Linux denies the right to execute a file on a mount with `noexec`, whatever the file's mode is. */
+/**
+ * Makes a file executable if it is not. Throws if that has no effect, as on a Linux file system that is mounted with
+ * `noexec`.
+ */
 function ensureExecutable(file: string): void {
   const mayExecute = () => {
     try {
@@ -92,7 +96,7 @@ function ensureExecutable(file: string): void {
     }
   }
   if (mayExecute()) return
-  // An archive of a CI cache may have lost the mode.
+  // Restore the execute permission, which the file may have lost when a CI cache was archived and extracted.
   fs.chmodSync(file, 0o700)
   if (!mayExecute()) throw new Error('files may not be executed there (noexec)')
 }

@@ -19,7 +19,10 @@ import { type Report, reportOf } from './report.ts'
 import { Survey } from './survey.ts'
 
 export interface ExamineOptions extends Pick<StateOptions, 'canAsk'> {
-  /** Whether this client runs where the applications run. Only then is a broker that it cannot reach reported. */
+  /**
+   * True if this client connects from the same network as the applications. Only in that case is a broker that it
+   * cannot reach reported as a problem.
+   */
   readonly isLikeApplications?: boolean
   /**
    * If set, the cluster's state is read twice, this many milliseconds apart. Comparing the two readings finds stuck

@@ -35,7 +35,7 @@ export type FindingKind = (typeof FINDING_KINDS)[number]
 /** A problem that was detected in a cluster or in its clients, with evidence and advice. */
 export interface Finding {
   readonly kind: FindingKind
-  /** An error means that records do not reach their consumers at present. */
+  /** The severity of the problem. It is `error` if records currently fail to reach their consumers. */
   readonly severity: 'error' | 'warning'
   /** What is wrong, in one sentence. */
   readonly summary: string

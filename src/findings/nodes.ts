@@ -12,10 +12,16 @@ import { NoAnswer, type TimeLimit } from './time-limit.ts'
 
 /** A node that has not fetched the metadata log for this long is down, or cut off from the active controller. */
 export const SILENT_MS = 5000
-/** A running node fetches the metadata log every 500 ms. An unreachable broker counts as down after this pause. */
+/**
+ * A broker that this client cannot reach counts as down if it has not fetched the metadata log for this many
+ * milliseconds. A running node fetches that log every 500 ms.
+ */
 const UNREACHABLE_SILENT_MS = 1200
 const ASK_AGAIN_MS = 100
-/** The share of the time limit that the bootstrap server gets, and the share by which all brokers must have answered. */
+/**
+ * The deadlines for the bootstrap server's answer and for the answers of all brokers, as fractions of the total time
+ * limit.
+ */
 const SHARE = { bootstrap: 0.25, brokers: 0.65 }
 
 /** A registered broker, and what it has answered. An Error takes the place of each answer that is missing. */
@@ -93,7 +99,10 @@ async function probe(client: Client, broker: BrokerInfo, limit: TimeLimit): Prom
   return { ...broker, registered, evidence, logDirs }
 }
 
-/** Returns for how long a node has not fetched from the quorum's leader, or undefined if the leader knows no fetch. */
+/**
+ * Returns the milliseconds since a node last fetched from the quorum's leader, or undefined if the leader has seen no
+ * fetch from it.
+ */
 export function silenceOf(quorum: QuorumInfo, id: number): number | undefined {
   const lastMs = lastFetchOf(quorum, id)
   return lastMs < 0 ? undefined : lastFetchOf(quorum, quorum.leaderId) - lastMs
@@ -141,7 +150,10 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
-/** Returns whether two descriptions of the quorum tell, for each doubtful node, if the node still fetches. */
+/**
+ * Returns whether the first and the last DescribeQuorum response suffice to decide, for every node whose state is in
+ * doubt, whether it still fetches the metadata log.
+ */
 function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly ProbedBroker[], running: Set<number>) {
   if (!hasFetchTimes(last)) return true
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true

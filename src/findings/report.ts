@@ -37,7 +37,10 @@ export class Unchecked {
     for (const text of failures) this.failures.add(text)
   }
 
-  /** Returns an answer. If the answer is an error, notes the error and returns undefined. */
+  /**
+   * Returns `answer` unless it is an Error. For an Error, it records that `what` could not be checked, and returns
+   * undefined.
+   */
   note<Answer>(what: string, answer: Answer | Error): Answer | undefined {
     if (!(answer instanceof Error)) return answer
     this.add(what, answer)

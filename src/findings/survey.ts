@@ -24,7 +24,7 @@ const MAX_FETCHES = 3
 /** The time that the nodes are given to answer, before they count as down. */
 const NODES_WITHIN_MS = 5000
 
-/** Offsets of a partition: the first, the last stable offset, and the high watermark. */
+/** A partition with its log start offset, its last stable offset and its high watermark. */
 export interface Span extends LedPartition {
   readonly start: number
   readonly stable: number
@@ -52,7 +52,9 @@ export class Survey {
   /** What the leaders have observed of their partitions, by partitionKey. */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
-  /** A client that writes to a partition with acks=1, by partitionKey. */
+  /**
+   * Maps each partition (by partitionKey) that gets writes with acks=1 to the id of one client that sends such writes.
+   */
   readonly acksOneClients = new Map<string, string>()
   readonly groupHistory = new Map<string, GroupEvidence>()
   /** The topics that a broker has created because a client asked for them, by name. */
@@ -155,7 +157,10 @@ export class Survey {
     }
   }
 
-  /** Returns the first items of a list that a check can afford to look at, and notes that the others are left out. */
+  /**
+   * Returns the first `limit` items of a list. If the list is longer, it notes for the user that the other items were
+   * not checked.
+   */
   firstOf<Item>(items: readonly Item[], limit: number, noun: string): readonly Item[] {
     if (items.length > limit)
       this.unchecked.add(count(items.length - limit, noun), new NotOffered(`The limit is ${limit} at a time.`))

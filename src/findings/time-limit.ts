@@ -33,10 +33,11 @@ export class TimeLimit {
   /** Settles as `answer` does, or rejects with NoAnswer at the end of the limit. */
   within<Answer>(answer: Promise<Answer>): Promise<Answer> {
     const { timers } = this.#system
-    // Each request gets a small share of the limit, even if earlier requests have used up the limit.
+    // Wait for at least a twentieth of the time limit, even if earlier requests have used up the limit.
     const waitMs = Math.max(this.leftMs, this.#lengthMs / 20)
     return new Promise((resolve, reject) => {
-      // After a long pause of this process, the responses that have arrived meanwhile are read before the timeout counts.
+      // Reject one turn of the event loop after the timer. If this process was paused, responses that arrived during
+      // the pause are then read first.
       const timer = timers.after(waitMs, () => timers.soon(() => reject(new NoAnswer(waitMs))))
       answer.then(resolve, reject).finally(() => timer.cancel())
     })

@@ -1,4 +1,5 @@
-// The course of a chaos run, as the console's page gets it. The page imports this file, so it imports only the shapes.
+// Defines the timeline of a chaos run (a test that injects failures), in the form in which it is sent to the web
+// console. The browser's code imports this file, so it may import only the JSON shape helpers.
 import { doc, integer, list, number, object, orNull, type TypeOf, text } from '../http/shape.ts'
 
 const Sample = object({

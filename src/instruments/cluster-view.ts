@@ -65,7 +65,7 @@ export class ClusterView {
     return `there is no topic ${name}${names.length === 0 ? '' : `; ${hint}`}`
   }
 
-  /** Describes the latest login that the brokers have refused, or request that the ACLs have denied, if there is one. */
+  /** Returns a description of the most recent failed login or ACL denial, or undefined if there was none. */
   describeRefusal(): string | undefined {
     const last = this.nodes()
       .flatMap(({ broker }) => broker?.observer.refusals() ?? [])
@@ -144,7 +144,9 @@ export function withRefusal(view: ClusterView, cause: string | undefined): strin
   return cause && refusal ? `${cause}; ${refusal}` : (cause ?? refusal)
 }
 
-/** Returns the transactions that a broker coordinates. @param states none for all */
+/**
+ * Returns the transactions that a broker coordinates and that are in one of `states`. An empty list selects all states.
+ */
 export function transactionsOf(broker: BrokerPart, states: readonly string[] = []): readonly TransactionDescription[] {
   const listed = broker.transactions.list({ states, producerIds: [], openForMs: -1 })
   return typeof listed === 'number' ? [] : listed

@@ -7,7 +7,7 @@ import type { ClusterView } from './cluster-view.ts'
 const MAX_BYTES_AHEAD = 8 * 1024 * 1024
 const REPLICATED_WITHIN_MS = 60_000
 
-/** A partition could not be filled, because something else changed it meanwhile. */
+/** The error that is thrown when something else changes a partition while stored batches are being restored into it. */
 export class FillError extends Error {}
 
 export interface StoredBatches {

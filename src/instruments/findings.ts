@@ -18,7 +18,9 @@ const TIMEOUT_MS = 2000
 const RETRY_MS = 100
 
 /**
- * Examines the brokers of this process. `isWholeCluster` says that a broker which does not run here runs nowhere.
+ * Runs the diagnostic checks on the brokers of this process, and returns the problems found. `isWholeCluster` is true
+ * if the cluster has no nodes in other processes.
+ *
  * @throws TypeError for an option or a kind that does not exist
  */
 export async function findingsOf(
@@ -40,7 +42,8 @@ export async function findingsOf(
   const look = () => examine(Client.over(system, transportTo(newestBroker(view)), open, settings), { ignore, canAsk })
   const deadline = system.clock.monotonicMs() + TIMEOUT_MS
   let report = await look()
-  // A new leader or coordinator needs a moment before it answers, which must not fail a test that has just begun.
+  // Retry for a short time while some checks could not run. A newly elected leader or coordinator needs a moment before
+  // it answers, and that must not fail a test that has just begun.
   while (
     report.failures.length > 0 &&
     [...view.image.cluster.brokers.keys()].every(find) &&
@@ -64,7 +67,10 @@ function notChecked(evidence: readonly string[]): Finding {
   return { kind: 'not-checked', severity: 'warning', summary: 'Not everything could be checked.', evidence, advice }
 }
 
-/** A broker does not forward the requests of its own process, so this passes DescribeQuorum to the active controller. */
+/**
+ * Wraps an in-process transport so that DescribeQuorum goes directly to the active controller. A broker forwards only
+ * requests that arrive over the network.
+ */
 function withQuorum(transport: Transport, view: ClusterView, isWholeCluster: boolean): Transport {
   const send: Transport['send'] = async (key, body, options) => {
     if (key !== DescribeQuorumRequest.key) return transport.send(key, body, options)

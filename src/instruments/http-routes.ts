@@ -18,7 +18,7 @@ export interface Controlled {
   readonly controls: TestControls
   /** Returns the nodes of a cluster in this process. */
   readonly members: (() => readonly RunningNode[]) | undefined
-  /** Returns the course of the current or the last chaos run. Only the console has a route for it. */
+  /** Returns the timeline of the current or the last chaos run. Only the web console has a route that serves it. */
   readonly timeline?: () => ChaosTimeline | undefined
   /** The chaos controls of a cluster in this process. */
   readonly chaos?: HttpChaos | undefined

@@ -8,13 +8,16 @@ import { Waits } from './waits.ts'
 
 /** The data that the start options give, which a cluster has after its start and after each reset. */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
-  /** The data directory that remembers the load of the dump, so that a restart does not repeat it. A reset has none. */
+  /**
+   * The data directory in which the load of the dump is recorded, so that a restart does not load it again. It is
+   * undefined during a reset, which always loads the dump.
+   */
   readonly dataDir?: string | undefined
 }
 
 /**
- * Loads the dump, registers the schemas, and writes the seeds. The dump comes first, since its offsets and schema ids
- * are fixed. The topics of the options must exist already.
+ * Loads the dump, registers the schemas, and writes the topics' initial records (seeds). The dump comes first, since
+ * its offsets and schema ids are fixed. The topics that the start options name must exist already.
  *
  * @throws ConfigError
  */
@@ -31,7 +34,8 @@ export const startView = ({ timers }: System, nodes: ClusterView['nodes']): Clus
 
 /** Makes a node write its initial data before it serves clients. The node must lead all partitions that get records. */
 export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
-  // A node registers the schemas of its setup by itself, but that would take ids before the dump is loaded.
+  // If there is a dump, register the schemas of the start options only after it is loaded. The node would register them
+  // earlier, and could use up schema ids that the dump needs.
   const [ofNode, afterDump] = setup.dump === undefined ? [setup.schemas, undefined] : [undefined, setup.schemas]
   const data = { ...setup, schemas: afterDump, dataDir: setup.dataDirs[0] }
   return {

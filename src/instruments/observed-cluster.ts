@@ -4,19 +4,24 @@ import type { AppendListener } from '../replica/types.ts'
 import type { ChaosTimeline } from './chaos-timeline.ts'
 import type { ClusterView } from './cluster-view.ts'
 
-/** The recording of a chaos run, as far as the nodes use it. `src/chaos` implements it. */
+/**
+ * The interface through which the nodes report to the recorder of a chaos run (a test that injects failures).
+ * `src/chaos` implements it.
+ */
 export interface Recording {
   readonly onAppend: AppendListener
   stop(): void
 }
 
-/** The access that a chaos run has to the nodes of this process. It stays valid when nodes are restarted. */
+/**
+ * The interface through which a chaos run observes the nodes of this process. It stays valid when nodes are restarted.
+ */
 export interface ObservedCluster {
   readonly view: ClusterView
   readonly system: System
   readonly requests: RequestLog
   /** The current recording, which is told of every append on a leader. */
   recording: Recording | undefined
-  /** Returns the course of the current or the last chaos run, for the console. */
+  /** Returns the timeline of the current or the last chaos run, which the web console shows. */
   timeline?: () => ChaosTimeline | undefined
 }

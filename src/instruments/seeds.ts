@@ -14,7 +14,9 @@ interface SeededTopic extends TopicToCreate {
 }
 
 /**
- * Adds a seed to a topic. A topic without a number of partitions gets at least those that the records name.
+ * Returns the topic with initial records (a seed) added. If the topic has no partition count, it gets enough partitions
+ * for the partition numbers in those records.
+ *
  * @param seed a file of records in their JSON form, or the records
  * @throws ConfigError that names the file and the line, or the record
  */
@@ -44,7 +46,9 @@ function readSeedFile(file: string): PlacedRecord[] {
 }
 
 /**
- * Writes the seeds into the topics that never had a record, so that a restart on the same data adds none.
+ * Writes each topic's initial records (its seed). Topics that have ever had a record are skipped, so that a restart on
+ * the same data does not write the records again.
+ *
  * @param logger gets a warning for each seed that retention will delete
  * @throws ConfigError, before anything is written, for a record that its topic does not accept
  */
@@ -76,8 +80,8 @@ export async function writeSeeds(
 }
 
 /**
- * Returns the first initial record that retention would delete. Exported records keep their timestamps, so a seed file
- * ages.
+ * Returns the first of a topic's initial records that is old enough for retention to delete it. This happens with an
+ * old seed file, since exported records keep their timestamps.
  */
 function firstExpired(seed: readonly PlacedRecord[], config: TopicConfig, nowMs: number): PlacedRecord | undefined {
   const limit = config['retention.ms']

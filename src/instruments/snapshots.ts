@@ -49,7 +49,10 @@ export class Snapshots {
     this.#maxBytes = maxBytes
   }
 
-  /** Stores the present state under a name. Replaces an earlier snapshot of that name, unless it rejects. */
+  /**
+   * Stores a snapshot of the current topics and groups under a name. An earlier snapshot of that name is replaced only
+   * if this call succeeds.
+   */
   async take(name: string): Promise<void> {
     const view = this.#view
     await view.transactionsEnded()

@@ -5,7 +5,10 @@ import type { ChaosRun, RunHooks } from '../chaos/run.ts'
 /** How long `verdict` waits for the first traffic of an application that has sent nothing yet. */
 const FIRST_TRAFFIC_MS = 10_000
 
-/** Holds the chaos run of a cluster in this process. The code of chaos is loaded only when a run begins. */
+/**
+ * Manages the chaos run (a test that injects failures) of a cluster in this process. The code in src/chaos is loaded
+ * only when a run begins.
+ */
 export class ClusterChaos {
   readonly #target: () => ChaosTarget
   #run: Promise<ChaosRun> | undefined
@@ -40,7 +43,10 @@ export class ClusterChaos {
     }
   }
 
-  /** Lets the current failure end, so that all nodes run again, and forgets the run. */
+  /**
+   * Cancels the chaos run, waits until its current injected failure has ended and all nodes run again, and then
+   * discards the run.
+   */
   async reset(): Promise<void> {
     const run = await this.#run?.catch(() => undefined)
     run?.cancel()

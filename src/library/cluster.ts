@@ -130,7 +130,9 @@ export class Cluster {
     return this.#instruments?.controls
   }
 
-  /** The access that a chaos run has to the nodes; undefined unless the setup enables the test controls. */
+  /**
+   * The interface through which a chaos run observes the nodes. It is undefined unless the test controls are enabled.
+   */
   get observed(): ObservedCluster | undefined {
     return this.#instruments?.observed
   }

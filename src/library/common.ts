@@ -18,7 +18,7 @@ export interface CommonOptions {
   port?: number
   /** A directory for data that outlives `stop`. Default: a temporary directory, which `stop` removes. */
   dataDir?: string
-  /** Broker configs by Kafka's keys. In a cluster they apply to all nodes. */
+  /** Broker configs, with the same keys as in Apache Kafka. In a cluster they apply to all nodes. */
   config?: Config
   /**
    * Topics that exist when the start resolves. In a cluster their default replication factor is 3, or the number of
@@ -64,7 +64,7 @@ export const COMMON_OPTIONS: readonly (keyof CommonOptions)[] = [
   'logLevel',
 ]
 
-/** What a running broker and a running cluster both have. */
+/** The properties and methods that are common to the results of `startBroker` and `startCluster`. */
 export interface Running extends TestControls, AsyncDisposable {
   /** The bootstrap setting for clients: `host:port` of the first listener of each node, separated by commas. */
   readonly bootstrapServers: string

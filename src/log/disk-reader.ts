@@ -65,7 +65,10 @@ export async function runLending<T>(
   return step.value
 }
 
-/** The most reads of a search that are done without the thread pool. A search that trusts the index needs two. */
+/**
+ * The maximum number of reads that one search for a batch does synchronously instead of on the thread pool. A search
+ * that can rely on the index needs two reads.
+ */
 const MAX_CACHED_READS = 4
 
 /**

@@ -155,16 +155,17 @@ class Loader {
   }
 
   /**
-   * Completes an interrupted compaction if it had renamed all its new segments to .swap. If .cleaned files remain, it
-   * had not, and the old segments are kept.
+   * Completes or rolls back a compaction that a crash has interrupted. Compaction writes new segments as .cleaned files
+   * and then renames them to .swap. If all were renamed, they replace the old segments. If .cleaned files remain, the
+   * old segments are kept.
    */
   #finishReplacements(): void {
     const names = [...this.#names]
     for (const name of names) if (name.endsWith(DELETED_SUFFIX)) this.#remove(name)
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX))
     const firstCleaned = Math.min(...cleaned.map((name) => offsetOfFile(name) ?? 0))
-    // Log files are renamed first. A start that finds a .log.swap file takes all indexes without .swap for old indexes,
-    // and removes them.
+    // Sort the .log.swap files first, so that they are renamed before their indexes. After a crash, a start that finds
+    // a .log.swap file assumes that every index without the .swap suffix is outdated, and removes it.
     const swaps = names.filter((name) => name.endsWith(SWAP_SUFFIX))
     swaps.sort((one, other) => Number(isSwapLog(other)) - Number(isSwapLog(one)))
     for (const name of swaps) if ((offsetOfFile(name) ?? 0) >= firstCleaned) this.#remove(name)

@@ -49,7 +49,10 @@ export interface LogManagerOptions {
 /** Error codes with which a file system refuses a name. */
 const NAME_PROBLEMS = new Set(['ENAMETOOLONG', 'EEXIST', 'EILSEQ'])
 const DEFAULT_HIGH_WATERMARK_CHECKPOINT_MS = 5000
-/** The most directory requests that are remembered for replicas that do not exist yet. The oldest is dropped first. */
+/**
+ * The maximum number of AlterReplicaLogDirs assignments that are remembered for replicas that do not exist yet. The
+ * oldest assignment is dropped first.
+ */
 const MAX_REQUESTED_DIRS = 100_000
 /** One log message names at most this many directories. */
 const MAX_NAMED = 10
@@ -194,7 +197,7 @@ export class LogManager {
     return this.dirs.find((dir) => dir.path === path.dirname(log.dir))
   }
 
-  // Loading the logs at a start
+  // The following methods load the logs when the broker starts.
 
   #openDirs(): void {
     const { identity } = this.#options
@@ -264,7 +267,7 @@ export class LogManager {
     return { config: this.#defaults, hasTopicConfig: false }
   }
 
-  // Creating and deleting logs
+  // The following methods create and delete logs.
 
   /**
    * Returns the log of a partition; creates it if it does not exist. A new log goes to the directory requested for it,
@@ -346,14 +349,14 @@ export class LogManager {
   }
 
   /**
-   * Resolves when the directories of all deleted logs have been renamed, so that new logs can have their names, or when
-   * the wait for that has timed out. Undefined if no rename is pending.
+   * A promise that resolves when the directories of all deleted logs have been renamed, which frees their names for new
+   * logs. It also resolves after a timeout. The value is undefined if no rename is pending.
    */
   get renaming(): Promise<unknown> | undefined {
     return this.#retired.renaming
   }
 
-  // Moving logs to other directories
+  // The following methods move logs to other log directories.
 
   /**
    * Creates an empty log in another directory, to replace the current one when it has caught up.
@@ -476,7 +479,7 @@ export class LogManager {
     for (const log of working) this.#retire(log, 'stray')
   }
 
-  // Failed directories
+  // The following methods handle log directories whose disk has failed.
 
   /** Adds a listener that is called once for each log directory that fails, after its logs have been taken offline. */
   onDirFailure(listener: (dir: string, error: DiskError) => void): void {
@@ -501,7 +504,7 @@ export class LogManager {
     }
   }
 
-  // Periodic tasks
+  // The following methods schedule and run the periodic tasks.
 
   #schedule(): void {
     const { config } = this.#options
@@ -546,7 +549,7 @@ export class LogManager {
     }
   }
 
-  // Closing all logs
+  // The following methods close all logs when the broker stops.
 
   /**
    * Flushes and closes all logs, writes the checkpoints and then the clean shutdown marker, and releases the

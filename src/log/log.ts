@@ -63,7 +63,10 @@ export interface LogOptions {
    * callback writes the checkpoint.
    */
   onLogStart?: () => Promise<void>
-  /** Called when a truncation lowers the recovery point, whose checkpoint must not stay above it. */
+  /**
+   * Called when a truncation lowers the recovery point. The checkpoint file must then be updated, since it must not
+   * hold a higher offset.
+   */
   onTruncation?: (log: Log) => void
   /**
    * Called before a segment roll, to lower checkpointed offsets that a truncation has outdated. May throw a DiskError.
@@ -106,7 +109,7 @@ export class Log {
     return new Log(options, runFilesSync(options.environment.files, Log.#load(options)))
   }
 
-  /** Like `open`, but others can be loaded meanwhile. */
+  /** Loads or creates a log as `open` does, but asynchronously, so that several logs can be loaded concurrently. */
   static async openAsync(options: LogOptions): Promise<Log> {
     return new Log(options, await runFilesAsync(options.environment.files, Log.#load(options)))
   }
@@ -293,7 +296,7 @@ export class Log {
     return !this.#state.queue.isEmpty
   }
 
-  // Topic id of the log
+  // The following code manages the log's topic id.
 
   /** Assigns the topic id, which cannot be changed later. @throws ProtocolError INCONSISTENT_TOPIC_ID */
   assignTopicId(topicId: string): void {
@@ -313,7 +316,7 @@ export class Log {
     )
   }
 
-  // Appending records
+  // The following methods append records.
 
   /**
    * Appends as the leader. Offsets and leader epoch are assigned in place; the caller must not use the buffer
@@ -427,7 +430,7 @@ export class Log {
     this.#state.guard(() => this.#roller.roll(this.#state.logEndOffset))
   }
 
-  // Writing and flushing appended records
+  // The following methods write and flush the appended records.
 
   /**
    * Writes all appended records to the file at once. If `flush.messages` requires a flush, it returns a promise, and
@@ -460,7 +463,7 @@ export class Log {
     return this.#flusher.isDue(nowMs)
   }
 
-  // Reading records
+  // The following methods read records.
 
   /**
    * Reads stored batches, beginning with the one that holds `offset`, or the next one. Recent batches are read from
@@ -503,7 +506,7 @@ export class Log {
     return this.#reader.maxTimestamp()
   }
 
-  // Leader epochs of the records
+  // The following methods look up and record the leader epochs of the log's records.
 
   get latestEpoch(): number {
     return this.#state.epochs.latest
@@ -529,7 +532,7 @@ export class Log {
     return this.#state.epochs.endOffsetFor(epoch, this.#state.logEndOffset)
   }
 
-  // Truncating the log
+  // The following methods remove records from the end or the start of the log.
 
   /** Removes all batches that hold `offset` or later ones. Returns false if the log ends below it. */
   truncateTo(offset: number): boolean {
@@ -575,7 +578,7 @@ export class Log {
     return this.#state.guard(() => this.#retention.apply(maxSegments))
   }
 
-  // Moving the log to another directory
+  // The following methods move the log to another directory.
 
   /**
    * Renames the directory. If the log is open, it stays so, and readers continue.
@@ -617,7 +620,7 @@ export class Log {
     state.producers.verifications = other.producers.verifications
   }
 
-  // Closing the log
+  // The following methods close the log or take it offline.
 
   /** Flushes and closes the log: trims the indexes and writes a producer snapshot at the log end. */
   async close(): Promise<void> {

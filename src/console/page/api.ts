@@ -56,7 +56,10 @@ export const fresh = <T>({ data, error, isLate }: Loaded<T>): T | undefined => (
 interface LoadOptions {
   /** If true, the data is loaded only once, because it does not change. */
   readonly once?: boolean
-  /** The bounds of the pause between two loads, which otherwise depends on how long the loads take. */
+  /**
+   * `leastMs` and `mostMs` are the shortest and the longest pause between two loads. Within these limits, the pause
+   * depends on how long the loads take.
+   */
   readonly leastMs?: number
   readonly mostMs?: number
 }

@@ -38,7 +38,10 @@ const entries = (cluster: Cluster): string[] =>
 
 const shellWord = (text: string): string => (/^[\w.,:=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
 
-/** For each kind of client, a function that returns the lines of its settings. An empty line is to be left out. */
+/**
+ * Maps each kind of client to a function that returns the lines of its connection settings. The caller must drop the
+ * empty lines.
+ */
 export const CLIENT_SETTINGS: Readonly<Record<string, (cluster: Cluster) => string[]>> = {
   'Java (properties)': (cluster) => java(cluster).map((pair) => pair.join('=')),
   'Spring Boot': (cluster) =>

@@ -25,7 +25,10 @@ export function duration(ms: number): string {
   return `${Number((ms / unitMs).toFixed(ms < 10 * unitMs ? 1 : 0))} ${name}`
 }
 
-/** Returns the local time as 2026-01-31 18:30:00.000. Producers may write any number as a timestamp. */
+/**
+ * Formats a timestamp in local time, such as 2026-01-31 18:30:00.000. It accepts any number, since producers may write
+ * any number as a timestamp.
+ */
 export function dateTime(ms: number): string {
   if (ms < 0) return UNKNOWN
   const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000)
@@ -55,6 +58,6 @@ const listed = (items: readonly (string | number)[]): string =>
 /** Returns "node 1" or "nodes 1 and 2". */
 export const nodesText = (ids: readonly number[]): string => `node${ids.length === 1 ? '' : 's'} ${listed(ids)}`
 
-/** Like `count`, with one decimal for a small rate, which would otherwise look like 0. */
+/** Formats a rate for display. A small rate gets one decimal place, so that it is not shown as 0. */
 export const rate = (value: number | null): string =>
   value !== null && value < 10 ? String(Number(value.toFixed(1))) : count(value)

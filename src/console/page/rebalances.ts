@@ -2,7 +2,10 @@ import type { Group, GroupEvents } from '../answers.ts'
 
 type Events = GroupEvents['events']
 
-/** A coordinator makes the id of a classic member from its client id and a UUID. */
+/**
+ * Matches "member ID" in the text of a group event, and captures the client id. In a classic group, a member id
+ * consists of the client id and a UUID.
+ */
 const CLASSIC_MEMBER = /\bmember (.+?)-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g
 
 /**

@@ -37,8 +37,9 @@ export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers
 }
 
 /**
- * Returns whether bytes that failed to decode are probably a binary integer, which begins with the same zero byte as a
- * schema id. No schema has the id 0.
+ * Returns whether bytes that failed to decode are probably a plain binary integer, which often begins with the same
+ * zero byte as data with a schema id. Any 4 bytes count as an integer, and so does a key of 8 bytes. A value of 8 bytes
+ * counts only if it would name schema id 0, which never exists.
  */
 export const isPlainInteger = (bytes: Buffer, part: RecordPart): boolean =>
   bytes.length === 4 || (bytes.length === 8 && (part === 'key' || bytes.readInt32BE(1) === 0))

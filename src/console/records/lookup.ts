@@ -10,7 +10,10 @@ import { HttpError } from '../../http/routes.ts'
 import type { BatchReader } from './batch-reader.ts'
 import { RECORDS_PER_STEP } from './pace.ts'
 
-/** Limits for a record that is downloaded or written again, for which it is decoded in one piece. */
+/**
+ * The size limits for a record that is downloaded or written again. Such a record must be decoded in memory all at
+ * once.
+ */
 const WHOLE_RECORD = { bytes: 16 * 1024 * 1024, headers: 50_000 }
 
 export interface FoundRecord extends Pick<ReadBatch, 'transaction'> {
@@ -69,7 +72,7 @@ export function wholeRecord(found: FoundRecord): DecodedRecord {
   return withHeaders(found.record)
 }
 
-/** @throws HttpError 413 for a record that is too large to be handled as a whole */
+/** Throws an HttpError with status 413 if a record has too many bytes or headers to be decoded all at once. */
 export function checkSize({ partition, record }: FoundRecord): void {
   const { bytes, headers } = WHOLE_RECORD
   if (record.sizeInBytes <= bytes && record.headerCount <= headers) return

@@ -12,7 +12,10 @@ export interface Pace {
   rest(): Promise<void>
 }
 
-/** @param isOnBrokerLoop whether a broker serves its clients on the same event loop */
+/**
+ * Returns a Pace, which tells a long loop when to yield to the event loop. The loop yields after 0.2 ms if a broker
+ * serves its clients on the same event loop (`isOnBrokerLoop`), and otherwise after 10 ms.
+ */
 export function paceOf(system: System, isOnBrokerLoop: boolean): Pace {
   const slices = new Slices(system, isOnBrokerLoop ? 0.2 : 10)
   return {

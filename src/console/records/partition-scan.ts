@@ -31,7 +31,10 @@ export interface ScanOptions {
   readonly fetchBytes: number
 }
 
-/** Searches the offsets from `low` to before `high` in one partition, from one of the two ends, a step at a time. */
+/**
+ * Searches one partition in steps, either forward or backward. It covers the offsets from `low` (inclusive) to `high`
+ * (exclusive).
+ */
 export class PartitionScan {
   readonly from: LedPartition
   low: number
@@ -62,7 +65,10 @@ export class PartitionScan {
     return [...this.#undecoded].filter(([offset]) => offset < this.low || offset >= this.high)
   }
 
-  /** Makes the scan return the record at this offset again, and all that came after it. */
+  /**
+   * Rewinds the scan, so that its next steps return the record at this offset again, and the records that were returned
+   * after it.
+   */
   putBack(offset: number): void {
     if (this.#options.isBackward) this.high = Math.max(this.high, offset + 1)
     else this.low = Math.min(this.low, offset)
@@ -144,7 +150,10 @@ export class PartitionScan {
     return copies
   }
 
-  /** Adds the matches of a batch to the list, and yields between its steps. */
+  /**
+   * Adds the matching records of a batch to `matches`. It is a generator, so that the caller can pause it for other
+   * work.
+   */
   *#gather(matches: Match[], batch: ReadBatch['batch'], body: Buffer, most: number): Steps<void> {
     const { filter, isBackward, reader } = this.#options
     const test = filter && (yield* filter.testOf(body))

@@ -17,7 +17,8 @@ import { PartitionScan } from './partition-scan.ts'
 /** A filtered search returns its matches so far after this time, so that the HTTP client can show progress or stop. */
 const FILTERED_MS = 250
 /**
- * The time limit without a filter. It is longer, since a page is in the right order only if all partitions were read.
+ * The time limit for a search request without a filter. It is longer than for a filtered search, since the returned
+ * records are in the right order only if all partitions were read.
  */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
@@ -26,8 +27,9 @@ const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
 
 /**
- * How many partitions are read concurrently, and in which pieces. A broker in the same process gets one small Fetch
- * request at a time, so that its clients never wait long. For other brokers, concurrency hides the network's latency.
+ * The number of partitions that a search reads concurrently, and the size of each Fetch. A broker in the same process
+ * gets one small Fetch request at a time, so that its clients never wait long. For other brokers, concurrency hides the
+ * network's latency.
  */
 const READING = {
   besideBroker: { readers: 1, fetchBytes: 128 * 1024 },
@@ -130,7 +132,10 @@ function undecodedOf(scans: readonly PartitionScan[]): Found['undecoded'] {
 const headerNamesOf = (records: readonly KeptRecord[]): string[] =>
   [...new Set(records.flatMap(({ headers }) => headers.map(({ key }) => key)))].slice(0, MAX_HEADER_NAMES)
 
-/** Returns why a partition is left out. A lost connection or a quota fails the request instead, which can be repeated. */
+/**
+ * Returns a message that says why the search skips a partition that could not be read. It throws instead for a lost
+ * connection, an exceeded quota or a missing permission, so that the whole request fails.
+ */
 function problemOf(partition: LedPartition, error: unknown): string {
   if (error instanceof ClientError && error.errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED)
     throw new HttpError(503, error.message)

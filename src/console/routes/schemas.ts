@@ -14,7 +14,10 @@ const DEFAULT_SUBJECTS = 100
 const MAX_SUBJECTS = 1000
 /** The number of subjects that the list asks the registry about concurrently. */
 const SUBJECTS_AT_ONCE = 8
-/** The limit fits the largest schema, even with its quotation marks and line ends escaped. */
+/**
+ * The size limit of a request body that contains a schema. The largest schema fits, even with its quotation marks and
+ * line ends escaped.
+ */
 const MAX_SCHEMA_BODY_BYTES = 2_500_000
 
 const NAME = required('string', 'Name of the subject.')
@@ -58,7 +61,10 @@ async function summaries(registry: Registry, names: readonly string[]): Promise<
   return all
 }
 
-/** Returns the registry for a change. The registry has no ACLs, so the console asks for the rights of an operator. */
+/**
+ * Returns the schema registry if the user may change schemas, and otherwise throws an HttpError. The registry has no
+ * ACLs of its own, so the console requires ALTER on the cluster.
+ */
 async function registryToChange(call: Call): Promise<Registry> {
   const registry = registryOf(call)
   if ((await clusterOperations(call.client)) & (1 << ACL_CODES.OPERATION.ALTER)) return registry

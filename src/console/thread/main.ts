@@ -1,4 +1,5 @@
-// The program of the thread that runs the routes with `readsAll`. It is a Kafka client with connections of its own.
+// The entry point of the worker thread that runs the console's expensive routes (those marked `readsAll`). The thread
+// opens its own Kafka connections.
 
 import { X509Certificate } from 'node:crypto'
 import { constants, getPriority, setPriority } from 'node:os'

@@ -10,7 +10,10 @@ export interface ThreadData {
   readonly hasRegistry: boolean
 }
 
-/** A request that has passed the guards, and whose input is checked. */
+/**
+ * An HTTP request that the main thread passes to the worker thread, after checking its access rights and validating its
+ * input.
+ */
 export interface RouteRequest {
   readonly path: string
   /** The `{topic}` parameter of the path. */
@@ -19,7 +22,7 @@ export interface RouteRequest {
   readonly login: Login | undefined
 }
 
-/** A call of a method of the schema lookup, which the thread asks the main thread to make. */
+/** A message with which the worker thread asks the main thread to call a method of the schema lookup. */
 export interface SchemaQuestion {
   readonly method: keyof SchemaLookup
   readonly args: readonly unknown[]

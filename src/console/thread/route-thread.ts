@@ -14,16 +14,16 @@ export interface RouteThreadOptions {
 }
 
 /**
- * Runs routes on a thread, so that the clients of a broker do not wait while the console decodes, joins and prints
- * thousands of topics, or searches records. The thread starts at once, so that the first page need not wait for it. After a failure, the next
- * request starts another.
+ * Runs the console's expensive routes on a worker thread, so that listing thousands of topics or searching records does
+ * not delay a broker's clients. The thread starts at once, so that the first page need not wait for it. If the thread
+ * fails, the next request starts a new thread.
  */
 export class RouteThread {
   readonly #options: RouteThreadOptions
   readonly #thread: Thread<ToThread, Reply>
   #isClosed = false
 
-  /** @throws ExpectedError if the program of the thread is not built */
+  /** Starts the worker thread. Throws an ExpectedError if the thread's script has not been built. */
   constructor(options: RouteThreadOptions) {
     this.#options = options
     const { listener, tls, schemas } = options

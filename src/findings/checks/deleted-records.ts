@@ -43,7 +43,10 @@ export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   })
 }
 
-/** Returns the gaps at which a member of a group has fetched. The member has usually reset its offset since. */
+/**
+ * Returns the ranges of deleted offsets that a member of a group has tried to fetch. The member has usually reset its
+ * offset since then, so the committed offset no longer shows the loss.
+ */
 const passedGaps = (survey: Survey): Gap[] =>
   [...survey.partitionHistory.values()].flatMap(({ topic, partition, gaps = [] }) =>
     gaps.flatMap(({ clientId, from, to }) => {

@@ -40,7 +40,10 @@ export function lostRecords(survey: Survey): Finding[] {
   })
 }
 
-/** Several replicas may have removed the same records. Keeps the longest report of each. */
+/**
+ * Removes duplicate reports of log truncations, which arise when several replicas have removed the same records. Of
+ * overlapping reports, the report with the most records is kept.
+ */
 function withoutOverlaps(truncations: readonly Truncation[]): Truncation[] {
   const kept: Truncation[] = []
   for (const one of truncations.toSorted((first, second) => second.records - first.records))

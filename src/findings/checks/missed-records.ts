@@ -12,7 +12,10 @@ const YOUNG_MS = 60 * 60_000
 /** The maximum number of topics whose first records this check reads. */
 const MAX_READ = 20
 
-/** Finds new groups that began at the end of a young topic, and so skipped records that no other consumer has read. */
+/**
+ * Finds new groups that started reading at the end of a topic, and so skipped recent records that no other consumer has
+ * read.
+ */
 export async function missedRecords(survey: Survey): Promise<Finding[]> {
   const newGroups = groupBy(
     [...survey.groupHistory.values()].flatMap(({ groupId, newReaders }) =>

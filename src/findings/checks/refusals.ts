@@ -5,7 +5,10 @@ import type { Survey } from '../survey.ts'
 import { count, duration, listed, sentence } from '../words.ts'
 
 const MIN_REFUSALS = 3
-/** Refusals are reported only after this time, in which a script may still create the user or the ACL. */
+/**
+ * Refused logins and requests are reported only after this many milliseconds, since a setup script may still be
+ * creating the user or the ACL.
+ */
 const SETUP_MS = 10_000
 
 const acl = (what: string): string => `Use "odradek acls add" to allow the client's user ${what}, or correct the name.`
@@ -57,7 +60,8 @@ type Refused = Refusal & { readonly client: ClientEvidence }
 /** Finds clients whose logins or requests keep failing with an error that only a change of settings or code cures. */
 export function refusedClients({ clients, nowMs }: Survey): Finding[] {
   const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => host)]
-  // A client may have succeeded at another broker since. A failed TLS handshake has no client id, only a host.
+  // Returns whether the client has succeeded at any broker since it was refused. A failed TLS handshake has no client
+  // id, so it is matched by host alone.
   const isOver = ({ client: { clientId, host }, api, topic, error, lastMs }: Refused): boolean => {
     const isSame = (other: ClientEvidence) => clientId === '' || other.clientId === clientId
     if (api === LOGIN) return byHost.get(host)!.some((other) => isSame(other) && (other.metadataMs ?? 0) > lastMs)

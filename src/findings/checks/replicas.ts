@@ -92,7 +92,8 @@ export async function replicasOutOfSync(
   const lagging = brokers.flatMap(({ id: leader, evidence, registered }) => {
     if (registered === undefined || down.includes(leader)) return []
     const recorded = known(evidence)?.outOfSync.filter(({ forMs }) => forMs >= OUT_OF_SYNC_MS)
-    // A leader without a history does not say for how long a replica has been out of the ISR.
+    // If the leader has not recorded how long its replicas have been out of the ISR, use the replicas that are out of
+    // the ISR now.
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))

@@ -60,7 +60,10 @@ function isReading({ groups }: Survey, { groupId, topic }: GroupOffset): boolean
   return members.some(({ topics }) => topics.includes(topic) || (!isStable && topics.length === 0))
 }
 
-/** Returns whether a group has no member at this moment, but has just had a member while the stall was already long. */
+/**
+ * Returns whether an empty group probably has a consumer that keeps crashing and restarting. That is assumed if its
+ * last member left recently, and its committed offset had been stuck for a long time before that.
+ */
 function isRestarting({ groups, groupHistory, nowMs }: Survey, { groupId, forMs }: Stall): boolean {
   const awayMs = nowMs - (groupHistory.get(groupId)?.activeMs ?? 0)
   return groups.get(groupId)?.members.length === 0 && awayMs <= RESTART_MS && forMs - awayMs >= STALL_MS

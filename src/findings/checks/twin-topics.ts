@@ -53,7 +53,10 @@ function waitingAtTwin(survey: Survey): { finding: Finding; twin: string }[] {
   })
 }
 
-/** Finds topics that a producer has created, and that no client reads, beside a similar topic that is meant to be used. */
+/**
+ * Finds auto-created topics that have records but no reader, and whose name resembles that of another topic which the
+ * producer probably meant.
+ */
 async function writingToTwin(survey: Survey, named: ReadonlySet<string>): Promise<Finding[]> {
   const { autoCreated, clients, topics, nowMs } = survey
   const filled = [...autoCreated.values()].filter(

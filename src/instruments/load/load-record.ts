@@ -21,7 +21,10 @@ export class LoadRecord {
   readonly #dataDir: string
   readonly #dump: Dump
   readonly #finished: string
-  /** This file exists while the schemas of the dump are missing, because no schema registry ran during the load. */
+  /**
+   * The path of a marker file. The file exists if the dump's schemas are not loaded yet, because no schema registry ran
+   * during the load.
+   */
   readonly #withoutSchemas: string
 
   constructor(disk: Disk, dataDir: string, dump: Dump) {

@@ -29,7 +29,10 @@ const PARTITIONS_AT_ONCE = 8
 export interface LoadOptions {
   readonly system: System
   readonly dump: Dump
-  /** The data directory that records the load. A reset has none: it loads the dump again, and syncs nothing. */
+  /**
+   * The data directory in which the load is recorded. It is undefined during a reset, which always loads the dump again
+   * and does not sync it to disk.
+   */
   readonly dataDir?: string | undefined
   readonly logger: Logger
 }
@@ -70,7 +73,10 @@ export async function loadDump(view: ClusterView, options: LoadOptions): Promise
   }
 }
 
-/** The steps of one load. Its client reaches brokers of this process directly, and other brokers as a node does. */
+/**
+ * Carries out the steps of loading one dump. It calls the brokers of this process directly, and connects to other
+ * brokers in the same way as a node does.
+ */
 class Load {
   readonly #view: ClusterView
   readonly #options: LoadOptions
@@ -163,7 +169,8 @@ class Load {
     const fillWaiting = async () => {
       for (let stored = waiting.pop(); stored !== undefined; stored = waiting.pop()) {
         const { log } = await fillPartition(view, stored)
-        // The data directory must not record a finished load whose records a power failure could still take.
+        // Flush the records before the load is recorded as finished. Otherwise a power failure could lose them, and the
+        // next start would not load them again.
         if (dataDir !== undefined) await Promise.all([log.flush(), log.logStartSaved])
       }
     }

@@ -1,5 +1,6 @@
-// Only a leader in this process can be filled with batches at their own offsets. If the cluster also has brokers in
-// other processes, a broker of this process leads their partitions for the time of the load.
+// Moves partition leadership into this process while a dump is loaded, and back afterwards. This is needed if the
+// cluster has brokers in other processes, because only a leader in this process can append batches at their original
+// offsets.
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { checkAll } from '../../client/outcomes.ts'

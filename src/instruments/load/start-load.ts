@@ -4,7 +4,10 @@ import { join } from 'node:path'
 import type { Dump } from '../../dump/reader.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'
 
-/** Returns the file that exists in a data directory from the first change of a load until the load is complete. */
+/**
+ * Returns the path of the marker file for an unfinished load of a dump. The file is created before the load changes
+ * anything, and exists until the load is complete.
+ */
 export const unfinishedLoadFile = (dataDir: string): string => join(dataDir, 'unfinished-load.json')
 
 /** Opens the dump that the option `load` names, and verifies all its files. Throws a ConfigError if it is damaged. */

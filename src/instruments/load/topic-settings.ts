@@ -6,7 +6,10 @@ import type { TopicFacts } from '../../dump/reader.ts'
 import { isDeleted, type TopicConfig, topicConfig } from '../../log/topic-config.ts'
 import type { TopicToCreate } from '../../node/config/config-sources.ts'
 
-/** These configs only make sense in the source: they belong to tiered storage, or they name its brokers. */
+/**
+ * Matches the topic configs that make sense only in the cluster from which the dump was taken: those of tiered storage,
+ * and those that name its brokers.
+ */
 const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
 /** Records that retention would remove within this time after the load count as expired already. */
 const EXPIRES_SOON_MS = 10 * 60_000

@@ -85,7 +85,10 @@ function causesOf({ nodes, unhealthy }: Cluster): string[] {
   })
 }
 
-/** Says which nodes the partitions lack. The list of partitions is folded unless clients are refused. */
+/**
+ * Shows the partitions that lack in-sync replicas, and names the nodes of those replicas. The list of partitions is
+ * collapsed unless a partition is offline or below min.insync.replicas.
+ */
 export function UnhealthyPartitions(cluster: Cluster) {
   const { unhealthy } = cluster
   if (unhealthy.length === 0) return null
@@ -203,7 +206,7 @@ const Quorum = ({ leaderId, epoch, highWatermark, members }: NonNullable<Cluster
   </Section>
 )
 
-/** Shows the voters of a quorum without a leader, which cannot describe itself. */
+/** Shows the voters of the metadata quorum while it has no leader. DescribeQuorum gives no answer in that state. */
 const LostQuorum = ({ voters, brokers, down }: State) => (
   <Section title="Metadata quorum">
     <p>

@@ -15,7 +15,10 @@ interface Fault {
   readonly hits: number
 }
 
-/** Faults that have a switch on the page. A switch is on if the broker lists a fault with this description. */
+/**
+ * The injectable faults for which the page has an on/off switch. A switch is shown as on if the broker lists an
+ * injected fault with the same description.
+ */
 const COMMON_FAULTS = [
   ['Writes fail', 'Produce: NOT_ENOUGH_REPLICAS', { api: 'Produce', error: 'NOT_ENOUGH_REPLICAS' }],
   ['Writes take 2 s', 'Produce: delayed by 2000 ms', { api: 'Produce', delayMs: 2000 }],

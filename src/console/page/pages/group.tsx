@@ -57,7 +57,7 @@ export function GroupPage() {
           const isCurrent = fresh(loaded) !== undefined
           const read = isCurrent ? sum(partitions.map(({ committed }) => committed ?? 0)) : null
           const facts = { State: <GroupStatus state={state} />, Type: type, Members: count(members.length) }
-          // The brokers keep no past offsets of share groups.
+          // The plots of a share group begin empty, because the brokers keep no history of its offsets.
           const pastOf: typeof past = (field) => (type === 'share' ? [] : past(field))
           const missing = !isCurrent
             ? 'The group does not answer.'
@@ -123,7 +123,8 @@ function lagInTime({ lag, isLagMissing }: Group, next: NextRecords | undefined):
 }
 
 function GroupPartitions({ type, partitions, members, next }: Group & { next: NextRecords | undefined }) {
-  // Members of a share group reject a bad record themselves, and the group has no single next record.
+  // Skipping a record is not offered for a share group. Such a group has no single next record, and its members can
+  // reject a bad record themselves.
   const canSkip = !useAbout().isReadOnly && type !== 'share'
   const readers = new Map<string, string[]>()
   for (const member of members)

@@ -11,7 +11,7 @@ import { useEmptyText } from '../parts/state-line.tsx'
 import { HealthStatus, healthRank } from '../parts/status.tsx'
 import { type Column, numbers, Table } from '../parts/table.tsx'
 
-/** The rate of a topic is the growth of its offsets over this many loads of the list. */
+/** A topic's write rate is computed from the growth of its offsets over this many reloads of the topic list. */
 const RATE_LOADS = 4
 
 type Row = TopicSummary & Partial<TopicUse> & { readonly perSecond: number | null }

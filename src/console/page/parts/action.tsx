@@ -27,8 +27,8 @@ interface ActionProps {
 }
 
 /**
- * A button that changes the cluster, after a dialog with fields or a question. A read-only console shows no such
- * buttons.
+ * A button for an action that changes the cluster. It opens a dialog that asks for input or for confirmation. A
+ * read-only console shows no such buttons.
  */
 export function Action(props: ActionProps) {
   const [isOpen, setOpen] = useState(false)

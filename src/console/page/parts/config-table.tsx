@@ -31,7 +31,10 @@ export function ConfigTable({ path, action }: { path: string; action?(config: Co
   )
 }
 
-/** Returns a large number of milliseconds or bytes in a larger unit. */
+/**
+ * Formats a large config value in milliseconds or bytes with a larger, more readable unit. Returns undefined for other
+ * values.
+ */
 function readable({ name, value }: Config): string | undefined {
   if (value === '9223372036854775807') return 'no limit'
   if (!(Number(value) >= 1000)) return undefined

@@ -97,7 +97,7 @@ export const Facts = ({ facts }: { facts: Readonly<Record<string, ComponentChild
   </dl>
 )
 
-/** Returns the tab that the address names, and the links to all tabs. The first tab is the default. */
+/** Returns the tab that is selected in the page's URL, and the links to all tabs. The first tab is the default. */
 export function useTabs<const Name extends string>(names: readonly Name[], reset: Query = {}) {
   const { query } = useAddress()
   const current = names.find((name) => name.toLowerCase() === query.tab) ?? names[0]!

@@ -2,7 +2,7 @@ import type { ChaosTimeline, PartitionSample, PartitionTimeline } from '../../..
 import { count, counted } from '../format.ts'
 import { type Column, Table } from './table.tsx'
 
-/** The states of a replica, by their CSS class. */
+/** The label for each state that a replica can have in the chart. The keys are the CSS classes of the states. */
 const ROLES = { leader: 'Leader', synced: 'In the ISR', behind: 'Out of the ISR', down: 'Broker down' } as const
 type Role = keyof typeof ROLES
 
@@ -32,7 +32,7 @@ function roleIn({ leader, isr, logEnds }: PartitionSample, replica: number, plac
   return isr.includes(replica) ? 'synced' : 'behind'
 }
 
-/** Returns the samples in which something differs from the sample before. */
+/** Returns the samples whose state, as `stateOf` describes it, differs from that of the previous sample. */
 const changesOf = (samples: readonly PartitionSample[], stateOf: (sample: PartitionSample) => string) =>
   samples.filter((sample, index) => index === 0 || stateOf(sample) !== stateOf(samples[index - 1]!))
 

@@ -37,7 +37,10 @@ function sampled(
   return samples
 }
 
-/** Loads the last minutes from the brokers, and returns a function that picks the samples of one plot. */
+/**
+ * Loads the brokers' history of offsets for the last few minutes. Returns a function that extracts the samples for one
+ * plot from that history.
+ */
 export function usePast(scope: Query = {}): (field: 'written' | 'committed' | 'lag') => Sample[] {
   const { data = [], atMs = 0 } = useLoad<Past>(withQuery('past', scope), { once: true })
   return (field) => data.map((point) => ({ atMs: atMs - point.agoMs, value: point[field] }))

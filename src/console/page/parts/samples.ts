@@ -1,4 +1,6 @@
-/** A rate is the growth over at least this time, so that a producer that writes in bursts does not make it jump. */
+/**
+ * A rate is averaged over at least this many milliseconds, so that it stays steady when a producer writes in bursts.
+ */
 const RATE_WINDOW_MS = 4000
 
 export interface Sample {

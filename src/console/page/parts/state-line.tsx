@@ -7,13 +7,16 @@ import { fresh, type Loaded, reloadAll, useAbout, useLoad } from '../api.ts'
 import { counted, duration, nodesText } from '../format.ts'
 import { Status } from './status.tsx'
 
-/** The state is loaded at least this often, also from a cluster that is slow to answer. */
+/** The longest pause between two loads of the cluster's state. It applies even if the cluster is slow to answer. */
 export const MOST_STATE_MS = 2500
-/** The findings cost the brokers more than the state does, so they are loaded at most this often. */
+/**
+ * The shortest pause between two loads of the findings (the detected problems). Computing them is expensive for the
+ * brokers.
+ */
 const LEAST_FINDINGS_MS = 5000
 /** The smallest difference between the broker's clock and the real time that the line reports. */
 export const NOTICEABLE_MS = 5000
-/** The number of findings about the cluster that the line has room for, besides dead nodes and a lost quorum. */
+/** The number of detected cluster problems that the status line shows, in addition to dead nodes and a lost quorum. */
 const SHOWN_TROUBLES = 1
 
 interface Watched {
@@ -38,7 +41,10 @@ export function useWatch(): Watched {
   return { state, findings }
 }
 
-/** Returns whether all of the cluster's state was seen just now, and nothing is wrong with it. */
+/**
+ * Returns whether the cluster is known to be healthy: its loaded state is current, all checks ran, and none found a
+ * problem.
+ */
 export function isWell(loaded: Loaded<State>): boolean {
   const state = fresh(loaded)
   return state !== undefined && state.troubles.length + state.unchecked.length === 0
@@ -118,7 +124,7 @@ export function StateLine() {
   )
 }
 
-/** Shows the number of findings beside the link to the overview. */
+/** Shows the number of detected problems beside the navigation link to the overview page. */
 export function FindingCount() {
   const findings = fresh(useWatched().findings)?.findings ?? []
   if (findings.length === 0) return null

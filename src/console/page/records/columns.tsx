@@ -15,7 +15,10 @@ export const recordLink = (record: ShownRecord): string => changedLink({ record:
 const markIn = ({ marks }: ShownRecord, part: Mark['part'], header: string | null = null) =>
   marks.find((mark) => mark.part === part && mark.header === header)
 
-/** Returns the headers that the URL names as columns. The URL has one name on each line. */
+/**
+ * Returns the names of the record headers that are shown as columns. They come from the URL parameter `headers`, in
+ * which line feeds separate the names.
+ */
 export const useHeaderColumns = (): string[] => useAddress().query.headers?.split('\n', MAX_HEADER_COLUMNS) ?? []
 
 const headerColumn = (name: string): Column<ShownRecord> => ({
@@ -64,7 +67,7 @@ export const columnsWith = (headers: readonly string[]): Column<ShownRecord>[] =
   { name: 'Headers', style: 'number minor muted', cell: ({ headerCount }) => headerCount || '' },
 ]
 
-/** A list that adds a header as a column, or removes that column. */
+/** A list of record header names, from which the user chooses the headers that get a column in the table of records. */
 export function HeaderChoice({ known, chosen }: { known: readonly string[]; chosen: readonly string[] }) {
   const others = known.filter((name) => !chosen.includes(name) && !name.includes('\n')).toSorted()
   const names = [...chosen, ...(chosen.length < MAX_HEADER_COLUMNS ? others : [])]

@@ -15,7 +15,10 @@ async function copy(text: string): Promise<void> {
   if (!isCopied) throw new Error('The browser refuses to copy.')
 }
 
-/** A button that copies a text, and shows the result in its own label, since a dialog covers the notifications. */
+/**
+ * A button that copies a text to the clipboard. It reports success or failure in its own label, since an open dialog
+ * would hide a notification.
+ */
 export function Copy({ what, text, isCut = false }: { what: string; text: string; isCut?: boolean }) {
   const [result, setResult] = useState<string | undefined>(undefined)
   useEffect(() => {

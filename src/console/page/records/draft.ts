@@ -7,7 +7,10 @@ import { subjectOf } from './subjects.tsx'
 
 export type Part = 'key' | 'value'
 
-/** The ways to turn the text of a key or value into bytes. The third way is a subject, written as `subject:NAME`. */
+/**
+ * The labels of the formats by which the text of a key or value is turned into bytes. A format can also be
+ * `subject:NAME`, which encodes the text with the schema of that registry subject.
+ */
 export const FORMATS = { text: 'Text, not encoded', base64: 'Bytes in Base64' }
 
 export const formatOf = (subject: string): string => `subject:${subject}`
@@ -28,7 +31,10 @@ export interface Draft extends Readonly<Record<Part, DraftPart>> {
   readonly acks?: string | undefined
 }
 
-/** Returns an empty draft, which uses the subjects of the topic if they exist. */
+/**
+ * Returns the initial content of the dialog that produces a record. If the topic has schema registry subjects for its
+ * keys or values, they are preselected as the formats.
+ */
 export function emptyDraft(topic: string, subjects: readonly string[]): Draft {
   const empty = (part: Part) => {
     const subject = subjectOf(topic, part)
@@ -44,7 +50,7 @@ export const isComplete = ({ key, value, headers, headerCount }: ShownRecord): b
     (data) => data === null || !(data.decoded?.isCut || contentOf(data).isCut),
   )
 
-/** Returns a draft with the content of a record, for the given topic. */
+/** Returns the content of the produce dialog for writing a copy of an existing record to `topic`. */
 export function draftOf(record: ShownRecord, topic: string, subjects: readonly string[]): Draft {
   const partOf = (part: Part): DraftPart => {
     const original = record[part]
@@ -54,7 +60,7 @@ export function draftOf(record: ShownRecord, topic: string, subjects: readonly s
     const subject = decoded && (subjects.includes(own) ? own : decoded.subjects[0])
     if (subject) return { text: indentedText(decoded.json), format: formatOf(subject), original }
     const { isBinary, text } = contentOf(original)
-    // A text area turns each line end into a line feed.
+    // Convert line ends to line feeds, as the browser's text area will. Otherwise unchanged text would look edited.
     if (!isBinary) return { text: text.replace(/\r\n?/g, '\n'), format: 'text', original }
     return { text: original.base64, format: 'base64', original }
   }
@@ -75,7 +81,7 @@ function lineOf({ key, value }: ShownRecord['headers'][number]): string | undefi
   return isPlain ? `${key}=${content.text}` : undefined
 }
 
-/** Returns the draft as the user has filled it in. */
+/** Returns the draft of a record, updated with the values that the user has entered in the dialog. */
 export const filledIn = (draft: Draft, values: Values): Draft => ({
   key: { text: values.key ?? '', format: values.keyFormat! },
   value: { text: values.value ?? '', format: values.valueFormat! },

@@ -23,7 +23,10 @@ export function summary(progress: Progress, isFiltered: boolean): string {
   return searched > records.length ? `${found} in ${offsets}; the others are transaction markers or compacted` : found
 }
 
-/** Returns the text in place of an empty list. It says "no record" only if all records were looked at. */
+/**
+ * Returns the message to show when a search has found nothing. The message says "no record" only if the search could
+ * examine all records.
+ */
 export function emptyText({ leftOut, undecoded }: Progress, isFiltered: boolean): string {
   if (leftOut.length > 0) return `The partitions that could be read have no ${isFiltered ? 'match' : 'records'}.`
   if (undecoded.count > 0) return 'None of the records that could be decoded matches.'

@@ -29,7 +29,7 @@ const lastDrafts = new Map<string, Draft>()
 export const writtenText = ({ topic, partition, offset }: Written): string =>
   `Written to ${topic}, partition ${partition}, offset ${offset}.`
 
-/** Holds the draft with which the fields of an open dialog have begun. */
+/** A ref to the content that the fields of the produce dialog had when it opened, before the user edited them. */
 type Initial = { current: Draft | undefined }
 
 async function produce(topic: string, initial: Initial, values: Values): Promise<string> {
@@ -42,7 +42,8 @@ async function produce(topic: string, initial: Initial, values: Values): Promise
 
 export function Produce({ topic, onDone }: { topic: string; onDone(): void }) {
   const initial: Initial = useRef(undefined)
-  // The subjects are kept up to date while the dialog is closed, so that it opens with its fields.
+  // Keep reloading the schema registry's subjects while the dialog is closed, so that it can show its fields as soon as
+  // it opens.
   const subjects = useSubjects({ once: false })
   const run = async (values: Values) => {
     if (values.valueFormat) lastDrafts.set(topic, filledIn(initial.current!, values))
@@ -143,7 +144,10 @@ interface PartFieldsProps extends DraftPart {
   readonly subjects: readonly string[]
 }
 
-/** The text of a key or value, and its format. Choosing a subject fills in an example, unless the user has typed. */
+/**
+ * Shows the input fields for a key or value: its text and its format. Choosing a schema registry subject as the format
+ * fills in an example text, unless the user has already typed a text.
+ */
 function PartFields({ part, topic, subjects, ...first }: PartFieldsProps) {
   const [format, setFormat] = useState(first.format)
   const [example, setExample] = useState<string | undefined>(undefined)

@@ -16,7 +16,10 @@ interface ReplayProps {
   readonly records: readonly ShownRecord[]
   readonly label: string
   readonly style?: string
-  /** Gets the records that were written, also after a failure, so that a second attempt does not repeat them. */
+  /**
+   * Called with the records that were written. It is also called after a failure, so that a second attempt can leave
+   * those records out.
+   */
   onWritten(records: readonly ShownRecord[], isComplete: boolean): void
 }
 
@@ -64,7 +67,8 @@ export function Replay({ topic, records, label, style = '', onWritten }: ReplayP
 }
 
 function ReplayFields({ topic, records }: Pick<ReplayProps, 'topic' | 'records'>) {
-  // The list does not have the headers of its records, which may name the topic that a dead letter came from.
+  // Load the first record in full, since listed records lack their headers. If the record is in a dead-letter topic, a
+  // header may name its original topic.
   const [first] = useState(records[0]!)
   const whole = useLoad<ShownRecord>(withQuery(topicPath(topic, '/record'), { place: placeOf(first) }), { once: true })
   const origin = useOrigin(topic, whole.data ?? (whole.error && first))

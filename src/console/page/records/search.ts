@@ -117,7 +117,7 @@ class Search {
     })
   }
 
-  /** Adds the records that arrive after the start of this search, until `stop`. */
+  /** Starts the live view, which keeps adding newly written records to the results until `stop` is called. */
   follow(): void {
     void this.#run('live', async (signal) => {
       for (;;) {

@@ -20,13 +20,16 @@ const DEAD_LETTER_NAME =
   /[._-](?:dl[tq]|dead[._-]?letters?(?:[._-](?:topic|queue))?)$|^(?:dl[tq]|dead-letters?(?:-topic)?)[._-]/i
 
 interface Origin {
-  /** The topic that is offered first. It is empty for a dead letter whose origin is unknown. */
+  /** The preselected target topic. It is empty for a record of a dead-letter topic whose original topic is unknown. */
   readonly topic: string
   /** All topics that can be chosen, or undefined if they could not be listed. */
   readonly topics: readonly string[] | undefined
 }
 
-/** Returns the topic from which a dead letter came, or for other records their own topic; undefined while loading. */
+/**
+ * Returns the topic to which a record should be written again: the original topic for a record of a dead-letter topic,
+ * and otherwise the record's own topic. Returns undefined while data is loading.
+ */
 export function useOrigin(topic: string, record: ShownRecord | undefined): Origin | undefined {
   const { data, error } = useLoad<TopicSummary[]>('topics', { once: true })
   if (record === undefined || (data === undefined && error === undefined)) return undefined

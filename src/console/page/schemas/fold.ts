@@ -10,7 +10,10 @@ export interface Run {
   readonly isFolded: boolean
 }
 
-/** Splits the lines of a comparison into runs, and folds the runs that are far from any change. */
+/**
+ * Splits the lines of a diff into ranges of consecutive lines, and marks the ranges that are far from any change as
+ * collapsed.
+ */
 export function runsOf(lines: readonly { readonly isChanged: boolean }[]): Run[] {
   const changes = lines.flatMap(({ isChanged }, index) => (isChanged ? index : []))
   const runs: Run[] = []

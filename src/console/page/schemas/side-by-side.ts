@@ -10,7 +10,10 @@ export interface LinePair {
   readonly isChanged: boolean
 }
 
-/** Aligns the lines of two texts by their longest common subsequence. A comma at the end of a line makes no change. */
+/**
+ * Aligns the lines of two texts by their longest common subsequence. Lines that differ only in a trailing comma count
+ * as equal.
+ */
 export function sideBySide(left: readonly string[], right: readonly string[]): LinePair[] {
   const [one, other] = [left, right].map((lines) => lines.map((line) => line.replace(/,$/, ''))) as [string[], string[]]
   const pairs: LinePair[] = []

@@ -97,7 +97,7 @@ export class FieldSearch {
   }
 }
 
-/** @throws ValueError */
+/** Returns a record's key or value as JSON, and caches the result. Throws a ValueError if it cannot be parsed. */
 function parsed(candidate: Candidate, source: 'key' | 'value'): Json {
   try {
     candidate.parsed[source] ??= jsonOf(candidate[source], true)
@@ -110,7 +110,7 @@ function parsed(candidate: Candidate, source: 'key' | 'value'): Json {
   return json
 }
 
-/** @throws ValueError */
+/** Returns the values of a record's headers with this name. Throws a ValueError if the record has too many headers. */
 function headersNamed(record: LazyRecord, name: Buffer): Content[] {
   if (record.headerCount > MAX_COMPARED_HEADERS)
     throw new ValueError(`it has more than ${MAX_COMPARED_HEADERS} headers`)

@@ -13,9 +13,15 @@ const MAX_TEXT_LENGTH = 200
 
 /** Long values are searched in windows of this size. */
 const WINDOW_BYTES = 256 * 1024
-/** Windows overlap by more than the longest match, even if a change of case triples the bytes of each character. */
+/**
+ * The number of bytes by which consecutive search windows of a long value overlap, so that no match is split. It
+ * exceeds the longest match, even if a change of case triples the bytes of each character.
+ */
 const OVERLAP_BYTES = 16 * MAX_TEXT_LENGTH
-/** The bytes on each side of a match that are turned into text. They are more than a mark shows. */
+/**
+ * The number of bytes on each side of a match that are decoded to text. This is more than the excerpt on the page
+ * needs.
+ */
 const CONTEXT_BYTES = 1024
 
 type Locate = Hit['locate']
@@ -27,7 +33,7 @@ export class TextSearch {
   /** The bytes that the text stands for, if it is written as the page shows binary data, such as `ff fe`. */
   readonly #hexBytes: Buffer | undefined
 
-  /** @throws HttpError */
+  /** Prepares a case-insensitive search for `text`. Throws an HttpError with status 400 if the text is too long. */
   constructor(text: string) {
     if (text.length > MAX_TEXT_LENGTH)
       throw new HttpError(400, `The text to find has at most ${MAX_TEXT_LENGTH} characters.`)
@@ -77,7 +83,7 @@ export class TextSearch {
     for (const { key, value } of headersOf(record)) {
       const locate =
         (yield* this.inContent({ bytes: value }, isInBatch)) ??
-        // A match in the name of a header shows the beginning of its value.
+        // If the text is found in a header's name, the excerpt on the page shows the beginning of the header's value.
         ((yield* this.inBytes(key)) && (() => around(value ?? Buffer.alloc(0), 0, 0, readable)))
       if (locate) return { part: 'header', header: key.toString('utf8', 0, MAX_HEADER_BYTES), locate }
       if (++count % RECORDS_PER_STEP === 0) yield

@@ -19,7 +19,10 @@ export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|
 /** Returns a pattern that finds exactly this text, in upper or lower case. */
 export const anyCase = (text: string): RegExp => new RegExp(escaped(text), 'iu')
 
-/** Returns the values at a path. A name applies to each item of an array, and an array at the end gives its items. */
+/**
+ * Returns all values that a field path selects in a JSON value. If the path meets an array where it has a field name,
+ * the name is looked up in every item. If the path ends at an array, the array's items are returned.
+ */
 export function valuesAt(json: Json | undefined, path: Comparison['path'], depth = 0, values: Json[] = []): Json[] {
   if (json === undefined) return values
   const step = path[depth]

@@ -11,7 +11,10 @@ import { type RecordPart, type SchemaName, unframe } from '../../../registry/rec
 import { hasControls, integerOf } from '../../binary.ts'
 import { isPlainInteger, MAX_DECODED_BYTES, MAX_HEADERS, TOO_LARGE } from '../kept.ts'
 
-/** A request stops decoding after this time, since a few bytes can take a tenth of a second with a costly schema. */
+/**
+ * A search request stops decoding records after this many milliseconds. With a costly schema, even a few bytes can take
+ * a tenth of a second to decode.
+ */
 const MAX_DECODING_MS = 10_000
 /** The most schemas that one request looks up. Binary data that begins with a zero byte can name any schema id. */
 const MAX_SCHEMAS = 200
@@ -80,7 +83,7 @@ export class Contents {
     return this.#codec !== undefined
   }
 
-  /** @throws ValueError if the request has used up its time for decoding */
+  /** Throws a ValueError if the request has used up its time for decoding records. */
   checkTime(): void {
     if (this.#clock.monotonicMs() > this.#deadlineMs)
       throw new ValueError(`the records before it took more than ${MAX_DECODING_MS / 1000} seconds to decode`)
@@ -122,7 +125,10 @@ export class Contents {
 const failed = (bytes: Buffer, part: RecordPart, problem: string): Content =>
   isPlainInteger(bytes, part) ? { bytes } : { bytes, problem }
 
-/** Returns the first headers of a record, if a header may name a schema. */
+/**
+ * Returns the headers of a record (at most MAX_HEADERS), in which the caller looks for a schema id. Returns an empty
+ * list if a quick scan of the header bytes shows that no header names a schema.
+ */
 function schemaHeadersOf(record: LazyRecord): readonly RecordHeader[] {
   if (record.headerCount === 0 || !record.headerBytes.includes(SCHEMA_HEADER_END)) return NO_HEADERS
   const headers: RecordHeader[] = []

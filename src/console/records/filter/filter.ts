@@ -10,11 +10,11 @@ import { parseFilter } from './parse.ts'
 const UNREAD: Content = { bytes: null }
 
 export interface Criteria {
-  /** The whole key, as it is stored or as the page shows it. */
+  /** A record matches if its whole key equals this text, either as stored or as the page shows it. */
   readonly key?: string | undefined
-  /** A part of the key, the value or a header, in upper or lower case. */
+  /** A record matches if its key, its value or a header contains this text. The search ignores case. */
   readonly text?: string | undefined
-  /** A filter by field. */
+  /** A filter expression that compares fields of the record, such as `status = SHIPPED`. */
   readonly where?: string | undefined
 }
 

@@ -1,7 +1,10 @@
 // Cuts the text of a key, value or header to the places where a search has matched.
 import type { Mark } from '../../answers.ts'
 
-/** The number of characters that are kept before a match. They are few, so that a narrow column shows the match. */
+/**
+ * The number of characters that an excerpt shows before a match. It is small, so that the match is visible in a narrow
+ * column.
+ */
 const BEFORE = 16
 const AFTER = 200
 const MAX_MARKED = 300
@@ -18,14 +21,18 @@ export interface Place {
   readonly end: number
 }
 
-/** Returns one mark for each key, value or header with a hit. */
+/**
+ * Returns one mark (an excerpt with the matches highlighted) for each key, value or header in which the search has
+ * matched.
+ */
 export function marksOf(hits: readonly Hit[]): Mark[] {
   const marks: Mark[] = []
   for (const { part, header } of hits) {
     const isSame = (other: Omit<Mark, 'pieces'>) => other.part === part && other.header === header
     if (marks.some(isSame)) continue
     const places = hits.filter(isSame).map((hit) => hit.locate())
-    // A match in the stored bytes has only the text around it, and cannot be combined with other matches.
+    // Only matches that were located in the same text are combined. A match in the raw bytes comes with just an
+    // excerpt, so its position cannot be compared with the others.
     marks.push({ part, header, pieces: piecesOf(places.filter(({ text }) => text === places[0]!.text)) })
   }
   return marks

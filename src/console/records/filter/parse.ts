@@ -37,7 +37,7 @@ export type Condition =
   | { readonly kind: 'not'; readonly term: Condition }
   | { readonly kind: 'and' | 'or'; readonly terms: readonly Condition[] }
 
-/** @throws HttpError 400, whose message names the column of the mistake */
+/** Parses a filter expression. On a syntax error, throws an HttpError with status 400 that names the column. */
 export function parseFilter(text: string): Condition {
   if (text.length > MAX_FILTER_LENGTH)
     throw new HttpError(400, `The filter has more than ${MAX_FILTER_LENGTH} characters, which is the limit.`)
