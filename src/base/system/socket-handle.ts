@@ -8,7 +8,12 @@ interface HandleHolder {
   _handle?: { fd?: number; useUserBuffer?: unknown } | null
 }
 
-const PROOF_TIMEOUT_MS = 1000
+/**
+ * The proof gives up after this many ticks of a timer. A single timeout would also expire when other work blocks the
+ * event loop, as a test runner does while it loads files, and the process would then never use sendfile.
+ */
+const PROOF_TICKS = 20
+const TICK_MS = 50
 
 /**
  * Replaces an accepted socket with a paused socket that has the option `onread`, which net.Server does not offer. The
@@ -46,7 +51,8 @@ export async function provesHandleAccess(): Promise<boolean> {
         sockets.push(socket.on('error', reject))
         return socket
       }
-      timer = setTimeout(resolve, PROOF_TIMEOUT_MS, false)
+      let ticks = 0
+      timer = setInterval(() => ++ticks === PROOF_TICKS && resolve(false), TICK_MS)
       server.on('error', reject)
       server.on('connection', (accepted) => echoes(watched(accepted), watched).then(resolve, reject))
       const echo = watched(net.connect((server.address() as net.AddressInfo).port, '127.0.0.1'))
@@ -55,7 +61,7 @@ export async function provesHandleAccess(): Promise<boolean> {
   } catch {
     return false
   } finally {
-    clearTimeout(timer)
+    clearInterval(timer)
     server.close()
     for (const socket of sockets) socket.destroy()
   }

@@ -36,3 +36,13 @@ for (const [name, changed] of Object.entries(changes)) {
     },
   )
 }
+
+t.test(
+  'the socket handles are used even if the event loop is blocked for over a second during their trial',
+  { skip },
+  async (t) => {
+    const proof = provesHandleAccess()
+    setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100))
+    t.equal(await proof, true)
+  },
+)
