@@ -2,7 +2,7 @@ import { ExpectedError } from '../../protocol/expected-error.ts'
 import type { Faults } from '../api/faults/fault.ts'
 import { Client } from '../client/client.ts'
 import { alterConfigs } from '../client/configs.ts'
-import { applied } from '../instruments/cluster-admin.ts'
+import { applied, withController } from '../instruments/cluster-admin.ts'
 import { type ClusterView, expectNone } from '../instruments/cluster-view.ts'
 import type { RunningNode } from '../instruments/controls.ts'
 import { transportTo } from '../instruments/local-connection.ts'
@@ -130,12 +130,13 @@ export class DisruptedCluster {
   async requireTwoInSync(): Promise<void> {
     const minIsrOf = ({ configs }: MetadataImage) => Number(configs.of(RESOURCE.BROKER, '').get(MIN_ISR) ?? 1)
     if (this.#target.hasOwnMinIsr || minIsrOf(this.view.image) > 1) return
-    const { broker } = await this.view.controller()
     const change = { resourceType: RESOURCE.BROKER, resourceName: '', configs: [{ name: MIN_ISR, value: '2' }] }
-    const transport = transportTo(broker!)
     const settings = { software: { name: 'odradek', version: VERSION }, timeoutMs: RECOVERY_MS }
-    const client = Client.over(this.#target.observed.system, transport, async () => transport, settings)
-    for (const { errorCode } of await alterConfigs(client, [change])) expectNone(errorCode, `${MIN_ISR} was not set`)
+    await withController(this.view, async (broker) => {
+      const transport = transportTo(broker)
+      const client = Client.over(this.#target.observed.system, transport, async () => transport, settings)
+      for (const { errorCode } of await alterConfigs(client, [change])) expectNone(errorCode, `${MIN_ISR} was not set`)
+    })
     await applied(this.view, (image) => minIsrOf(image) > 1)
   }
 }

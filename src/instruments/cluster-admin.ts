@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../protocol/errors.ts'
+import { ClientError } from '../client/client-error.ts'
 import { electLeaders, reassignPartitions } from '../client/replicas.ts'
 import { deleteTopics } from '../client/topics.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -11,6 +12,7 @@ import { connectionTo } from './local-connection.ts'
 
 /** The time limit for a request to the controller, and for the resulting metadata change to reach all nodes. */
 const WITHIN_MS = 5000
+const CONTROLLER_ATTEMPTS = 5
 const MARKERS_WITHIN_MS = 1000
 
 /** Deletes all topics, groups and open transactions, and creates the given topics. */
@@ -20,10 +22,11 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
   // Wait for the transaction markers, which would otherwise land in the new topics. Markers for leaderless partitions
   // are dropped with the old topics.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
-  const { broker } = await view.controller()
-  for (const { registry } of view.nodes()) registry?.expectDeletion()
-  await Promise.all([deleteAllTopics(view, broker!), ...view.brokers.map(deleteAllGroups)])
-  await broker!.createTopics(topics)
+  await withController(view, async (broker) => {
+    for (const { registry } of view.nodes()) registry?.expectDeletion()
+    await Promise.all([deleteAllTopics(view, broker), ...view.brokers.map(deleteAllGroups)])
+    await broker.createTopics(topics)
+  })
   const { offset } = view.image
   const isNew = (image: MetadataImage) =>
     topics.every(({ name }, i) => ![undefined, before[i]].includes(image.topics.byName.get(name)?.id))
@@ -54,15 +57,29 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
   const isCatchingUp = () =>
     view.image.cluster.brokers.get(nodeId)?.fenced === false && !partitionIn(view.image)?.isr.includes(nodeId)
   await view.waits.atMost(WITHIN_MS, () => !isCatchingUp())
-  const { broker } = await view.controller()
   const replicas = [nodeId, ...current.replicas.filter((id) => id !== nodeId)]
-  const controller = connectionTo(broker!)
   const what = `${topic}-${index} could not move to node ${nodeId}`
-  for (const { errorCode } of await reassignPartitions(controller, [{ topic, partition: index, replicas }]))
-    expectNone(errorCode, what)
-  for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
-    if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
+  await withController(view, async (broker) => {
+    const controller = connectionTo(broker)
+    for (const { errorCode } of await reassignPartitions(controller, [{ topic, partition: index, replicas }]))
+      expectNone(errorCode, what)
+    for (const { errorCode } of await electLeaders(controller, 'PREFERRED', [{ topic, partition: index }]))
+      if (errorCode !== ErrorCode.ELECTION_NOT_NEEDED) expectNone(errorCode, what)
+  })
   await applied(view, (image) => partitionIn(image)?.leader === nodeId)
+}
+
+/** Calls `send` with the broker on the active controller's node, and again if another controller is elected meanwhile. */
+export async function withController(view: ClusterView, send: (broker: BrokerPart) => Promise<void>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const { broker } = await view.controller()
+    try {
+      return await send(broker!)
+    } catch (error) {
+      const hasMoved = error instanceof ClientError && error.errorCode === ErrorCode.NOT_CONTROLLER
+      if (!hasMoved || attempt === CONTROLLER_ATTEMPTS) throw error
+    }
+  }
 }
 
 /**
