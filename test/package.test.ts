@@ -22,8 +22,10 @@ const lazyPackages: Record<string, () => object> = Object.assign(
 )
 
 t.test('scripts/lazy-packages.js lists each devDependency that the source loads at run time', async (t) => {
-  // The package lz4 is left out of this check, because the source code uses "lz4" only as the name of a codec.
-  const names = Object.keys(manifest.devDependencies).filter((name) => name !== 'lz4')
+  // The source uses "lz4" only as the name of a codec, and "kafkajs" as the name of a client. It declares the types of
+  // cross-spawn, which is in the main bundle. The build copies the binaries of fs-native-extensions.
+  const notLazy = ['lz4', 'kafkajs', 'cross-spawn', 'fs-native-extensions']
+  const names = Object.keys(manifest.devDependencies).filter((name) => !notLazy.includes(name))
   const named = new RegExp(`(?<!from |typeof import\\()['\`]((?:${names.join('|')})(?:/[\\w./-]+)?)(?:'|\\$\\{)`, 'g')
   const sources = [...filesIn('protocol', '.ts'), ...filesIn('src', '.ts')]
   const loaded = new Set(sources.flatMap((file) => [...read(file).matchAll(named)].map(([, name]) => name!)))

@@ -68,7 +68,7 @@ export class Registry {
   }
 
   /** Adds versions of another registry with their ids, and its compatibility levels. @throws RegistryError */
-  async import(versions: readonly ImportedVersion[], levels: readonly ImportedLevel[]): Promise<void> {
+  async importVersions(versions: readonly ImportedVersion[], levels: readonly ImportedLevel[]): Promise<void> {
     await importVersions(this.#store, versions)
     await importLevels(this.#store, levels)
   }

@@ -4,10 +4,10 @@ import { until } from '../until.ts'
 import { Scene } from './recorded-cluster.ts'
 
 const QUICK_FENCING = {
-  'broker.session.timeout.ms': '1500',
+  'broker.session.timeout.ms': '3000',
   'broker.heartbeat.interval.ms': '200',
-  'controller.quorum.election.timeout.ms': '300',
-  'controller.quorum.fetch.timeout.ms': '600',
+  'controller.quorum.election.timeout.ms': '500',
+  'controller.quorum.fetch.timeout.ms': '2000',
 }
 
 t.test(

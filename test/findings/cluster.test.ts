@@ -27,7 +27,7 @@ t.test('the findings, clients and rebalances of a cluster include those of all n
     items.find(({ clientId }) => clientId === 'odradek-console'),
     { software: 'test 1', user: 'User:ANONYMOUS' },
   )
-  t.same(await examine(client), { findings: [], unchecked: [] })
+  t.same(await examine(client), { findings: [], unchecked: [], failures: [] })
   await consumer.disconnect()
 
   const admin = kafka.admin()

@@ -21,6 +21,7 @@ interface Fact {
 t.test('the network config keys have the same types and defaults as in Apache Kafka', async (t) => {
   const facts = new Map(kafkaFacts<Fact>('broker-configs').map((fact) => [fact.name, fact]))
   for (const [name, key] of Object.entries(netConfig)) {
+    if (name.startsWith('odradek.')) continue
     const fact = facts.get(name)
     if (!t.ok(fact, `${name} exists in Apache Kafka`) || fact === undefined) continue
     t.equal(key.type, DIFFERENT_SINCE[name]?.type ?? fact.type, `${name}: type`)

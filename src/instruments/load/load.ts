@@ -140,7 +140,7 @@ class Load {
   /** Imports the schemas and their compatibility levels. Returns false if the dump has schemas but no registry runs. */
   async importSchemas(): Promise<boolean> {
     const { schemas, compatibility = [] } = this.#options.dump.manifest
-    if (schemas.length + compatibility.length > 0) await this.#registry?.import(schemas, compatibility)
+    if (schemas.length + compatibility.length > 0) await this.#registry?.importVersions(schemas, compatibility)
     if (schemas.length === 0 || this.#registry !== undefined) return true
     this.#options.logger.warn(
       'the schemas of the dump are not loaded, since no schema registry runs: add --schema-registry, or the option schemaRegistry',

@@ -40,7 +40,7 @@ export interface NodeRegistry {
    */
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
   /** Adds the schemas of a dump with their ids. Rejects with a RegistryError if an id or a version is taken. */
-  readonly import: Registry['import']
+  readonly importVersions: Registry['importVersions']
   /** Begins to read the `_schemas` topic in the background, so that the first request does not have to wait for it. */
   load(): void
   /**
@@ -76,7 +76,7 @@ export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRe
         throw cause instanceof RegistryError ? new ConfigError(cause.message, { cause }) : cause
       }
     },
-    import: (versions, levels) => registry.import(versions, levels),
+    importVersions: (versions, levels) => registry.importVersions(versions, levels),
     load: () => void registry.load().catch(() => {}),
     expectDeletion: () => registry.expectDeletion(),
     close() {
