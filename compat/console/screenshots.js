@@ -1,5 +1,6 @@
 // Saves each page as FOLDER/NAME-light.png, -dark.png and -phone.png, and again with one and with two
-// of the three nodes killed. Further arguments choose pages by name.
+// of the three nodes killed. The dialogs are saved while all nodes are up. Further arguments choose pages and dialogs
+// by name. The argument --skip-one-down leaves out the pictures with one node killed.
 // docs/console.png is the upper part of overview-light.png.
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -14,11 +15,30 @@ const PLOT_MS = 52_000
 const SETTLE_MS = 2000
 const FAILOVER_MS = 10_000
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
+const LONG_NAME = 'com.example.warehouse.fulfilment.shipment_status_changed.europe_central.v2.retry.dead_letters'
+/** The pages that the scenarios visit, and the further pages and tabs of which only pictures are taken. */
+const VIEWS = [
+  ...PAGES,
+  ['topic-groups', 'topic', { name: 'orders', tab: 'groups' }],
+  ['topic-clients', 'topic', { name: 'orders', tab: 'clients' }],
+  ['long-name', 'topic', { name: LONG_NAME }],
+  ['chaos', 'chaos'],
+]
+/** The dialogs, each as name, path, query and the label of the button that opens the dialog. */
+const DIALOGS = [
+  ['connect', '', {}, 'Connect'],
+  ['reset', 'group', { id: 'reports' }, 'Reset offsets'],
+  ['produce', 'topic', { name: 'customers' }, 'Produce'],
+  ['replay', 'topic', { name: 'customers', record: '0:0' }, 'Replay'],
+]
 
-const [folder, ...names] = process.argv.slice(2)
+const [folder, ...args] = process.argv.slice(2)
+const names = args.filter((arg) => arg !== '--skip-one-down')
 const [cluster, tab] = await Promise.all([startCluster(), openTab()])
 const shop = await Shop.open(cluster)
+await shop.admin.createTopics({ topics: [{ topic: LONG_NAME, numPartitions: 1, replicationFactor: 3 }] })
 await shop.commit('reports', 100)
+await shop.commit(LONG_NAME, 500)
 await shop.consume('billing', 'billing-1')
 await shop.consume('billing', 'billing-2')
 await (await shop.pay('payments-1', '{"order":41,"amount":46.79}')).abort()
@@ -41,20 +61,32 @@ const writer = setInterval(() => {
 }, 500)
 
 const { page } = tab
-async function savePages(suffix) {
-  for (const [name, path, query] of PAGES.filter(([name]) => names.length === 0 || names.includes(name))) {
-    await tab.open(cluster.url, path, query)
-    await sleep(SETTLE_MS)
-    for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
-      await page.emulateMedia({ colorScheme })
-      await page.setViewportSize(viewport)
-      await page.screenshot({ path: join(folder, `${name}${suffix}-${look}.png`), fullPage: look === 'phone' })
-    }
+async function saveView([name, path, query, button], suffix) {
+  await tab.open(cluster.url, path, query)
+  if (button) await tab.button(button).click()
+  await sleep(SETTLE_MS)
+  for (const [look, [colorScheme, viewport]] of Object.entries(LOOKS)) {
+    await page.emulateMedia({ colorScheme })
+    await page.setViewportSize(viewport)
+    const fullPage = (await page.getByRole('dialog').count()) === 0
+    const clip = { x: 0, y: 0, width: viewport.width, height: 2 * viewport.height }
+    await page.screenshot({ path: join(folder, `${name}${suffix}-${look}.png`), fullPage, clip })
   }
+  await page.setViewportSize(DESKTOP)
+  if (button) await page.keyboard.press('Escape')
 }
 
-await sleep(PLOT_MS)
-await savePages('')
+/** Saves the chosen views. A view that fails is reported, and the remaining views are still saved. */
+async function saveViews(views, suffix = '') {
+  for (const view of views.filter(([name]) => names.length === 0 || names.includes(name)))
+    await saveView(view, suffix).catch((error) => {
+      console.error(`${view[0]}${suffix}: ${error.message}`)
+      process.exitCode = 1
+    })
+}
+
+await Promise.all([saveViews(DIALOGS), sleep(PLOT_MS)])
+await saveViews(VIEWS)
 clearInterval(writer)
 for (const [id, suffix] of [
   [1, '-one-down'],
@@ -62,7 +94,7 @@ for (const [id, suffix] of [
 ]) {
   await fetch(`${cluster.url}/api/controls/nodes/${id}/kill`, { method: 'POST' })
   await sleep(FAILOVER_MS)
-  await savePages(suffix)
+  if (id === 2 || !args.includes('--skip-one-down')) await saveViews(VIEWS, suffix)
 }
 tab.assertNoFaults()
 await tab.close()
