@@ -119,7 +119,7 @@ function Users() {
             label="Users"
             rows={users}
             keyOf={({ name }) => name}
-            empty="There are no users, except for any of --sasl or of a JAAS configuration."
+            empty="There are no SCRAM users. Users from --sasl or from a JAAS configuration are not listed here."
             columns={[
               { name: 'Name', style: 'name', cell: ({ name }) => name },
               { name: 'Mechanisms', style: 'fill', cell: ({ mechanisms }) => mechanisms.join(', ') },

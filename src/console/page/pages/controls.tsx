@@ -151,7 +151,7 @@ function Clock() {
 const Reset = () => (
   <Section title="Reset">
     <div class="card spread">
-      <p>Deletes topics, groups and faults, and creates the topics of the start again.</p>
+      <p>Deletes topics, schemas, groups and faults, and restores what the start options created.</p>
       <Action
         label="Reset"
         title="Reset the broker"

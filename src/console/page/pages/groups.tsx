@@ -33,7 +33,9 @@ export function GroupsPage() {
       <div class="toolbar">
         {filter}
         <span class="muted last">
-          {loaded.data && `${isComplete ? '' : 'at least '}${counted(rows.length, 'group')}`}
+          {loaded.data &&
+            (isComplete || rows.length > 0) &&
+            `${isComplete ? '' : 'at least '}${counted(rows.length, 'group')}`}
         </span>
       </div>
       <Show loaded={loaded}>

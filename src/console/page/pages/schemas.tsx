@@ -70,7 +70,7 @@ function SubjectList() {
               first={MAX_SUBJECTS}
               rows={subjects.filter(({ name }) => matches(name))}
               keyOf={({ name }) => name}
-              empty={contains ? 'No subject matches the filter.' : 'No schema is registered yet.'}
+              empty={contains ? 'No subject matches the filter.' : 'The schema registry lists no subjects.'}
               columns={COLUMNS}
             />
             {limit < MAX_SUBJECTS ? (

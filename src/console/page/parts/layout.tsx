@@ -64,6 +64,9 @@ export const More = ({ shown, total, onMore }: { shown: number; total: number; o
 export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
   unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
+/** Capitalizes the first word of a message, unless that word has digits or punctuation, as an address has. */
+const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
+
 /** Shows loaded data once it has arrived, and the error if the data is missing or outdated. */
 export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data: T): ComponentChildren }) {
   const { data, error, atMs, isLate } = loaded
@@ -71,7 +74,7 @@ export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data
     <>
       {error?.isOutage && (
         <Notice tone="bad">
-          <strong>No connection.</strong> {error.message}{' '}
+          <strong>No connection.</strong> {capitalized(error.message)}{' '}
           {atMs !== undefined && `This is the state of ${clockTime(atMs)}. `}The page keeps trying.
         </Notice>
       )}
