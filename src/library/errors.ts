@@ -5,7 +5,10 @@ import { ConfigError as Config } from '../node/config/config-sources.ts'
 
 // The error classes of the package. Their types are declared here, so that users need no declarations of the broker.
 
-/** A class for `instanceof` and for the assertions of test runners. */
+/**
+ * The type of an exported error class. Users can pass such a class to `instanceof` and to the assertions of test
+ * runners.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: test runners ask for constructors of this type
 type ErrorClass<Instance> = new (...args: any[]) => Instance
 

@@ -127,7 +127,10 @@ export function answerCalls<Request, Response>(
 const questions = new Map<number, (answer: Answer) => void>()
 let lastAsked = 0
 
-/** Asks the `answer` function of the `Thread`, from a program that has called `answerCalls`. @throws ExpectedError */
+/**
+ * Sends a question from a worker thread to the thread that started it, and resolves with the answer. The worker must
+ * have called `answerCalls`. Rejects with an ExpectedError if the parent's `answer` option throws.
+ */
 export async function askParent<T>(question: unknown): Promise<T> {
   const asked = ++lastAsked
   parentPort!.postMessage({ asked, question } satisfies Question)

@@ -56,7 +56,8 @@ export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: Use
 }
 
 function isLoadedFrom(dumped: BatchView, stored: BatchView): boolean {
-  // A load removes the producer id from each batch, which changes the checksum of the batch.
+  // Loading a dump removes the producer id from each batch, which changes the batch's checksum. So the id is removed
+  // here too before the checksums are compared.
   dumped.clearProducer()
   return dumped.baseOffset === stored.baseOffset && dumped.crc === stored.crc
 }

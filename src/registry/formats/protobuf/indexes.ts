@@ -5,7 +5,10 @@ import { type IndexCounting, ValueError } from '../schema.ts'
 import { isMapEntry, MAX_MESSAGE_NESTING } from './descriptors.ts'
 import { pb } from './library.ts'
 
-/** The most message types that a record's ambiguous indexes may stand for. Each type is tried on the payload. */
+/**
+ * Serializers count message indexes in different ways, so a record's indexes may fit several message types. At most
+ * this many types are tried on the payload.
+ */
 const MAX_CANDIDATES = 16
 
 const siblingsOf = (type: DescMessage): readonly DescMessage[] => type.parent?.nestedMessages ?? type.file.messages
