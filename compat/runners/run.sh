@@ -8,6 +8,8 @@ project=$(mktemp -d)
 trap 'rm -rf "$project"' EXIT
 export npm_config_audit=false npm_config_fund=false npm_config_loglevel=error npm_config_update_notifier=false
 export npm_config_ignore_scripts=true npm_config_prefer_offline=true
+# The tests load this dump.
+export DUMP=$here/../../test/fixtures/dump-format-1
 
 (cd "$here/../.." && npm pack --pack-destination "$project" >/dev/null)
 cd "$project"

@@ -26,6 +26,7 @@ const EVERY_OPTION = [
     console: true,
   },
   { dataDir: mkdtempSync(join(__dirname, 'data-')) },
+  { load: process.env.DUMP, schemaRegistry: true },
   { sasl: { oauthbearer: () => 'alice' } },
   { tls: true, sasl: { users: { alice: 'secret' } } },
 ]
