@@ -27,13 +27,17 @@ const sortedAcls = (text) =>
     .sort()
     .join('\n\n')
 
+/** Sorts a list of options in a message. Apache Kafka takes them from a set, whose order changes from one JVM to the next. */
+const sortedOptions = (line) =>
+  line.replace(/(?<=one of these options: ).*/, (list) => list.split(', ').sort().join(', '))
+
 export function normalize([tool], { code, stdout, stderr }) {
   const output = withoutIds(stdout.replace(STACK_TRACE, ''))
   const message = stderr.replace(HELP_TEXT, '').replace(LOG_LINE, '').replace(ADVERTISEMENT, '').trim().split('\n')[0]
   return {
     code,
     stdout: tool === 'kafka-acls' ? sortedAcls(output) : output,
-    message: withoutJavaWrapping(message),
+    message: sortedOptions(withoutJavaWrapping(message)),
   }
 }
 
