@@ -36,6 +36,9 @@ t.test(
     node.heal()
     await until(() => view.findLeader(topic, 0))
     await controls.produce(topic, [{ key: 'later', value: '' }])
+    await until(() =>
+      cluster.observed!.timeline!()!.partitions[0]?.samples.some(({ logEnds }) => logEnds.includes(null)),
+    )
     await node.start()
     recorder.healed()
 
