@@ -237,7 +237,7 @@ chaos(tab)
 outage({ tab, ...cluster })
 
 scenario('a broker that goes away is said, and the page recovers', async () => {
-  await cluster.stop()
+  await cluster.stop('SIGKILL')
   const start = (port) => startProgram('start', '--port', port, '--console', '0', '--topic', `after-${port}:1`)
   const broker = await start('0')
   const own = await startProgram('console', '--bootstrap-server', broker.bootstrap, '--port', '0', '--read-only')
