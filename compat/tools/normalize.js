@@ -31,13 +31,17 @@ const sortedAcls = (text) =>
 const sortedOptions = (line) =>
   line.replace(/(?<=one of these options: ).*/, (list) => list.split(', ').sort().join(', '))
 
+/** Of several formatted directories, Apache Kafka names the first in a hash map, whose size depends on the Java version. */
+const withoutFormattedDirectory = (line) =>
+  line.replace(/(?<=^Log directory )\S+(?= is already formatted)/, 'DIRECTORY')
+
 export function normalize([tool], { code, stdout, stderr }) {
   const output = withoutIds(stdout.replace(STACK_TRACE, ''))
   const message = stderr.replace(HELP_TEXT, '').replace(LOG_LINE, '').replace(ADVERTISEMENT, '').trim().split('\n')[0]
   return {
     code,
     stdout: tool === 'kafka-acls' ? sortedAcls(output) : output,
-    message: sortedOptions(withoutJavaWrapping(message)),
+    message: withoutFormattedDirectory(sortedOptions(withoutJavaWrapping(message))),
   }
 }
 

@@ -56,7 +56,7 @@ function format(line: CommandLine): void {
   const config = configOf({ config: line.required('config') })
   const system = createSystem()
   const ignoreFormatted = line.has('ignore-formatted')
-  const taken = inHashOrder(storageInfo(system, config), ({ dir }) => javaHash(dir)).find(({ meta }) => meta)
+  const taken = storageInfo(system, config).find(({ meta }) => meta)
   if (taken && !ignoreFormatted)
     throw new CommandError(
       `Log directory ${taken.dir} is already formatted. Use --ignore-formatted to ignore this directory and format the others.`,
