@@ -24,7 +24,8 @@ type message struct {
 var (
 	// Ordered by their number in the attributes of a record batch.
 	codecNames = []string{"none", "gzip", "snappy", "lz4", "zstd"}
-	timestamp  = time.UnixMilli(1_700_000_000_000)
+	// Retention would remove records that are older than a week while a scenario reads them.
+	timestamp = time.Now().Add(-time.Hour).Truncate(time.Millisecond)
 	// Each client writes and reads these messages with each codec.
 	messages = []message{
 		{[]byte("key"), make([]byte, 1000), []header{{"colour", []byte("blue")}, {"colour", []byte("red")}}},

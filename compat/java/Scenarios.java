@@ -43,11 +43,13 @@ public class Scenarios {
         List<Header> headers = List.of(
             new RecordHeader("colour", "blue".getBytes()), new RecordHeader("colour", "red".getBytes()),
             new RecordHeader("empty", new byte[0]), new RecordHeader("null", null));
+        // Retention would remove records that are older than a week while the scenario reads them.
+        long hourAgo = System.currentTimeMillis() - 3_600_000;
         List<ProducerRecord<String, String>> sent = List.of(
-            new ProducerRecord<>(topic, 0, 1_700_000_000_000L, "key", "Grüße aus Prag ".repeat(50), headers),
-            new ProducerRecord<>(topic, 0, 1_700_000_000_001L, "tombstone", (String) null),
-            new ProducerRecord<>(topic, 0, 1_700_000_000_002L, null, "no key"),
-            new ProducerRecord<>(topic, 0, 1_700_000_000_003L, "", ""));
+            new ProducerRecord<>(topic, 0, hourAgo, "key", "Grüße aus Prag ".repeat(50), headers),
+            new ProducerRecord<>(topic, 0, hourAgo + 1, "tombstone", (String) null),
+            new ProducerRecord<>(topic, 0, hourAgo + 2, null, "no key"),
+            new ProducerRecord<>(topic, 0, hourAgo + 3, "", ""));
         List<String> expected = new ArrayList<>();
         for (String acks : List.of("all", "1", "0")) {
             Map<String, Object> settings =

@@ -1,11 +1,13 @@
 """Records that each client writes and reads with each codec."""
 
 import os
+import time
 from pathlib import Path
 
 # Ordered by their number in the attributes of a record batch.
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
-TIMESTAMP_MS = 1_700_000_000_000
+# An hour ago: retention would remove records that are older than a week while a scenario reads them.
+TIMESTAMP_MS = int(time.time() - 3600) * 1000
 
 Header = tuple[str, bytes | None]
 Record = tuple[bytes | None, bytes | None, list[Header]]
