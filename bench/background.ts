@@ -27,7 +27,10 @@ const SAMPLE_MS = 200
 /** Pause between two measurements, so that the end of one does not affect the next. */
 const SETTLE_MS = 500
 const IDLE_MS = 4000
-/** This many requests are enough for V8 to optimize the code that handles them, in the broker and in the producer. */
+/**
+ * The number of warm-up requests. It is enough for V8 to optimize the code that handles them, both in the broker and in
+ * the producer.
+ */
 const WARM_UP_REQUESTS = 30_000
 /** The bytes that a network of 1 Gbit/s carries in a second. */
 const GIGABIT_BYTES = 125 * MB
@@ -135,8 +138,8 @@ function evictFromPageCache(dir: string): boolean {
 }
 
 /**
- * Writes batches of equal size, of which the second half repeats the keys of the first half. Returns the options with
- * which reader.ts reads them.
+ * Fills a topic with batches of equal size. The second half of the records repeats the keys of the first half. Returns
+ * the options that the benchmark's consumer (reader.ts) needs to read the topic.
  */
 async function fill(address: string, megabytes: number): Promise<ReaderOptions> {
   const connection = await Connection.open(address)

@@ -33,7 +33,7 @@ export interface BothOptions {
 
 type BenchNodes = Nodes & { readonly tlsBootstrap: string | undefined }
 
-/** Running brokers or clusters that are compared, Odradek first. */
+/** Holds the running brokers or clusters that a benchmark compares. Odradek is always the first of them. */
 export interface Started<T> {
   readonly contenders: readonly T[]
   stop(): Promise<void>

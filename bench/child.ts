@@ -90,7 +90,7 @@ export async function withBroker<T>(
   }
 }
 
-/** Starts one of the servers in raw.ts. */
+/** Starts a baseline server (raw.ts), which answers requests without parsing them. */
 export function startRaw(kind: 'sink' | 'pump' | 'echo', options: object): Promise<Target> {
   const child = fork(fileURLToPath(new URL('./raw.js', import.meta.url)), [kind, JSON.stringify(options)])
   return new Promise((resolve, reject) => {
@@ -111,7 +111,10 @@ export interface Part<Answer> {
   stop(): Promise<void>
 }
 
-/** Starts load.ts or reader.ts in a process that answers each message, until it is stopped. */
+/**
+ * Starts the load generator or the consumer in a child process. The process answers each message that it is sent, until
+ * it is stopped.
+ */
 export function startPart<Answer>(name: 'load' | 'reader', options: object): Part<Answer> {
   const child = forkPart(name, options)
   const ask = (message: string | number) => {

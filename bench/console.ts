@@ -61,7 +61,10 @@ const PAGES = {
 type Lap = Pick<LoadResult, 'latenciesMs' | 'lateMs'>
 type Call = ReturnType<typeof routesAt>
 type SearchName = keyof typeof SEARCHES
-/** Kinds of console work by name. Each function works until the given time of `performance.now()`. */
+/**
+ * Maps a name to a function that puts load on the web console. Each function runs until `performance.now()` reaches
+ * `endMs`.
+ */
 type Works = Readonly<Record<string, (endMs: number) => Promise<unknown>>>
 type Latencies = Map<string, number[]>
 
@@ -119,12 +122,15 @@ async function againstCommit(settings: Settings, commit: string): Promise<object
   }
 }
 
-/** Searches a whole topic, or until `endMs`. @throws Error if the console has skipped any record */
+/**
+ * Searches a topic through the web console. Stops at the end of the topic or at the time `endMs`, whichever comes
+ * first. Throws if the console has skipped any record.
+ */
 async function search(call: Call, name: SearchName, endMs = Number.POSITIVE_INFINITY): Promise<void> {
   const [topic, criteria] = SEARCHES[name]
   for (let cursor: string | null | undefined; cursor !== null && performance.now() < endMs; ) {
     const found: Found = await call<Found>(`topics/${topic}/search`, { ...criteria, cursor })
-    // An older commit does not count undecoded records.
+    // `undecoded` may be missing, because the broker may be an older build that does not report undecoded records.
     if (found.problems.length > 0 || found.undecoded?.count > 0) throw new Error(`${name}: ${JSON.stringify(found)}`)
     cursor = found.cursor
   }
@@ -177,7 +183,7 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
   const poll = async (route: string) => {
     for (let lastTookMs = 0; !signal.aborted; ) {
       const tookMs = await timeOf(() => load(route))
-      // The sleep rejects when the page is closed.
+      // The rejection is ignored, because it only means that the simulated page was closed during the pause.
       await sleep(restMs(tookMs, lastTookMs), undefined, { signal }).catch(() => {})
       lastTookMs = tookMs
       if (performance.now() >= endMs) unfinished.delete(route)
@@ -187,7 +193,10 @@ async function keepOpen(routes: readonly string[], load: (route: string) => Prom
   await Promise.all(routes.map(poll))
 }
 
-/** Runs each kind of console work for a minimum time in each round. Adds a producer's latencies to `latencies`. */
+/**
+ * Puts each kind of load in `works` on the web console while a producer is writing, and adds the producer's latencies
+ * to `latencies`. Each load runs for a minimum time in each round.
+ */
 async function besideProducer(
   address: string,
   call: Call,
@@ -230,7 +239,10 @@ function p99Of(latencies: Latencies): object {
   return Object.fromEntries([...latencies.keys()].map((name) => [name, row(name)]))
 }
 
-/** Writes the records to search, and returns the function that calls the routes of the broker's console. */
+/**
+ * Fills the broker with the records that the benchmark will search. Returns a function that calls the HTTP API of the
+ * broker's web console.
+ */
 async function filledWithRecords({ address, output }: StartedBroker): Promise<Call> {
   const registry = new RegistryClient(/^schema registry: ([^\s,]+)/m.exec(output)![1]!)
   await registry.request('POST', `/subjects/${AVRO}-value/versions`, { schema: JSON.stringify(ORDER) })

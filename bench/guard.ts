@@ -12,8 +12,8 @@ const MAX_LOSS = 0.1
 const TOPIC = 'guard'
 const SMALL_RECORD_BYTES = 1024
 /**
- * The workload with small requests sends only this fraction of the usual amount of data. It would take too long
- * otherwise, because a small request costs about as much as 100 KB of a large request.
+ * The workload with small requests sends only this fraction of the usual amount of data. The full amount would take too
+ * long, because one small request costs about as much as 100 KB of data in a large request.
  */
 const SMALL_SHARE = 0.01
 /** The batch size and batch count that imitate a Java producer's request: up to 1 MiB, in batches of 16 KiB. */

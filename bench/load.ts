@@ -3,10 +3,10 @@ import { decodeResponse } from '../protocol/frame.ts'
 import { Connection } from './connection.ts'
 
 /**
- * The load generator, which runs in its own process. It sends the same encoded request `requests` times, with
- * `inFlight` requests at a time on each of `connections`. With `perSecond` it instead sends at a constant rate, without
- * waiting for earlier responses (an open loop), and measures the latency of each request. It answers each message with
- * the measurements since the last one.
+ * The options of the load generator, which runs in its own process. It sends the same encoded request `requests` times,
+ * and keeps `inFlight` requests pending on each connection. If `perSecond` is set, it instead sends at that constant
+ * rate without waiting for responses, and measures the latency of each request. It answers each message from its parent
+ * process with the measurements taken since the previous message.
  */
 export interface LoadOptions {
   address: string

@@ -66,7 +66,10 @@ export interface Settings {
   pid: number | null
   /** The commit to compare this build with. The benches `guard`, `start` and `console` use it. */
   commit: string | null
-  /** The workloads that guard, compare, growth and cost should run. An empty list means all. */
+  /**
+   * The names of the workloads to run in the benchmarks `guard`, `compare`, `growth` and `cost`. An empty list selects
+   * all workloads.
+   */
   workloads: readonly string[]
   /** These two fields say whether `--merge` and `--trial` were given. Only the `compare` benchmark uses them. */
   merges: boolean

@@ -4,10 +4,10 @@ import { hostAndPort } from './connection.ts'
 import { fetchRequest } from './workload.ts'
 
 /**
- * A consumer in its own process. On each message from its parent it reads the first partition of a topic from beginning
- * to end; the message is the rate limit in bytes per second. Real consumers usually run on other machines, so this
- * process takes as little CPU time as possible from the broker and the producer: it has the lowest priority, it only
- * counts the bytes, and it relies on all batches having the same size.
+ * The options of the benchmark's consumer, which runs in its own process. Each message from the parent process holds a
+ * rate limit in bytes per second, and makes the consumer read a topic's first partition from beginning to end. Real
+ * consumers usually run on other machines, so this one must take little CPU time from the broker and the producer. It
+ * therefore runs at the lowest priority and only counts bytes, which requires all batches to have the same size.
  */
 export interface ReaderOptions {
   readonly address: string

@@ -31,7 +31,7 @@ function recordOf(name: string, count: number): { schema: string } {
   return { schema: JSON.stringify({ type: 'record', name, fields }) }
 }
 
-/** Runs `count` steps on several connections, and returns the steps per second. */
+/** Calls `step` `count` times, with several calls in progress at once, and returns the number of calls per second. */
 async function perSecond(count: number, step: (at: number) => Promise<void>): Promise<number | null> {
   const from = performance.now()
   let next = 0
@@ -86,7 +86,10 @@ async function withSchemas(size: number, rounds: number): Promise<object> {
   }
 }
 
-/** Returns the times of Produce requests, each on a new connection, alone and while large schemas are registered. */
+/**
+ * Measures the latency of Produce requests, each sent on a new connection. It does so both on an idle broker and while
+ * large schemas are being registered.
+ */
 async function besideLargeSchemas(broker: StartedBroker): Promise<object> {
   const produce = produceRequest('orders', 1, batchOf(100, 80))
   const timesUntil = async (isOver: (count: number) => boolean) => {

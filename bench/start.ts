@@ -11,9 +11,9 @@ const REQUEST = produceRequest('bench', 1, batchOf(100, 80))
 const TOPIC_ARGS = ['--topic', 'bench:1']
 
 /**
- * Measures the time from the start of the process, with an empty data directory, until the broker is ready and until it
- * acknowledges the first record, compared with `node -e 0`. It also measures the memory of the idle broker, and a start
- * with many committed offsets, before and after their compaction.
+ * Measures how long a broker with an empty data directory takes to become ready and to acknowledge its first record.
+ * The baseline is the run time of `node -e 0`. Also measures the memory of the idle broker, and the start time with
+ * many committed offsets, before and after they are compacted.
  */
 export async function start({ rounds, commit }: Settings): Promise<object> {
   if (commit !== null) return startAgainst(commit, rounds)
@@ -37,7 +37,10 @@ export async function start({ rounds, commit }: Settings): Promise<object> {
   }
 }
 
-/** Returns this build's figures divided by those of another commit. Each is the median of the ratios of the rounds. */
+/**
+ * Compares the start of this build with that of another commit. For each measurement, returns this build's result
+ * divided by the other's, as the median over all rounds.
+ */
 async function startAgainst(commit: string, rounds: number): Promise<object> {
   const other = buildCommit(commit)
   try {
@@ -45,7 +48,8 @@ async function startAgainst(commit: string, rounds: number): Promise<object> {
     const pairs = []
     for (let at = 0; at <= rounds; at++) {
       const sums = { own: { readyMs: 0, firstAckMs: 0 }, other: { readyMs: 0, firstAckMs: 0 } }
-      // This order cancels out a machine that gets steadily slower or faster during the round.
+      // Each build runs twice, in mirrored order, so that neither gains if the machine gets steadily slower or faster
+      // during the round.
       for (const version of ['own', 'other', 'other', 'own'] as const) {
         const { readyMs, firstAckMs } = await withBroker(timesOf, TOPIC_ARGS, binaries[version])
         sums[version].readyMs += readyMs / 2

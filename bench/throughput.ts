@@ -99,10 +99,10 @@ export function touchPageCache(bytes: number): void {
 }
 
 /**
- * Measures MB/s and CPU time of Produce with acks=1, with pipelined requests of 1 MiB and batches of 64 KiB. Compared
- * with a server that appends the same bytes to one file with one write per request (`raw`), and to as many files with
- * as many writes as the broker needs (`rawSameWrites`). Each run has its own process and files, which are deleted
- * before the next one.
+ * Measures the throughput and CPU time of Produce with acks=1, using pipelined requests of 1 MiB and batches of 64 KiB.
+ * There are two baselines, both servers that only append the same bytes to files. `raw` uses one file and one write per
+ * request. `rawSameWrites` uses as many files and writes as the broker. Each run has its own process and files, and the
+ * files are deleted before the next run.
  */
 export async function produce(settings: Settings): Promise<object> {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))
@@ -190,9 +190,9 @@ export async function fillForFetch(broker: Measured, topic: string) {
 }
 
 /**
- * Measures MB/s and CPU time of Fetch, with responses of about 1 MiB: `tail` reads the newest batch of each of 16
- * partitions, which the broker still has in memory; `old` reads the oldest ones, which come from the page cache.
- * Compared with a server that returns as many bytes from memory.
+ * Measures the throughput and CPU time of Fetch, with responses of about 1 MiB. The case `tail` reads the newest batch
+ * of each of 16 partitions, which the broker still has in memory. The case `old` reads the oldest batches, which come
+ * from the page cache. The baseline is a server that returns the same number of bytes from memory.
  */
 export async function fetch(settings: Settings): Promise<object> {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

@@ -19,8 +19,8 @@ const HALF_OPEN = 1000
 const AT_A_TIME = 20
 
 /**
- * Measures a client's requests and handshakes, and the broker's memory, with and without thousands of other
- * connections.
+ * Measures how thousands of other open TLS connections affect the speed of one client's requests and handshakes, and
+ * the broker's memory use.
  */
 export async function tlsCrowd({ seconds }: Settings): Promise<object> {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

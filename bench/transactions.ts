@@ -27,7 +27,10 @@ export function transactions({ rounds }: Settings): Promise<object> {
   })
 }
 
-/** Returns a row for each round, with the milliseconds that each broker has taken. */
+/**
+ * Runs the transactions on each broker in each round. Returns one array per round, which holds each broker's time in
+ * milliseconds.
+ */
 async function measure(rounds: number, brokers: readonly string[]): Promise<readonly (readonly number[])[]> {
   const args = [SOURCE, rounds, TRANSACTIONS, RECORDS, ...brokers].map(String)
   const client = new Program({ command: ['java', '-cp', join(apacheKafkaJars(), '*')], args })

@@ -7,8 +7,8 @@ import { Crc32cFolder } from './crc32c-folder.ts'
 /** Below this size plain JavaScript is faster than a call into native code. */
 const NATIVE_FROM_BYTES = 400
 /**
- * From this input size on, a CRC-32C is faster if `Crc32cFolder` first reduces the input to a short buffer with the
- * same checksum.
+ * An input of at least this size is first reduced to a short buffer that has the same CRC-32C. For large inputs, that
+ * is faster than computing the checksum directly.
  */
 const SHORTEN_FROM_BYTES = 32 * 1024
 /**
@@ -17,7 +17,10 @@ const SHORTEN_FROM_BYTES = 32 * 1024
  */
 const LOAD_NATIVE_AFTER_BYTES = 64 * 1024
 
-/** Continues the checksum `sofar` (0 at the start). The result may be signed or unsigned. */
+/**
+ * A function that adds `bytes` to a running checksum. `sofar` is the checksum of the preceding bytes, or 0 if there are
+ * none. The result may be signed or unsigned.
+ */
 type Checksum = (bytes: Uint8Array, sofar: number) => number
 
 interface NativeChecksums {
@@ -29,8 +32,8 @@ let native: NativeChecksums | null | undefined
 let bytesWithoutNative = 0
 
 /**
- * Loads the native checksum package, or returns null if it has no binary for this platform. It also returns null for the
- * first few buffers, so that a start or a small test does not wait for the package.
+ * Loads the native checksum package, or returns null if it has no binary for this platform. It also returns null until
+ * the process has checksummed enough bytes to justify the load time, which keeps start-up and small tests fast.
  */
 function nativeChecksums({ length }: Buffer): NativeChecksums | null {
   if (native === undefined) {

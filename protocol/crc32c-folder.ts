@@ -1,34 +1,43 @@
 import { compileWasm, instantiateWasm } from './compression/webassembly.ts'
 import { CRC32C_FOLDING } from './crc32c-folding.ts'
 
-/** The degree of x^5275 + x^4508 + x^2751 + 1, the lowest multiple of the CRC-32C polynomial that has four terms. */
+/**
+ * The degree of the polynomial x^5275 + x^4508 + x^2751 + 1, which is used to shorten the input of a CRC-32C. Of all
+ * four-term multiples of the CRC-32C polynomial, it has the lowest degree.
+ */
 const DEGREE = 5275
-/** The input is folded in chunks that stay in the processor's cache. */
+/** The input is processed in chunks of this size, which is small enough to stay in the processor's cache. */
 const CHUNK_BYTES = 32 * 1024
-/** The address of the chunk in the WebAssembly memory. The DEGREE bytes before it hold the end of the previous chunk. */
+/**
+ * The address in the WebAssembly memory to which each chunk of input is copied. The end of the previous chunk is kept
+ * directly before this address.
+ */
 const CHUNK_AT = 8 * 1024
 const HISTORY_AT = CHUNK_AT - DEGREE
 /** The address of the result in the WebAssembly memory. */
 const RESULT_AT = 48 * 1024
 
-/** The exports of crc32c-folding.wat. */
+/** The exports of the WebAssembly module that shortens the input of a CRC-32C. Its source is crc32c-folding.wat. */
 interface Folding {
   memory: { buffer: ArrayBuffer }
   fold(at: number, end: number, history: number): void
 }
 
 /**
- * Shortens data to 5,275 bytes with the same CRC-32C, about twice as fast as the checksum package reads it (ADR 18).
- *
- * A CRC is the remainder of a division of polynomials, so adding a multiple of the divisor does not change it. The
- * eighth power of the multiple above has the same distances between its terms in bytes instead of bits. Adding that
- * power clears one byte of the data, and XORs that byte into the bytes 767, 2,524 and 5,275 positions later.
+ * Reduces a large buffer to 5,275 bytes that have the same CRC-32C. This is about twice as fast as computing the
+ * checksum with the native package (ADR 18). A CRC is the remainder of a polynomial division, so adding a multiple of
+ * the divisor to the data does not change it. The multiple used here is x^5275 + x^4508 + x^2751 + 1, raised to the
+ * eighth power so that its terms lie whole bytes apart. Each addition sets one byte of the data to zero, and XORs its
+ * value into the bytes 767, 2,524 and 5,275 positions later.
  */
 export class Crc32cFolder {
   readonly #fold: Folding['fold']
   readonly #memory: Buffer
 
-  /** @throws if WebAssembly is switched off, lacks SIMD instructions, or cannot allocate its memory */
+  /**
+   * Instantiates the WebAssembly module. Throws if WebAssembly is switched off, lacks SIMD instructions, or cannot
+   * allocate its memory.
+   */
   constructor() {
     const { memory, fold } = instantiateWasm(compileWasm(Buffer.from(CRC32C_FOLDING, 'base64')), {}).exports as Folding
     this.#fold = fold
@@ -36,8 +45,9 @@ export class Crc32cFolder {
   }
 
   /**
-   * Returns bytes whose checksum, continued from 0xffffffff, is the checksum of `bytes` continued from `sofar`. The next
-   * call overwrites the result. `bytes` must be longer than the result by at least 4.
+   * Returns a short buffer that stands in for `bytes` in a CRC-32C. `sofar` is the checksum of the data before `bytes`,
+   * and is merged into the result. The caller must therefore checksum the result with 0xffffffff as the previous
+   * checksum. The next call overwrites the result. `bytes` must be at least 4 bytes longer than the result.
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory
@@ -45,7 +55,8 @@ export class Crc32cFolder {
     memory.fill(0, HISTORY_AT, CHUNK_AT)
     for (let at = 0; at < cleared; at += CHUNK_BYTES) {
       const length = bytes.copy(memory, CHUNK_AT, at, Math.min(at + CHUNK_BYTES, cleared))
-      // The state of a CRC is the inverted checksum so far, and acts like an XOR with the next four bytes.
+      // Merge the checksum of the preceding data into the input. Continuing a CRC is equivalent to XORing the inverted
+      // checksum into the next four bytes.
       if (at === 0) memory.writeInt32LE(memory.readInt32LE(CHUNK_AT) ^ ~sofar, CHUNK_AT)
       this.#fold(CHUNK_AT, CHUNK_AT + length, HISTORY_AT)
       memory.copyWithin(HISTORY_AT, HISTORY_AT + length, CHUNK_AT + length)

@@ -1,8 +1,8 @@
 import { ExpectedError } from './expected-error.ts'
 
 /**
- * Kafka's error codes (protocol guide, "Error Codes") as of release 4.3, and the three kinds of errors that the code in
- * this folder throws. After a retriable error a client may send the same request again.
+ * This file defines the error codes of Kafka 4.3 (protocol guide, "Error Codes"), and the three error classes that the
+ * protocol code throws. An error is retriable if the client may send the same request again.
  */
 
 const RETRIABLE = true

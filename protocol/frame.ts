@@ -38,7 +38,10 @@ export function encodeRequest<A extends Api>(
   return endFrame(writer)
 }
 
-/** @throws DecodeError, also for an unknown API key */
+/**
+ * Decodes the header of a request, and returns it with a reader for the body. Throws a DecodeError if the header is
+ * malformed or the API key is unknown.
+ */
 export function decodeRequestHeader(frame: Buffer): RequestFrame {
   const body = new Reader(frame)
   body.limits = REQUEST_LIMITS

@@ -1,6 +1,7 @@
-// What an Odradek broker has observed of its clients, and how a client asks for it. Apache Kafka has no API for this, so
-// the question is a DescribeConfigs request for the broker with one of the keys below, which Apache Kafka answers with
-// no entries. The values of the entries, joined, are JSON. Times are milliseconds since 1970 by the broker's clock.
+// This file defines the diagnostic data that an Odradek broker collects about its clients, and how a tool requests it.
+// Kafka has no API for this, so the tool sends DescribeConfigs for the broker with a special config key. Odradek
+// responds with JSON, split across the values of several config entries. Apache Kafka responds with no entries. Times
+// are milliseconds since 1970 by the broker's clock.
 
 /** A client that the broker has seen. Connections with the same client id, host and listener count as one client. */
 export interface ObservedClient {
@@ -46,7 +47,10 @@ export interface ObservedRequests {
   }[]
 }
 
-/** The value that a failure has as its API name if the connection was closed before the client had logged in. */
+/**
+ * The placeholder that is recorded as the API name of a failure if the connection was closed before the client had
+ * logged in.
+ */
 export const LOGIN = 'Login'
 /** The error names for a failed login. Only SASL_AUTHENTICATION_FAILED is an error of the Kafka protocol. */
 export const LOGIN_ERROR = {
@@ -71,7 +75,10 @@ export interface Refusal {
 interface TopicUse {
   readonly topic: string
   readonly lastMs: number
-  /** A record timestamp of a recent write that looks like seconds since 1970. */
+  /**
+   * A suspicious timestamp from a record that the client has recently written. It is set if the timestamp seems to be
+   * in seconds instead of milliseconds.
+   */
   readonly inSeconds?: number | undefined
 }
 
@@ -98,7 +105,10 @@ export interface ClientEvidence {
   readonly refusals: readonly Refusal[]
   /** The time of the client's last Metadata request, which shows that the client had logged in. */
   readonly metadataMs?: number | undefined
-  /** Describes a recent series of Produce requests of which each was the first on its connection. */
+  /**
+   * Describes a client that seems to open a new connection for every write. It is set after a recent series of Produce
+   * requests that were each the first on their connection.
+   */
   readonly singleUse?: { readonly connections: number; readonly withinMs: number; readonly atMs: number } | undefined
   /** Whether the client has sent any request besides the requests that clients use to discover brokers. */
   readonly hasArrived: boolean
@@ -126,7 +136,7 @@ export interface GroupEvidence {
   /** The number of distinct minutes in which the group has rebalanced. */
   readonly rebalanceMinutes: number
   readonly lastReason: string | null
-  /** Committed offsets that have not changed for STALL_MS. */
+  /** The group's committed offsets that have not changed for at least ten minutes (`STALL_MS`). */
   readonly stalled: readonly { topic: string; partition: number; offset: number; sinceMs: number }[]
   /** Clients that have fetched the group's offsets for a topic in which a partition had no committed offset. */
   readonly newReaders: readonly { readonly clientId: string; readonly topic: string }[]
@@ -136,18 +146,24 @@ export interface GroupEvidence {
 export interface PartitionEvidence {
   readonly topic: string
   readonly partition: number
-  /** The last stable offset that the partition had STALL_MS ago. */
+  /** The last stable offset that the partition had ten minutes (`STALL_MS`) ago. */
   readonly earlierEnd?: number | undefined
   /**
    * Describes records that consumers have skipped. It is set if the first consumer started at the end of the log, and
    * no consumer has read the records before `offset`.
    */
   readonly skip?: { readonly clientId: string; readonly offset: number; readonly atMs: number } | undefined
-  /** Recent fetches at an offset `from` that was deleted already, when the log began at the offset `to`. */
+  /**
+   * The recent fetches that asked for records that had already been deleted. `from` is the requested offset, and `to`
+   * is the log start offset at that time.
+   */
   readonly gaps?: readonly { readonly clientId: string; readonly from: number; readonly to: number }[] | undefined
   /** A client that has recently fetched with read_committed. */
   readonly committedReader?: string | undefined
-  /** Describes an overdue compaction. It is set if compaction of the partition has been due for at least STALL_MS. */
+  /**
+   * Describes an overdue compaction. It is set if compaction of the partition has been due for at least ten minutes
+   * (`STALL_MS`).
+   */
   readonly compaction?:
     | { readonly dueSinceMs: number; readonly dirtyBytes: number; readonly obstacle: CompactionObstacle | null }
     | undefined
@@ -161,8 +177,9 @@ export interface TruncationEvidence {
   readonly partition: number
   readonly atMs: number
   /**
-   * Why the records count as acknowledged: the broker has answered a producer with acks=1, or the high watermark had
-   * passed them. The reason is `unknown` for other records that were written before the broker started.
+   * Says why a producer may have considered the truncated records safely written. `acks=1` means that this broker
+   * acknowledged them to a producer that uses acks=1. `replicated` means that the high watermark had passed them.
+   * `unknown` is used for other records that were written before the broker started.
    */
   readonly reason: 'acks=1' | 'replicated' | 'unknown'
   readonly leaderEpoch: number
@@ -199,7 +216,10 @@ export interface NodeEvidence {
   readonly outOfSync: readonly { topic: string; partition: number; replica: number; forMs: number }[]
 }
 
-/** The time between two samples of the offsets. All brokers take their samples at multiples of this time. */
+/**
+ * The interval at which a broker samples high watermarks and committed offsets. All brokers sample when the wall-clock
+ * time is a multiple of this interval.
+ */
 export const TREND_STEP_MS = 5000
 /** The number of samples that a broker keeps, which covers five minutes. */
 export const TREND_STEPS = 61
@@ -209,7 +229,10 @@ export interface OffsetTrend {
   readonly groupId?: string | undefined
   readonly topic: string
   readonly partition: number
-  /** Each sample in which the offset has changed, oldest first. The offset null means that the broker has none. */
+  /**
+   * The changes of the offset, oldest first. Each is a pair of the sample's number and the new offset. The offset is
+   * null if the broker had no value at that time.
+   */
   readonly changes: readonly (readonly [sample: number, offset: number | null])[]
 }
 
@@ -223,21 +246,30 @@ export interface Trends {
   readonly offsets: readonly OffsetTrend[]
 }
 
-/** The observations that a client can ask for. `requests` takes a client id, and `events` takes a group id. */
+/**
+ * Maps each kind of diagnostic query to the type of the broker's answer. The query `requests` takes a client id as its
+ * argument, and `events` takes a group id.
+ */
 export interface Observations {
   readonly clients: readonly ObservedClient[]
   readonly requests: readonly ObservedRequests[]
   readonly events: readonly ObservedGroupEvent[]
   readonly evidence: Evidence
   readonly node: NodeEvidence
-  /** The request for the offset samples names one topic, or names no topic to get the samples of all topics. */
+  /**
+   * The recent history of high watermarks and committed offsets. The query may name one topic, and otherwise covers all
+   * topics.
+   */
   readonly trends: Trends
 }
 
 export const observationKey = (question: keyof Observations, about = ''): string =>
   `odradek.observations.${question}:${about}`
 
-/** Parses a config key that asks for observations. Returns undefined for any other key. */
+/**
+ * Parses a DescribeConfigs key that requests diagnostic data, and returns the kind of query and its argument. Returns
+ * undefined for an ordinary config key.
+ */
 export function parseObservationKey(key: string): { question: keyof Observations; about: string } | undefined {
   const [, question, about = ''] =
     /^odradek\.observations\.(clients|requests|events|evidence|node|trends):(.*)$/s.exec(key) ?? []
@@ -247,7 +279,10 @@ export function parseObservationKey(key: string): { question: keyof Observations
 /** The most characters in the value of one config entry. A string in the Kafka protocol has at most 32767 bytes. */
 const VALUE_LENGTH = 32_000
 
-/** Splits an answer into the values of DescribeConfigs entries. They are ASCII, so that no character is cut in two. */
+/**
+ * Serializes diagnostic data as JSON, and splits the text into strings that each fit in one DescribeConfigs entry. The
+ * JSON contains only ASCII, so that no split falls inside a character.
+ */
 export function observationValues(answer: unknown): string[] {
   const escaped = (character: string) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
   const json = JSON.stringify(answer).replace(/[\u0080-\uffff]/g, escaped)

@@ -66,7 +66,7 @@ const attributesIn = (message: Buffer, number: number): Attribute[] =>
 
 const EMPTY = Buffer.alloc(0)
 
-/** Returns the bytes of a field, or an empty buffer if the field is absent. */
+/** Returns the bytes of the Protobuf field with this number, or an empty buffer if `message` has no such field. */
 function messageIn(message: Buffer, number: number): Buffer {
   const value = fieldIn(message, number)
   return Buffer.isBuffer(value) ? value : EMPTY
@@ -83,7 +83,10 @@ const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 }
 const VARINT = 0
 const LENGTH_DELIMITED = 2
 
-/** Yields the values of a field: a number for a varint, otherwise bytes. */
+/**
+ * Yields each value of the Protobuf field with this number in `message`. A varint is yielded as a number, and any other
+ * value as bytes.
+ */
 function* valuesIn(message: Buffer, number: number): Generator<Buffer | number, undefined> {
   let at = 0
   const varint = (): number => {

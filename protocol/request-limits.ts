@@ -13,8 +13,8 @@ export const REQUEST_LIMITS = {
    */
   pieceElements: 100_000,
   /**
-   * Limit for the number of elements multiplied by the length of the longest string. It exists because a topic's name
-   * may be copied for each partition.
+   * The limit on a request's number of array elements multiplied by the length of its longest string. It bounds the
+   * memory that is needed when a topic's name is copied once for each partition.
    */
   elementTextBytes: 1024 * MIB,
   /** The maximum size of a response that is built incrementally because its request has many array elements. */
@@ -33,7 +33,10 @@ export const REQUEST_LIMITS = {
 
 /** Limits on the work and memory that all requests in progress on a broker may cause together. */
 export const BROKER_LIMITS = {
-  /** A request with more elements than this is large: it yields to other requests, and counts towards `elements`. */
+  /**
+   * A request with more array elements than this counts as large. The broker interleaves a large request with other
+   * work, and counts its elements towards the broker-wide limit `elements`.
+   */
   largeRequestElements: 10_000,
   /** Total number of elements in the large requests that have no response yet. */
   elements: 2_000_000,

@@ -5,7 +5,7 @@
  */
 export type Steps<Result> = Generator<number, Result, void>
 
-/** Runs all steps at once. */
+/** Runs a stepwise computation to its end without pausing, and returns its result. */
 export function runSteps<Result>(steps: Steps<Result>): Result {
   for (;;) {
     const step = steps.next()

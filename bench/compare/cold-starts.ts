@@ -47,7 +47,10 @@ async function firstRequestsInTurns({ rounds }: Settings): Promise<Figures[][]> 
   return measured
 }
 
-/** Removes the library's stored bytecode, to imitate a new installation or Jest, which never uses the bytecode. */
+/**
+ * Deletes the V8 bytecode that Odradek caches on disk. This imitates a new installation, or a run under Jest, which
+ * never uses that cache.
+ */
 function removeBytecode(): void {
   const dist = join(ROOT, 'dist')
   for (const name of readdirSync(dist)) if (/^library-.*\.cache$/.test(name)) rmSync(join(dist, name))
@@ -55,7 +58,7 @@ function removeBytecode(): void {
 
 function smallTestInTurns({ rounds }: Settings): Promise<Figures[][]> {
   const program = fileURLToPath(new URL('small-test.js', import.meta.url))
-  // On Node 24, kafkajs causes a warning about a negative timeout.
+  // The program runs with --no-warnings, because on Node 24 kafkajs causes a warning about a negative timeout.
   const timesOf = (args: readonly string[]): [number, number] =>
     JSON.parse(execFileSync(process.execPath, ['--no-warnings', program, ...args], { encoding: 'utf8' }))
   return inTurns([[], [buildKfake()]], ROUNDS_FACTOR * rounds, async (args) => {

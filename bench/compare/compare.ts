@@ -12,9 +12,10 @@ import { type Row, Testbed } from './testbed.ts'
 const ROW_WITHIN_MS = 600_000
 
 /**
- * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints each row
- * when it is done. A run of all rows also writes each row to a new table in docs/performance.md. With `--merge`, the
- * rows go into the table that is there. A failed row does not end the run, but makes the exit code 1.
+ * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints one table
+ * row of results for each. If all workloads are run, the results replace the table in docs/performance.md. With
+ * `--merge`, they are merged into the existing table. If a workload fails, the others still run, and the exit code is
+ * 1.
  */
 export async function compare(settings: Settings): Promise<object> {
   const [first, ...parts] = settings.workloads

@@ -36,7 +36,7 @@ export async function rated(
   return { 'MB/s': bytes / 1e6 / seconds, 'CPU s/GB': (cpuSecondsOf(contender) - before) / (bytes / 1e9) }
 }
 
-/** Waits until work in the background has ended, so that it does not count for the next measurement. */
+/** Waits until the broker has finished its background work, so that this work does not distort the next measurement. */
 export async function settle(contender: Contender): Promise<void> {
   for (let waitedMs = 0; waitedMs < MAX_SETTLING_MS; waitedMs += QUIET_MS) {
     const before = cpuSecondsOf(contender)

@@ -53,8 +53,8 @@ export const javaConsume = (consumers: number, share: number): Workload => ({
 })
 
 /**
- * Writes and reads records with tens of thousands of small requests. A JVM compiles a method only after thousands of
- * calls, so this warms the paths of Produce and Fetch up much sooner than a row with large requests does.
+ * A warm-up workload that writes and reads records with tens of thousands of small requests. A JVM compiles a method
+ * only after thousands of calls, so small requests warm up the Produce and Fetch code much sooner than large ones.
  */
 export const manySmallRequests: Workload = {
   partitions: 1,
@@ -96,8 +96,8 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // A workload with a `prepare` function uses one topic for all rounds. These rounds write too little to need a topic
-  // each.
+  // This empty function makes all rounds share one topic, as for every workload that defines `prepare`. The rounds
+  // write too little to need a topic each.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

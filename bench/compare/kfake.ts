@@ -20,7 +20,7 @@ export async function startKfake(binary: string): Promise<{ address: string; pid
   return { address, pid: program.child.pid!, stop: () => program.kill() }
 }
 
-/** Starts Odradek with these arguments, and kfake. */
+/** Starts two brokers to compare: Odradek, with the given arguments, and kfake, a fake Kafka broker written in Go. */
 export async function startBesideKfake(args: readonly string[]): Promise<Started<Contender>> {
   const binary = buildKfake()
   const dataDir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))

@@ -9,13 +9,16 @@ import type { Figures } from './contender.ts'
 const PAGE = join(ROOT, 'docs/performance.md')
 const TABLE = /(<!-- Written by npm run bench -- compare\. -->\n)(.*)(<!-- End of the written part\. -->)/s
 
-/** For each unit, three table cells: Odradek's figure, the other program's figure, and their ratio within a round. */
+/**
+ * Maps each unit of measurement to three table cells: Odradek's result, the other broker's result, and the ratio of the
+ * two results from the same round.
+ */
 export type Summary = Readonly<Record<string, readonly string[]>>
 
 const shown = (value: number): string =>
   value.toLocaleString('en-US', value < 1 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 3 })
 
-/** Formats the median, with the lowest and the highest value. */
+/** Formats the median of the values, followed by their range in parentheses if there are several. */
 function withSpread(values: readonly number[]): string {
   const spread = values.length > 1 ? ` (${shown(Math.min(...values))} to ${shown(Math.max(...values))})` : ''
   return shown(median(values)) + spread
@@ -45,7 +48,10 @@ function headOf({ rounds, megabytes, seconds }: Settings): string {
   ].join('\n')
 }
 
-/** The table in docs/performance.md. It starts empty, or with the rows that the page has if `settings.merges` is set. */
+/**
+ * Maintains the table of results in docs/performance.md. The table starts empty, unless `--merge` was given, in which
+ * case it keeps its existing rows.
+ */
 export class ResultTable {
   readonly #head: string
   readonly #names: readonly string[]

@@ -6,7 +6,7 @@ import { untilServed } from './workload.ts'
 
 const TOPIC_PARTITIONS = 1000
 
-/** The number of topics that earlier rows have created on each node. */
+/** The number of topics that earlier restart measurements have already created on each broker. */
 const created = new WeakMap<Nodes, number>()
 
 const topicsOf = (partitions: number): string[] =>
@@ -35,7 +35,10 @@ async function createPartitions(nodes: Nodes, partitions: number): Promise<void>
   await settle(nodes)
 }
 
-/** Stops a single node cleanly, and measures its start until all partitions answer ListOffsets, then its idle memory. */
+/**
+ * Restarts a single node after a clean stop. Returns the time from its start until all partitions answer ListOffsets,
+ * and the memory that it uses once it is idle.
+ */
 async function restart(nodes: Nodes, partitions: number): Promise<Figures> {
   await nodes.node(1).stop()
   const startedMs = performance.now()

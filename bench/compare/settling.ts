@@ -13,7 +13,8 @@ const TIMEOUT_MS = 60_000
 const HEARTBEAT_MS = 200
 
 /**
- * Measures a consumer group (KIP-848) from the join of all members at once until each has one partition.
+ * Makes `count` members join a consumer group (KIP-848) at once, and measures the time until each has one partition.
+ *
  * @param topic has `count` partitions
  */
 export async function settling(contender: Contender, topic: string, group: string, count: number): Promise<Figures> {
@@ -24,7 +25,7 @@ export async function settling(contender: Contender, topic: string, group: strin
   let settled = 0
   let figures: Figures | undefined
   const run = async (member: Member, index: number) => {
-    // The heartbeats of independent clients are spread over the interval.
+    // Each member sends its heartbeats at a different point in the interval, as independent clients would.
     const untilNextMs = () => HEARTBEAT_MS - ((performance.now() + (index * HEARTBEAT_MS) / count) % HEARTBEAT_MS)
     while (figures === undefined) {
       const before = member.partitions
@@ -32,7 +33,7 @@ export async function settling(contender: Contender, topic: string, group: strin
       settled += Number(member.partitions === 1) - Number(before === 1)
       if (settled === count)
         figures ??= { ms: performance.now() - startedMs, 'CPU s': cpuSecondsOf(contender) - cpuBefore }
-      // Clients confirm a new assignment at once.
+      // A member skips the pause if its assignment has changed, because real clients confirm a new assignment at once.
       if (member.partitions === before) await sleep(untilNextMs() + 1)
     }
     await member.leave()

@@ -44,13 +44,19 @@ const MAX_FAILED_STARTS = 2
 /** A row of the comparison table. */
 export interface Row {
   readonly name: string
-  /** The pair of brokers that the row shares with other rows. It is undefined if the row starts its own brokers. */
+  /**
+   * Names the shared pair of brokers that this measurement runs on. It is undefined if the measurement starts its own
+   * brokers.
+   */
   readonly pair?: PairName
   /** Returns the figures of Odradek and of the other program for every round. */
   measure(testbed: Testbed): Promise<Figures[][]>
 }
 
-/** The brokers and clients that the rows share. Each starts at its first use, and stays warm for the later rows. */
+/**
+ * Owns the brokers and clients that the measurements share. Each is started at its first use and keeps running, so that
+ * later measurements find it warmed up.
+ */
 export class Testbed {
   readonly settings: Settings
   readonly #files = new ValueFiles()

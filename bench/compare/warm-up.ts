@@ -1,6 +1,6 @@
 import { type Contender, cpuSecondsOf, type Figures, jitSecondsOf } from './contender.ts'
 
-/** A figure counts as improved if it is better than in every earlier round by more than this share. */
+/** A measured value counts as improved if it beats the value of every earlier round by more than this fraction. */
 const IMPROVEMENT = 0.03
 /**
  * These thresholds apply to the share of a JVM's CPU time that its JIT compiler threads use. Below the first, the
@@ -11,7 +11,10 @@ const LOW_JIT_SHARE = 0.1
 /** After this many rounds in a row without an improvement, a broker is warm even if its JVM still compiles. */
 const STEADY_ROUNDS = 3
 
-/** The figures of a round, and the share of the broker's CPU time that the compiler threads of its JVM took. */
+/**
+ * The result of one warm-up round: the measured values, and the fraction of the broker's CPU time that the JVM spent on
+ * JIT compilation.
+ */
 export interface WarmUpRound {
   readonly figures: Figures
   readonly jitShare: number

@@ -14,7 +14,8 @@ import { type WarmUpRound, warmUp, withJitShare } from './warm-up.ts'
 /** The default of the Java producer's batch.size. */
 const JAVA_BATCH_BYTES = 16 * 1024
 /**
- * Time to wait for followers. In Apache Kafka a follower adds a new partition only after its pending Fetch of 500 ms.
+ * How long to wait for followers to start replicating a new topic. In Apache Kafka, a follower starts to fetch a new
+ * partition only after its pending Fetch has returned, which takes up to 500 ms.
  */
 const FOLLOWER_START_MS = 1500
 /** The time after which both brokers begin to remove the files of a deleted topic. */
@@ -56,8 +57,9 @@ export interface Workload {
 let names = 0
 
 /**
- * Waits until each partition's leader answers ListOffsets. Apache Kafka names a leader before that broker has created
- * the log. If a producer's first batch fails for that reason and its second succeeds, the first is refused forever.
+ * Waits until each partition's leader answers ListOffsets. Apache Kafka reports a leader before that broker has created
+ * the log, so an early batch can fail. If the producer's second batch then succeeds, every retry of the first batch is
+ * refused.
  */
 export async function untilServed({ bootstrap }: Contender, topic: string, partitions: number): Promise<void> {
   const ask = () => Promise.all(bootstrap.map((address) => endOffsets(address, topic, partitions)))
@@ -111,7 +113,10 @@ class Rounds {
   }
 }
 
-/** Warms each broker up with a workload, and then returns the figures of `count` rounds on the brokers in turns. */
+/**
+ * Warms up each broker with a workload. Then measures `count` rounds, alternating between the brokers, and returns the
+ * results.
+ */
 export async function measureWith(
   workload: Workload,
   contenders: readonly Contender[],

@@ -1,5 +1,5 @@
-// Apache Kafka and Odradek compact the same records, each in its own data directory. After the first half they swap
-// directories.
+// Tests that Apache Kafka and Odradek compact the same records in the same way. Each starts with its own data
+// directory. After half of the records have been written, each continues with the other's directory.
 import assert from 'node:assert/strict'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { java, SharedNode } from './node.js'

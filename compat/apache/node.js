@@ -138,7 +138,10 @@ export class SharedNode {
     return (await java('Cluster', 'show', this.bootstrap, this.saslBootstrap)).trim().split('\n')
   }
 
-  /** Returns the content of a checkpoint file in both log directories. */
+  /**
+   * Reads the checkpoint file with this name in each of the node's two log directories, and returns the concatenated
+   * text.
+   */
   checkpoint(name) {
     const files = ['a', 'b'].map((dir) => join(this.#dir, dir, name))
     return files.map((file) => (existsSync(file) ? readFileSync(file, 'utf8') : '')).join('')

@@ -1,4 +1,5 @@
-// Clients log in with OAUTHBEARER and delegation tokens, on Apache Kafka and on Odradek in turn, with the same files.
+// Tests that clients can log in with OAUTHBEARER and with delegation tokens. Apache Kafka and Odradek take turns as the
+// broker, and use the same data and configuration files.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'

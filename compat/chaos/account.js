@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict'
 
 /**
- * Returns, for each kind of verdict, the keys that it must name (`certain`) and the keys that it may name (`possible`).
- * The two differ only where the shop cannot know what has reached the broker, or what the broker has delivered.
+ * Computes which record keys the chaos report should list for each kind of problem, such as lost or duplicated records.
+ * The report must list the keys in `certain`, and may list those in `possible`. The two differ only where the sample
+ * application cannot know what the broker has received or delivered.
  *
  * @param account the text that the shop has written, with an event and a key in each line
  * @param topics the committed records of the topics `orders` and `invoices`
@@ -21,20 +22,24 @@ function expectedKeys(account, { orders, invoices }) {
     lost: exactly(without(keysOf('acknowledged'), ordered)),
     doubled: { certain: extraCopies(ordered), possible: [...extraCopies(ordered), ...extraCopies(billed)] },
     reordered: { certain: [], possible: overtaken(orders, keysOf('sent')) },
-    // An unanswered record need not be reported, because it may have been sent to a broker that was already dead.
+    // The report may omit a record that got no response, because the record may have been sent to a broker that was
+    // already dead.
     'gave up': { certain: refused, possible: [...refused, ...without(keysOf('unanswered'), ordered)] },
-    // The client may have fetched an order ahead, and dropped it when it was killed or lost its partitions.
+    // The report need not list every unprocessed order as skipped. The client may have prefetched an order, and then
+    // dropped it when it was killed or lost its partitions.
     skipped: { certain: within(acknowledgedBeforeRejoin(lines), unread), possible: unread },
     missing: exactly(within(without(ordered, billed), keysOf('received'))),
-    // An order that is stored twice rightly has two invoices.
+    // The report need not list an order as processed twice if the order itself is stored twice, because two invoices
+    // are then correct.
     twice: { certain: without(billedAgain, extraCopies(ordered)), possible: billedAgain },
   }
 }
 
 /**
- * Asserts that the chaos report names the same records as the sample application's own event log (`account`) implies.
+ * Asserts that the records listed in the chaos report agree with `account`, the event log that the sample application
+ * has written.
  *
- * @param kinds the kinds of verdicts that must be complete, even if the report does not have them
+ * @param kinds the kinds of problem to check in addition to those that the report mentions
  */
 export function assertAgreement({ verdicts, text }, account, topics, kinds) {
   const expected = expectedKeys(account, topics)
@@ -61,7 +66,10 @@ function overtaken(orders, sent) {
   return orders.filter((order) => orders.some((other) => isOvertaking(other, order))).map(({ key }) => key)
 }
 
-/** Returns the orders that a restarted shop has written before its consumer had partitions. */
+/**
+ * Returns the keys of the orders that were acknowledged after the sample application had restarted, but before its
+ * consumer was assigned partitions again.
+ */
 function acknowledgedBeforeRejoin(lines) {
   const keys = []
   let [hasReceived, isJoining] = [false, false]

@@ -63,7 +63,10 @@ export const BUGS = [
   },
 ]
 
-/** The applications without a bug. They use idempotence, and transactions from orders to invoices. */
+/**
+ * The correct versions of the sample applications. They use idempotent producers, and they read orders and write
+ * invoices within transactions.
+ */
 export const CORRECTED = [
   { title: 'Java', command: [...COMMANDS.Java, 'none'], flags: EXACTLY_ONCE },
   { title: 'librdkafka', command: [...COMMANDS.librdkafka, 'none'], flags: EXACTLY_ONCE },

@@ -23,7 +23,10 @@ const { values: options, positionals: words } = parseArgs({
   },
 })
 const FIRST_SEED = Number(options.seed)
-/** A bug must be found within this many seeds. */
+/**
+ * A test fails if `odradek chaos` has not found a deliberate bug after this many runs, each with a different random
+ * seed.
+ */
 const SEEDS_FOR_A_BUG = 5
 const TOPICS = ['--topic', 'orders:3', '--topic', 'invoices:3']
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))
@@ -63,7 +66,10 @@ async function runShop(command, flags, seed, kinds) {
   }
 }
 
-/** Reads the topics through a new cluster on the same data, which knows nothing of what the run has recorded. */
+/**
+ * Starts a new cluster on the data directory of a finished chaos run, and reads the topics from it. The result is
+ * therefore independent of what `odradek chaos` has recorded.
+ */
 async function readTopics(dataDir) {
   const cluster = await startCluster({ dataDir, config: { 'broker.session.timeout.ms': 60_000 } })
   const read = async (topic) => {

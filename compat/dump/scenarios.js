@@ -12,7 +12,10 @@ import { eventually, run, scenario } from '../lib/runner.js'
 
 const TOPICS = ['compacted', 'truncated', 'transactional']
 const PARTITIONS = [0, 1, 2, 3, 4]
-/** Each partition has 21 compacted records, 263 records after the truncation, and 15 committed records. */
+/**
+ * The total number of records in the three test topics. For each partition number, 21 records remain after compaction,
+ * 263 remain after truncation, and 15 belong to committed transactions.
+ */
 const RECORDS = PARTITIONS.length * (21 + 263 + 15)
 const CONFIG = { 'log.cleaner.backoff.ms': 200, 'group.consumer.assignment.interval.ms': 0 }
 const SCHEMAS = {

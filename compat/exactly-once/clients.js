@@ -28,7 +28,10 @@ export class Transformer {
   /** How often the client has exited by itself. */
   exits = 0
 
-  /** The output of all processes of the client goes to `logFile`. */
+  /**
+   * Prepares to run the `transform` command of a client library's test program. Each time the program ends, its stderr
+   * is appended to `logFile`.
+   */
   constructor(client, bootstrap, logFile) {
     this.#logFile = logFile
     this.#options = { command: COMMANDS[client], args: ['transform', bootstrap.join()] }
@@ -71,7 +74,10 @@ export class Transformer {
   }
 }
 
-/** Returns the committed records of each partition up to the value `end`, which each partition must have. */
+/**
+ * Reads the committed records of the output topic, and returns them by partition. Reading stops when each partition has
+ * delivered its end marker, a record with the value `end`.
+ */
 export async function readOutput(client, bootstrap, partitions) {
   const reader = new Program({ command: COMMANDS[client], args: ['read', bootstrap.join()] })
   const isComplete = ({ stdout }) => stdout.match(/\tend\n/g)?.length === partitions

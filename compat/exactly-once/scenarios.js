@@ -1,5 +1,6 @@
-// Each client transforms a topic in transactions, while its process and the brokers are killed and started again. KILLS
-// is the number of processes to kill for each client and layout. With KEEP=1 data and logs are not deleted.
+// Tests exactly-once processing. Each client copies one topic to another in transactions, while the client and the
+// brokers are killed and restarted. The environment variable KILLS sets the number of kills for each client and cluster
+// layout. KEEP=1 keeps the data and the logs afterwards.
 import assert from 'node:assert/strict'
 import { randomInt } from 'node:crypto'
 import { appendFileSync } from 'node:fs'
@@ -19,8 +20,8 @@ const PARTITIONS = 3
 /** After a transaction is committed, the test waits at most this long before it kills the next process. */
 const PAUSE_MS = 200
 /**
- * A round kills all processes at once with a chance of 1 in this number. Otherwise it kills one process, taking each in
- * turn.
+ * On average, one round in this many kills all processes at once. The other rounds kill a single process, and the
+ * processes take turns.
  */
 const ALL_TOGETHER = 8
 /** The time limit for the client to transform the remaining input records after the last kill. */

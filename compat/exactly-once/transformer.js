@@ -28,7 +28,8 @@ async function consume(groupId, topic, eachBatch) {
   })
   await consumer.connect()
   await consumer.subscribe({ topics: [topic], fromBeginning: true })
-  // After an error kafkajs would pass the same batch again, whose records are already in the open transaction.
+  // An error ends the process. Otherwise kafkajs would deliver the same batch again, although its records are already
+  // in the open transaction.
   await consumer.run({ autoCommit: false, eachBatch: async (payload) => eachBatch(payload).catch(fail) })
 }
 
@@ -40,8 +41,9 @@ async function transform() {
     transactionTimeout: 3000,
   })
   await producer.connect()
-  // kafkajs cannot ask for stable offsets (KIP-447), so it must not fetch the committed offsets before the transaction
-  // of an earlier process has ended. Beginning a transaction waits until it has ended.
+  // The transaction begins before the consumer starts, because beginning it waits for any transaction of an earlier
+  // process to end. Until then the committed offsets may still change, and kafkajs cannot ask the broker for stable
+  // offsets (KIP-447).
   let transaction = await producer.transaction()
   await consume('transformers', 'input', async ({ batch: { topic, partition, messages } }) => {
     const transformed = messages.map(({ offset, value }) => {

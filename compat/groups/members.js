@@ -52,7 +52,7 @@ export class Members {
     return new Set(this.#lines('read').map(({ words }) => words[1]))
   }
 
-  /** Returns the clients that have read a record. */
+  /** Returns the names of the client libraries with which at least one record has been read. */
   readers() {
     return new Set(this.#lines('read').map(({ member }) => member.client))
   }

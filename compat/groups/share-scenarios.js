@@ -54,7 +54,10 @@ class Queue {
     for (const workers of [...this.groups, ...this.groups]) workers.start()
   }
 
-  /** Writes a record that tells the workers what to do at each delivery (see workers.js), and returns its value. */
+  /**
+   * Writes a record, and returns its value. The value lists the action, such as release or accept, that a share
+   * consumer must take at each delivery of the record.
+   */
   async write(actions) {
     const value = `${this.#written++},${actions}`
     const isWritten = async () => {
@@ -88,7 +91,10 @@ class Queue {
     return (await peer.send(key, request)).groups
   }
 
-  /** Resumes the workers, and waits until the share coordinator has stored that all records are finished. */
+  /**
+   * Tells the share consumers to accept any records that they are holding. Then waits until the share coordinator has
+   * stored all records as finished.
+   */
   async drained() {
     const groups = this.groups.map(({ groupId }) => ({ groupId, topics: null }))
     let seen
@@ -120,16 +126,18 @@ class Queue {
   }
 
   /**
-   * Writes a record that each group releases twice, and keeps unacknowledged at its third delivery while `change` runs.
-   * Afterwards the partition's leader must still know of the first two deliveries.
+   * Checks that delivery counts survive `change`. Writes a record that each group releases twice, and runs `change`
+   * while the third delivery is unacknowledged. Afterwards the partition's leader must still count the first two
+   * deliveries.
    */
   async holdDuring(change) {
     const value = await this.write('release,release,hold')
     await this.delivered(value, [1, 2, 3])
     await change()
     const later = (workers) => workers.deliveries(value).slice(3)
-    // The workers are told to stop holding records after HOLD_MS. Clients prefetch, so the record may be redelivered to
-    // the worker that still holds it, which would otherwise never report that delivery.
+    // After a delay, the share consumers are told to accept the record that they hold. Clients prefetch, so the record
+    // may be redelivered to the very consumer that is holding it. That consumer would otherwise never report the new
+    // delivery.
     const resumeAt = Date.now() + HOLD_MS
     const hasReturned = () => {
       if (Date.now() > resumeAt) for (const workers of this.groups) workers.resume()

@@ -89,7 +89,8 @@ class Application {
       const peer = await this.cluster.peer((await this.cluster.partition(OFFSETS)).leader)
       const request = { groupIds: ['counter'], includeAuthorizedOperations: false }
       group = (await peer.send(API_KEY.STREAMS_GROUP_DESCRIBE, request)).groups[0]
-      // Apache Kafka shows the partitions of internal topics only after a heartbeat has reached this coordinator.
+      // The test also waits for the partition count of the repartition topic. Apache Kafka reports it only after the
+      // current coordinator has received a heartbeat.
       const internal = group.topology?.subtopologies.flatMap(({ repartitionSourceTopics }) => repartitionSourceTopics)
       return internal?.[0].partitions > 0 && group.groupState === 'Stable' && group.members.length === instances.length
     }

@@ -63,7 +63,8 @@ const MESSAGE_END = '\x1e'
  * returns it.
  */
 export async function writeAll({ bootstrap, topic, messages, codec }) {
-  // kcat adds the same headers to all messages of a run, so there is one run, and one batch, per set of headers.
+  // One kcat process gives all its messages the same headers. Consecutive messages with equal headers are therefore
+  // grouped, and each group is sent by its own process as one batch.
   const groups = []
   for (const message of messages) {
     const headers = JSON.stringify(message.headers ?? {})

@@ -1,5 +1,5 @@
-// Misconfigures kcat, and checks that the broker reports the mistake in a finding, which is a diagnosis of a client's
-// problem. Each scenario starts its own broker, with a test clock.
+// These scenarios run kcat with a wrong configuration, and check that the broker diagnoses the mistake. Each scenario
+// starts its own broker, with a clock that the test controls.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:net'

@@ -308,7 +308,8 @@ for (const strategy of ['range', 'roundrobin', 'cooperative-sticky']) {
         await allRead()
       }
       await leave(0)
-      // The last member has committed the end offsets, so a new one must read only new messages.
+      // The previous member committed the end offsets when it left, so a member that joins now must read only new
+      // messages.
       const last = member(bootstrap, groupId, topic, args)
       await eventually(reports([last]), sharedEvenly([last], partitions))
       await produce(bootstrap, topic, ['after'], ['-p', 0])

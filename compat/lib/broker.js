@@ -15,10 +15,10 @@ const STOP_DEADLINE_MS = 5_000
 const LOG_LINES_KEPT = 40
 
 /**
- * Starts the broker. `config` has broker properties, and `scramUsers` has SCRAM credentials as for `storage format
- * --add-scram`. The result has `bootstrap` ('host:port'), `dataDir` (or null), `external`, `restart({ signal })`
- * (SIGTERM or SIGKILL; keeps port and data), `stop()` and `recentLog()`. `stop` rejects if `odradek doctor` reports
- * findings at that time, or has reported findings before a restart.
+ * Starts the broker. `config` holds broker properties, and `scramUsers` holds SCRAM credentials in the format of
+ * `storage format --add-scram`. The result has `bootstrap` ('host:port'), `dataDir` (or null), `external`,
+ * `recentLog()`, `restart({ signal })` and `stop()`. A restart uses SIGTERM or SIGKILL, and keeps the port and the
+ * data. `stop` rejects if `odradek doctor` finds a problem then, or found one before a restart.
  */
 export async function startBroker({ config = {}, scramUsers = [] } = {}) {
   return process.env.BOOTSTRAP_SERVERS ? externalBroker(process.env) : ownBroker(config, scramUsers)
@@ -52,12 +52,18 @@ function format(dataDir, scramUsers) {
   rmSync(file)
 }
 
-/** Scenarios send oversized records and old timestamps, fence producers and delete records on purpose. */
+/**
+ * Flags that make `odradek doctor` ignore the problems that scenarios cause on purpose, such as oversized records, old
+ * timestamps, fenced producers and deleted records.
+ */
 const IGNORED = ['client-refused', 'records-deleted', 'timestamps-in-seconds', 'producer-per-record'].flatMap(
   (kind) => ['--ignore', kind],
 )
 
-/** Returns what `odradek doctor` has printed, if it has findings or has failed. */
+/**
+ * Runs `odradek doctor` against the broker. Resolves to its output if it reports problems or fails, and to an empty
+ * string otherwise.
+ */
 const diagnose = (bootstrap) =>
   new Promise((resolve) => {
     execFile(

@@ -76,8 +76,9 @@ export async function read({ groupId, fromEnd, seek, ...rest }) {
 }
 
 /**
- * Starts a group member. `assigned()` returns its current partitions; messages go to `sink`. Its stream commits every
- * 100 ms, or with `commitAtLeave` only when it leaves: if a rebalance makes a commit fail, this client ends the stream.
+ * Starts a group member that passes its messages to `sink`. `assigned()` returns the member's current partitions. The
+ * member commits every 100 ms, or only when it leaves if `commitAtLeave` is set. That option exists because this client
+ * stops consuming if a rebalance makes a commit fail.
  */
 export async function member(bootstrap, groupId, topic, sink, { commitAtLeave = false, ...options } = {}) {
   const consumer = connectConsumer(bootstrap, { groupId, ...options })

@@ -42,7 +42,8 @@ function schemaOf(seed, isChanged) {
 
   function union(place, depth) {
     const keys = new Set()
-    // If a union branch is dropped, the named types that it declared are forgotten too.
+    // A branch is dropped if the union already has a branch of that type. The named types that the dropped branch
+    // declared are unregistered, so that nothing refers to them later.
     return some(place, ['0', '1', '2', '3']).flatMap((index) => {
       const before = new Set(declared)
       const branch = type(`${place}|${index}`, depth + 1, true)

@@ -1,4 +1,5 @@
-// Four clients write a record and read it back on SSL and SASL_SSL, with Odradek and Apache Kafka in turn and the same files.
+// Tests that four client libraries can write a record and read it back over SSL and SASL_SSL. Odradek and Apache Kafka
+// take turns as the broker, with the same configuration and key files.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -148,8 +149,9 @@ async function checkJava(program, clients) {
 }
 
 async function checkOthers(program, [name, client]) {
-  // librdkafka before 2.6.1 repeats its SCRAM nonce, which Apache Kafka 4 refuses and Odradek accepts. Debian's build
-  // can only make unsigned tokens.
+  // kcat is skipped in two cases. It cannot use SCRAM with Apache Kafka 4, which refuses the repeated nonce that
+  // librdkafka before 2.6.1 sends (Odradek accepts it). It also cannot use signed OAuth tokens, because Debian's build
+  // only makes unsigned ones.
   const kcat = (program === 'apache' && name === 'SCRAM') || client.tokenUrl ? [] : [withKcat]
   const trying = [withKafkajs, ...kcat, withFranzGo].map(async (use) => {
     const failure = await use(client).then(() => undefined, String)

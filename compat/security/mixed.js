@@ -31,8 +31,8 @@ async function until(condition) {
 }
 
 /**
- * Makes Apache Kafka reload a store, which it does only when the store's config is set. Odradek notices a changed file
- * by itself.
+ * Makes Apache Kafka reload a key store or trust store by setting the store's broker config again. Odradek needs no
+ * such request, because it detects a changed file itself.
  */
 async function reloadApacheKafka(port, store) {
   const system = createSystem()
@@ -142,7 +142,8 @@ scenario(
         () => newCa.cert,
         (port) => issuerAt(port, oldIdentity).then(() => false, Boolean),
       )
-      // Each restarted node connects to nodes that have changed their stores while they ran.
+      // Restart the nodes one by one, to check that each can connect to peers that replaced their certificates without
+      // a restart.
       for (const [place, node] of nodes.entries()) {
         await node.kill()
         await node.start(PROGRAMS[place])

@@ -29,7 +29,10 @@ function concatenate(file, ...parts) {
   return file
 }
 
-/** Writes NAME.crt. With `extensions: ''` OpenSSL 3.0 makes a certificate of version 1, without key identifiers. */
+/**
+ * Creates a certificate in the file `<name>.crt`, signed by the CA `by` or else self-signed. With `extensions: ''`,
+ * OpenSSL 3.0 creates an X.509 version 1 certificate, which has no key identifiers.
+ */
 function certify(name, { key, subject = name, by, extensions = LEAF, days = 36_500, options = '' } = {}) {
   if (key === undefined) makeKey(name)
   else concatenate(`${name}.key`, `${key}.key`)
@@ -170,7 +173,10 @@ export function keyStores() {
   return { stores, commands }
 }
 
-/** Returns clients by name: the key and certificate of each, and the settings of a listener that trusts its CA. */
+/**
+ * Creates the client certificates to test. Returns an object that maps each client's name to its key, its certificate,
+ * and the settings of a listener that trusts its CA.
+ */
 export function clientCertificates() {
   const client = (name, trusted, more = {}) => ({
     key: readFileSync(`${name}.key`),

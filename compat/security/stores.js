@@ -1,5 +1,6 @@
-// Serves a matrix of key stores and trust stores from Odradek and from Apache Kafka, each store on a listener of its
-// own. Both must present the same bytes and admit the same clients, except for the differences in docs/security.md.
+// Tests many kinds of key stores and trust stores on Odradek and on Apache Kafka, with one listener for each store.
+// Both brokers must present the same certificates and admit the same clients, except for the differences listed in
+// docs/security.md.
 import assert from 'node:assert/strict'
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -65,7 +66,10 @@ function runJava({ stores, commands }) {
   return [...String(output).matchAll(/^refused (.+)$/gm)].map(([, name]) => name)
 }
 
-/** Returns stores whose secrets come from each config provider, and the settings of the providers. */
+/**
+ * Returns key store settings that take their secrets from Kafka's config providers (file, environment and directory),
+ * together with the settings that enable those providers.
+ */
 function providedStores({ 'openssl-p256-p12': store }) {
   mkdirSync('secrets')
   writeFileSync('secrets.properties', `store=${PASSWORD}\n`)
@@ -101,7 +105,8 @@ function nameJaasFile() {
     `KafkaServer { ${module} user_bob="b"; };\nsasl.KafkaServer { ${module} user_alice="a"; };\n`,
   )
   process.env.KAFKA_OPTS = `-Djava.security.auth.login.config=${resolve('jaas.conf')}`
-  // Apache Kafka's start script passes KAFKA_OPTS to the JVM, but this suite starts the JVM itself.
+  // KAFKA_OPTS is copied to a variable that the JVM reads itself, because this suite does not use Apache Kafka's start
+  // script, which normally passes it on.
   process.env.JAVA_TOOL_OPTIONS = `${process.env.KAFKA_OPTS} -XX:TieredStopAtLevel=1`
 }
 

@@ -32,7 +32,10 @@ export const OffsetFetchRequest = message(
 )
 export type OffsetFetchRequest = typeof OffsetFetchRequest.T
 
-/** The broker encodes the offset exactly as it was committed, even beyond 2^53. The decoder returns a number. */
+/**
+ * The wire type of a committed offset. Encoding accepts any 64-bit value, so that an offset above 2^53 is sent back
+ * exactly as it was committed. Decoding returns a JavaScript number.
+ */
 const committedOffset: Field<number, Int64> = int53
 
 export const OffsetFetchResponse = message(

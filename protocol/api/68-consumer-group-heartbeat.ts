@@ -46,7 +46,10 @@ export const ConsumerGroupHeartbeatResponse = message(
 )
 export type ConsumerGroupHeartbeatResponse = typeof ConsumerGroupHeartbeatResponse.T
 
-/** Returns the response to a heartbeat that has failed. ShareGroupHeartbeat has the same fields. */
+/**
+ * Builds the error response to a ConsumerGroupHeartbeat. It also serves for ShareGroupHeartbeat, whose response has the
+ * same fields.
+ */
 export const failedHeartbeat = (errorCode: number, errorMessage: string | null = null) => ({
   throttleTimeMs: 0,
   errorCode,

@@ -52,7 +52,10 @@ export const ConsumerGroupDescribeResponse = message(
 )
 export type ConsumerGroupDescribeResponse = typeof ConsumerGroupDescribeResponse.T
 
-/** Returns the response entry for a group that has an error. ShareGroupDescribe has the same fields. */
+/**
+ * Builds the ConsumerGroupDescribe response entry for a group that could not be described. It also serves for
+ * ShareGroupDescribe, whose entries have the same fields.
+ */
 export const undescribedGroup = (groupId: string, errorCode: number, errorMessage: string | null = null) => ({
   errorCode,
   errorMessage,

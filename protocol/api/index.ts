@@ -119,8 +119,9 @@ import {
 import { UnregisterControllerRequest, UnregisterControllerResponse } from './94-unregister-controller.ts'
 
 /**
- * Every API of Kafka 4.3 for clients, brokers and controllers: keys 0 to 92 without 4 to 7, which 4.0 removed. All
- * versions ever released are defined; the handlers in src/api say which of them are served.
+ * This file lists the APIs for clients, brokers and controllers, with the keys 0 to 94. Keys 4 to 7 are left out,
+ * because Kafka 4.0 removed them. Every released version of each API is defined, and the handlers in src/api determine
+ * which versions are served.
  */
 
 /** Kinds of listener on which Apache Kafka serves an API. */

@@ -3,14 +3,19 @@ import { parseInt32 } from './numbers.ts'
 
 const VERSION = 0
 
-/** Writes the format of all checkpoint files: one line each for the version, the number of entries, and every entry. */
+/**
+ * Returns the text of a checkpoint file. The first line holds the format version, the second holds the number of
+ * entries, and each further line holds one entry.
+ */
 export function encodeCheckpoint(lines: readonly string[]): string {
   return [VERSION, lines.length, ...lines].map((line) => `${line}\n`).join('')
 }
 
 /**
- * Returns the fields of each entry. A newly created file is empty and has no entries.
- * @throws DecodeError: unknown version, or a wrong number of lines or fields
+ * Parses a checkpoint file, and returns each entry as a list of its fields. An empty file, such as a newly created one,
+ * has no entries.
+ *
+ * @throws DecodeError if the version is unknown, or if the number of lines or fields is wrong
  */
 export function decodeCheckpoint(text: string, what: string, fieldsPerLine: number): string[][] {
   if (text === '') return []

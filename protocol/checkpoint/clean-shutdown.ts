@@ -12,8 +12,10 @@ export function encodeCleanShutdown(brokerEpoch: bigint): string {
 }
 
 /**
- * Returns the broker epoch.
- * @throws DecodeError, which a caller may treat as an unknown epoch: the file alone proves the clean shutdown
+ * Parses a .kafka_cleanshutdown file, and returns the broker epoch in it.
+ *
+ * @throws DecodeError if the text is malformed. The caller may then treat the epoch as unknown, because the existence
+ *   of the file already proves a clean shutdown.
  */
 export function decodeCleanShutdown(text: string): bigint {
   const fields = new JsonFields(text, '.kafka_cleanshutdown')

@@ -6,8 +6,9 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f
 const UNESCAPES: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r', '\f': '\\f' }
 
 /**
- * Reads Java's properties format, as `java.util.Properties.load` does: `server.properties`, `meta.properties`.
- * A later entry replaces an earlier one with the same key. Bytes are read as Latin-1.
+ * Parses a Java properties file, such as `server.properties` or `meta.properties`, in the same way as
+ * `java.util.Properties.load`. A later entry replaces an earlier one with the same key. Bytes are read as Latin-1.
+ *
  * @throws DecodeError for a `\u` without four hexadecimal digits
  */
 export function parseJavaProperties(input: Buffer | string): Map<string, string> {

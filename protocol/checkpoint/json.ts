@@ -15,7 +15,7 @@ export class JsonFields {
     return this.#integer(name, -(2 ** 31), 2 ** 31 - 1)
   }
 
-  /** Reads an int64 that a number can hold exactly. */
+  /** Returns the value of a 64-bit integer field. Throws if a JavaScript number cannot represent the value exactly. */
   int53(name: string): number {
     return this.#integer(name, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)
   }
@@ -26,7 +26,7 @@ export class JsonFields {
     return value
   }
 
-  /** Reads a list of objects, or null. */
+  /** Returns a reader for each object in an array field, or null if the field is null. */
   listOrNull(name: string): JsonFields[] | null {
     const value = this.#fields[name]
     if (value === null) return null

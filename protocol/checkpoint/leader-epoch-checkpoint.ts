@@ -12,7 +12,7 @@ export function encodeLeaderEpochCheckpoint(entries: Iterable<EpochEntry>): stri
   return encodeCheckpoint(Array.from(entries, ({ epoch, startOffset }) => `${epoch} ${startOffset}`))
 }
 
-/** @throws DecodeError */
+/** Parses a partition's leader-epoch-checkpoint file. Throws a DecodeError if the text is malformed. */
 export function decodeLeaderEpochCheckpoint(text: string): EpochEntry[] {
   return decodeCheckpoint(text, 'leader epoch checkpoint', 2).map(([epoch, startOffset]) => ({
     epoch: parseInt32(epoch, 'leader epoch checkpoint: epoch'),

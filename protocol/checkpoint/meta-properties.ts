@@ -29,7 +29,10 @@ export function encodeMetaProperties(properties: MetaProperties, nowMs: number):
   return formatJavaProperties(entries, ['', javaDate(nowMs)])
 }
 
-/** @throws DecodeError: unknown version, an invalid value, or version 1 without cluster or node id */
+/**
+ * Parses meta.properties. Throws a DecodeError if the version is unknown, if a value is invalid, or if a version 1 file
+ * lacks the cluster id or the node id.
+ */
 export function decodeMetaProperties(text: Buffer | string): MetaProperties {
   const entries = parseJavaProperties(text)
   const version = parseInt32(entries.get('version') ?? '0', 'meta.properties: version')

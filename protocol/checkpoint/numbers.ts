@@ -11,6 +11,6 @@ function parseInteger(text: string | undefined, what: string, min: number, max: 
 export const parseInt32 = (text: string | undefined, what: string): number =>
   parseInteger(text, what, -(2 ** 31), 2 ** 31 - 1)
 
-/** Reads an int64 that a number can hold exactly. */
+/** Parses a 64-bit integer. Throws if a JavaScript number cannot represent the value exactly. */
 export const parseInt53 = (text: string | undefined, what: string): number =>
   parseInteger(text, what, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)

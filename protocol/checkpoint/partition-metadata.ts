@@ -9,7 +9,10 @@ export function encodePartitionMetadata(topicId: string): string {
   return `version: ${VERSION}\ntopic_id: ${topicId}`
 }
 
-/** Returns the topic id. @throws DecodeError: unknown version, or the topic id is missing, invalid or zero */
+/**
+ * Parses a partition.metadata file, and returns the topic id in it. Throws a DecodeError if the version is unknown, or
+ * if the topic id is missing, invalid or zero.
+ */
 export function decodePartitionMetadata(text: string): string {
   const fields = new Map(
     text

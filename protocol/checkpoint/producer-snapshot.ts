@@ -72,7 +72,10 @@ export class ProducerSnapshotWriter {
   }
 }
 
-/** @throws DecodeError: unknown version, wrong checksum, or malformed entries */
+/**
+ * Decodes a producer snapshot file, and returns the state of each producer. Throws a DecodeError if the version is
+ * unknown, the checksum is wrong, or an entry is malformed.
+ */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerEntry[] {
   const reader = new Reader(bytes)
   const version = reader.int16()

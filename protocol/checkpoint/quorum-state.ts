@@ -2,7 +2,10 @@ import { DecodeError } from '../errors.ts'
 import { isUuid, ZERO_UUID } from '../wire/uuid.ts'
 import { JsonFields } from './json.ts'
 
-/** Election state that a voter must keep across restarts (KIP-595, KIP-853); -1 and the zero UUID mean none. */
+/**
+ * The election state that a voter must keep across restarts (KIP-595, KIP-853). An id of -1 or a zero UUID means that
+ * there is no known leader or no vote.
+ */
 export interface QuorumState {
   leaderId: number
   leaderEpoch: number
@@ -31,7 +34,10 @@ export function encodeQuorumState(state: QuorumState, version: QuorumStateVersio
   })
 }
 
-/** @throws DecodeError: not JSON (as an empty file), a missing or unknown data_version, or an invalid field */
+/**
+ * Parses a quorum-state file. Throws a DecodeError if the text is empty or is not JSON, if data_version is missing or
+ * unknown, or if a field is invalid.
+ */
 export function decodeQuorumState(text: string): QuorumState & { version: QuorumStateVersion } {
   const fields = new JsonFields(text, 'quorum-state')
   const version = fields.int32('data_version')

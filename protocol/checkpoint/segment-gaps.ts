@@ -14,7 +14,7 @@ export function encodeSegmentGaps(gaps: Iterable<SegmentGap>): string {
   return encodeCheckpoint(Array.from(gaps, ({ from, to }) => `${from} ${to}`))
 }
 
-/** @throws DecodeError */
+/** Parses a partition's segment-gap-checkpoint file. Throws a DecodeError if the text is malformed. */
 export function decodeSegmentGaps(text: string): SegmentGap[] {
   return decodeCheckpoint(text, 'segment gap checkpoint', 2).map(([from, to]) => ({
     from: parseInt53(from, 'segment gap checkpoint: offset'),

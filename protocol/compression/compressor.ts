@@ -5,15 +5,19 @@ const FIRST_BUFFER_BYTES = 4096
 /** Data is compressed in parts of this size, which is a multiple of the block sizes of snappy and LZ4. */
 const PART_BYTES = 256 * 1024
 /**
- * The most bytes that are compressed with zstd. Larger data is compressed with gzip instead, because neither Node nor
- * the zstd package can compress one frame in steps, and several clients read only the first frame of a batch.
+ * The largest input that is compressed with zstd. Larger input is compressed with gzip instead. Neither Node nor the
+ * zstd package can build one zstd frame incrementally, and writing several frames would break clients that read only
+ * the first frame of a batch.
  */
 const MAX_ZSTD_BYTES = 8 * 1024 * 1024
 
 export interface CompressorOptions {
   codec: Codec
   level?: number | undefined
-  /** Limit for the result; `write` and `finish` throw ProtocolError MESSAGE_TOO_LARGE above it. Default: none. */
+  /**
+   * The maximum size of the compressed output. If it is exceeded, `write` or `finish` throws a ProtocolError with
+   * MESSAGE_TOO_LARGE. By default there is no limit.
+   */
   maxBytes?: number | undefined
 }
 

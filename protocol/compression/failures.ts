@@ -3,7 +3,10 @@ import { ErrorCode, ProtocolError } from '../errors.ts'
 /** Limit for data that is decompressed into one buffer, so that a small batch cannot exhaust the memory. */
 export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024
 
-/** Returns the error for malformed compressed data: UNKNOWN_SERVER_ERROR, since for Apache Kafka it is an I/O error. */
+/**
+ * Returns the error for malformed compressed data. Its code is UNKNOWN_SERVER_ERROR, to match Apache Kafka, which
+ * treats such data as an I/O error.
+ */
 export function undecodable(codec: string, reason: string, cause?: unknown): ProtocolError {
   return new ProtocolError(ErrorCode.UNKNOWN_SERVER_ERROR, `cannot decompress ${codec} data: ${reason}`, { cause })
 }
@@ -22,7 +25,7 @@ export function unavailable(codec: string, packageName: string, cause: unknown):
   return new ProtocolError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, message, { cause })
 }
 
-/** Returns the error for a codec that the record format does not have. */
+/** Returns the error for a codec that the batch's record format version does not support. */
 export function unsupported(message: string): ProtocolError {
   return new ProtocolError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, message)
 }

@@ -16,8 +16,8 @@ const PIECE_BYTES = 256 * 1024
 const GZIP_WINDOW_BITS = 31
 
 /**
- * The bytes that show an empty gzip member: its all-zero trailer, followed by the start of the next header. A member is
- * one of the complete gzip streams that may be concatenated in gzip data.
+ * gzip data may consist of several concatenated streams, called members. This byte pattern marks the end of an empty
+ * member: an all-zero trailer, followed by the start of the next member's header.
  */
 const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.subarray(0, 2)])
 /**
@@ -40,7 +40,8 @@ export class GzipEncoder {
 
   encode(data: Buffer, isLast: boolean): Buffer[] {
     const parts: Buffer[] = this.#bytes === 0 ? [HEADER] : []
-    // A sync flush ends at a byte boundary without ending the stream, so that the next blocks can follow.
+    // Every part but the last ends with Z_SYNC_FLUSH. It pads the output to a whole byte without ending the stream, so
+    // that the next part can be appended.
     const finishFlush = isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH
     parts.push(deflateRawSync(data, { level: this.#level, finishFlush }))
     this.#crc = crc32(data, 0, data.length, this.#crc)

@@ -18,7 +18,10 @@ export interface CompressOptions {
   magic?: Magic | undefined
 }
 
-/** Options for decompression, as in `Decoding`. By default `magic` is 2 and `strict` is false. */
+/**
+ * The options for decompression. `magic` is the record format version, by default 2. `strict` refuses data that the
+ * Java client cannot read, and is off by default.
+ */
 export interface DecodingOptions {
   magic?: Magic | undefined
   strict?: boolean | undefined
@@ -74,7 +77,7 @@ export function compress(codec: Codec, data: Buffer, options?: CompressOptions):
  * Decompresses the records of a batch and yields the output as a series of buffers, so that it is never all in memory.
  * A yielded buffer may be empty, and is valid only until the next buffer is requested.
  *
- * @param codec three bits from the wire
+ * @param codec the codec id in the attributes of the batch, which may be invalid
  * @throws ProtocolError UNKNOWN_SERVER_ERROR: codec ids 5 to 7, or malformed data; UNSUPPORTED_COMPRESSION_TYPE: the
  *   codec's package is missing, or zstd below magic 2; MESSAGE_TOO_LARGE: a snappy block above MAX_DECOMPRESSED_BYTES
  */
@@ -130,8 +133,9 @@ const MAX_SCRATCH_PIECES = 512
 let scratch: Scratch | undefined
 
 /**
- * Decompresses the records of a producer's v2 batch in strict mode, into memory that the next call overwrites. Returns
- * undefined if the output exceeds 8 MiB, or if the codec returns it in very many buffers.
+ * Decompresses the records of a producer's v2 batch into a shared buffer, which the next call overwrites. Data that the
+ * Java client cannot read is refused. Returns undefined if the output exceeds 8 MiB, or if the codec splits it into
+ * very many buffers.
  *
  * @throws as `decompressInPieces`
  */

@@ -24,8 +24,8 @@ const STORED_BLOCK = 0x80000000
 /** A block decompresses to at most 255 times its size, as each byte of a match length stands for up to 255 bytes. */
 const MAX_EXPANSION = 255
 /**
- * These bytes are added to the upper bound for a block's decompressed size. They allow for the part of a copy length
- * that LZ4 stores in the first byte of a sequence (the token).
+ * A margin that is added to the upper bound for a block's decompressed size. It is needed because LZ4 stores the first
+ * part of each length in a separate token byte, which the ratio of 255 to 1 does not account for.
  */
 const EXPANSION_SLACK = 64
 const MATCH_OFFSET_BYTES = 2
@@ -96,8 +96,9 @@ function measure(block: Buffer): BlockLayout {
 }
 
 /**
- * Checks that a block ends as the LZ4 format requires. liblz4 relies on these rules, but the npm packages do not. As in
- * liblz4, the distance of the last match is measured from the maximum block size, not from the actual end.
+ * Throws if an LZ4 block has a match (a copy of earlier output) too close to its end. The reference library liblz4
+ * relies on the format's rules for this, but the npm packages accept such blocks. As in liblz4, the start of the last
+ * match is compared with the maximum block size, not with the block's actual size.
  */
 function checkBlockEnd(block: Buffer, maxBytes: number): void {
   const { size, lastMatch } = measure(block)
@@ -115,8 +116,8 @@ export class Lz4Encoder {
   #header: Buffer | undefined
 
   /**
-   * For magic 0 the header checksum also covers the frame's magic number: a bug in the first Kafka implementation that
-   * readers of this format rely on.
+   * For record format 0, the header checksum also covers the magic number of the LZ4 frame. That was a bug in Kafka's
+   * first LZ4 implementation, and readers of this record format expect it.
    */
   constructor(magic: Magic) {
     const header = Buffer.allocUnsafe(7)
@@ -136,7 +137,8 @@ export class Lz4Encoder {
       const block = compressSync(plain)
       const length = block.length - SIZE_PREFIX_BYTES
       if (length < plain.length) {
-        // The frame's block length replaces the package's size prefix, which also has 4 bytes.
+        // The LZ4 package puts the decompressed size in the first 4 bytes. They are overwritten with the compressed
+        // length, which an LZ4 frame needs there.
         block.writeUInt32LE(length)
         parts.push(block)
       } else {

@@ -1,14 +1,17 @@
 import { createRequire } from 'node:module'
 import { unavailable } from './failures.ts'
 
-/** Loads a package at its first use, since native code costs start-up time and memory. */
+/**
+ * A function that loads an npm package by name. Codec packages are loaded only when first needed, because native code
+ * costs start-up time and memory.
+ */
 export type PackageLoader = (packageName: string) => unknown
 
 /** A package that could not be loaded, as on a platform without a prebuilt binary. */
 export interface MissingPackage {
   readonly codec: string
   readonly packageName: string
-  /** The package that is used instead. */
+  /** The name of the WebAssembly package that replaces the missing package, or undefined if there is none. */
   readonly fallback: string | undefined
 }
 
@@ -37,7 +40,10 @@ interface Fallback<T> {
   adapt(exports: never): T
 }
 
-/** @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if neither the package nor its fallback can be loaded */
+/**
+ * Loads a codec's npm package, or its fallback if the package is missing. Throws a ProtocolError with
+ * UNSUPPORTED_COMPRESSION_TYPE if neither can be loaded.
+ */
 export function loadPackage<T>(codec: string, packageName: string, fallback?: Fallback<T>): T {
   let found = loaded.get(packageName) as T | undefined
   if (found !== undefined) return found

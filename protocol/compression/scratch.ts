@@ -12,7 +12,7 @@ const SLACK_BYTES = 64
  */
 const BLOCK_AT = SCRATCH_BYTES + SLACK_BYTES
 
-/** The functions of block-decoders.wat. */
+/** The WebAssembly functions that decompress one LZ4 or snappy block. Their source is block-decoders.wat. */
 type Decoders = Record<'lz4' | 'snappy', (start: number, end: number, outStart: number, outEnd: number) => number>
 
 /** A buffer that collects the decompressed records of a batch, and is reused for the next batch. */
@@ -54,8 +54,9 @@ export class Scratch {
   }
 
   /**
-   * Decodes a raw block directly after the bytes collected so far. Returns undefined if it cannot: the caller then uses
-   * the codec's package, which decodes the block or reports what is wrong with it.
+   * Decompresses one LZ4 or snappy block into this buffer, after the bytes that it already holds, and returns the
+   * output. Returns undefined if that fails. The caller then falls back to the codec's npm package, which decodes the
+   * block or reports what is wrong with it.
    */
   decode(codec: keyof Decoders, block: Buffer, maxBytes: number): Buffer | undefined {
     if (this.#decoders === undefined || block.length > MAX_BLOCK_BYTES) return undefined

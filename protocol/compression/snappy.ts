@@ -8,12 +8,15 @@ interface SnappyPackage {
 }
 
 /**
- * Makes the package return a copy of its output. That is several times faster than returning external memory, which V8
- * frees through a finalizer.
+ * This option makes the native snappy package return a copy of its output. That is several times faster than returning
+ * external memory, which V8 must free through a finalizer.
  */
 const COPY = { copyOutputData: true }
 
-/** Framing of the Java library `snappy-java` ("xerial"): this header, then length-prefixed raw blocks. */
+/**
+ * The magic bytes that begin a stream in the format of the Java library snappy-java, also known as the xerial format.
+ * The stream's header is followed by length-prefixed raw snappy blocks.
+ */
 const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00])
 const XERIAL_HEADER_BYTES = 16
 const XERIAL_VERSION = 1
@@ -78,7 +81,8 @@ function* xerialBlocks(data: Buffer, strict: boolean, scratch: Scratch | undefin
   let at = XERIAL_HEADER_BYTES
   while (at < data.length) {
     if (isXerial(data.subarray(at))) {
-      // Several streams may be concatenated. snappy-java checks the version in each header but the first.
+      // A further header means that another stream follows. Its version is checked here because snappy-java checks the
+      // version of every header except the first.
       const version = data.readInt32BE(at + XERIAL_MAGIC.length)
       if (strict && version < XERIAL_VERSION) throw undecodable('snappy', `unsupported framing version ${version}`)
       at += XERIAL_HEADER_BYTES

@@ -1,4 +1,7 @@
-/** Declares the members of this global that the codecs use, because Node's types do not declare it. */
+/**
+ * Declares the parts of the global `WebAssembly` object that the codecs use. Node's type definitions do not include
+ * that object.
+ */
 declare const WebAssembly: {
   Module: new (bytes: Uint8Array) => object
   Instance: new (module: object, imports: object) => { exports: unknown }

@@ -5,8 +5,9 @@ import { INPUT_BYTES, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zs
 import { canDecodeNatively, nativePieces } from './zstd-native.ts'
 
 /**
- * Decompresses zstd with libzstd's streaming interface in WebAssembly, on every version of Node. This decoder handles
- * all that zstd-native.ts does not: large and concatenated frames, and the errors of invalid data.
+ * This file decompresses zstd with a WebAssembly build of libzstd, which works on every version of Node. It handles the
+ * cases that the native decoder (zstd-native.ts) leaves out: large frames, concatenated frames, and reporting errors in
+ * invalid data.
  */
 
 /** The C functions of libzstd. Their pointer arguments are addresses in `memory`. */
@@ -38,7 +39,10 @@ function compile(): object {
 class Decoder {
   readonly #zstd: Libzstd
   #memory: Buffer
-  /** Addresses of a ZSTD_inBuffer and a ZSTD_outBuffer, each followed by its data. */
+  /**
+   * These two fields hold the addresses of libzstd's input and output structs (ZSTD_inBuffer and ZSTD_outBuffer) in the
+   * WebAssembly memory. Each struct is followed by the data that it describes.
+   */
   readonly #input: number
   readonly #output: number
   #context = 0
@@ -66,7 +70,7 @@ class Decoder {
     return this.#memory.length
   }
 
-  /** Forgets an unfinished frame. */
+  /** Resets the decoder for new data, and discards any partly decoded zstd frame. */
   reset(): void {
     if (this.#isBetweenFrames) return
     this.#zstd.ZSTD_freeDCtx(this.#context)
@@ -74,7 +78,7 @@ class Decoder {
     this.#isBetweenFrames = true
   }
 
-  /** Sets the next input, at most INPUT_BYTES. */
+  /** Passes the next compressed bytes to the decoder. `bytes` must not be longer than INPUT_BYTES. */
   feed(bytes: Buffer): void {
     this.#memory.set(bytes, this.#input + Field.END)
     this.#describe(this.#input, bytes.length)
@@ -89,8 +93,9 @@ class Decoder {
   }
 
   /**
-   * The size of the output buffer for the next call of libzstd in strict mode. That mode refuses the same frames as the
-   * Java client, which depends on the buffer size at the start of a frame.
+   * The output buffer size to use for the next call of libzstd in strict mode. Strict mode must refuse the same frames
+   * as the Java client. Whether libzstd refuses a frame depends on the size of the output buffer at the start of that
+   * frame.
    */
   get strictOutputBytes(): number {
     const inputAt = this.#input + Field.END + this.#read(this.#input, Field.POSITION)
@@ -136,7 +141,10 @@ export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
   }
 }
 
-/** Works as `zstdPieces`, but uses only the WebAssembly. */
+/**
+ * Decompresses one or more concatenated zstd frames with the WebAssembly decoder, without trying Node's native decoder
+ * first.
+ */
 export function* wasmPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   if (data.length === 0) throw undecodable('zstd', 'no data')
   const decoder = idle ?? new Decoder()
@@ -145,7 +153,8 @@ export function* wasmPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
     decoder.reset()
     for (let at = 0; at < data.length; at += INPUT_BYTES) {
       decoder.feed(data.subarray(at, at + INPUT_BYTES))
-      // libzstd consumes the last byte of a frame only after it has returned all of the frame's output.
+      // Looping until the input is used up also drains the output, because libzstd consumes the last byte of a frame
+      // only after it has returned all of that frame's output.
       while (decoder.hasInput) yield decoder.next(strict ? decoder.strictOutputBytes : PIECE_BYTES)
     }
     if (!decoder.isBetweenFrames) throw undecodable('zstd', 'truncated frame')

@@ -8,7 +8,10 @@ interface ZlibZstd {
   zstdCompressSync?: (data: Buffer, options: { params: Record<number, number> }) => Buffer
 }
 
-/** libzstd as the package exports it: C functions that take addresses in the instance's memory. */
+/**
+ * The C functions of libzstd that the npm package exports. Their pointer arguments are addresses in the WebAssembly
+ * memory.
+ */
 interface Zstd {
   /** The memory of the WebAssembly instance; undefined before `init`. */
   HEAPU8: Uint8Array | undefined

@@ -3,11 +3,11 @@
 /** The most bytes that one call of libzstd returns. */
 export const PIECE_BYTES = 1024 * 1024
 /**
- * The most bytes that one call of libzstd gets. If a whole frame fits in the input and output buffers, libzstd decodes it
- * without allocating a window buffer.
+ * The maximum number of compressed bytes that are passed to libzstd in one call. If a whole frame fits in the input and
+ * output buffers, libzstd needs no extra buffer for earlier output (the window).
  */
 export const INPUT_BYTES = 1024 * 1024
-/** A decoder whose memory has grown beyond this for a large window is not used again. */
+/** A decoder is discarded instead of reused if a frame has made its memory grow beyond this size. */
 export const KEEP_MEMORY_BYTES = 32 * 1024 * 1024
 /** The Java client decompresses into a buffer of this size. */
 const JAVA_BUFFER_BYTES = 16 * 1024
@@ -26,7 +26,10 @@ const CHECKSUM_BYTES = 4
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4]
 const CONTENT_SIZE_BYTES = [0, 2, 4, 8]
 const BLOCK_HEADER_BYTES = 3
-/** A block of this type holds one byte, and its size says how often the byte is repeated. */
+/**
+ * The zstd block type for run-length encoding. Such a block holds a single byte, and its size field says how often that
+ * byte is repeated.
+ */
 const RLE_BLOCK = 1
 
 /**
@@ -42,7 +45,8 @@ export function isOneFrame(data: Buffer): boolean {
   if (data.length <= DESCRIPTOR_AT || data.readUInt32LE(0) !== FRAME_MAGIC) return false
   const descriptor = data[DESCRIPTOR_AT]!
   const sizeBytes = CONTENT_SIZE_BYTES[descriptor >>> 6]!
-  // A frame has either a window descriptor of one byte, or a content size of at least one byte.
+  // The frame header has a one-byte window size unless the single-segment flag is set. If the flag is set, the content
+  // size field takes at least one byte.
   const sizesBytes = (descriptor & FLAG_SINGLE_SEGMENT) === 0 ? 1 + sizeBytes : Math.max(1, sizeBytes)
   let at = DESCRIPTOR_AT + 1 + DICTIONARY_ID_BYTES[descriptor & 3]! + sizesBytes
   while (at + BLOCK_HEADER_BYTES <= data.length) {

@@ -1,10 +1,12 @@
-// Decodes ordinary zstd frames with the libzstd of `node:zlib`, which exists from Node 22.15 on (ADR 22).
+// This file decompresses a single zstd frame with the native libzstd in `node:zlib`, which exists from Node 22.15 on
+// (ADR 22).
 import * as zlib from 'node:zlib'
 import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'
 
 /**
- * The private properties of a zlib stream that Node's synchronous functions use. Those functions create a decoder and a
- * buffer for each call, which for a batch of 16 KiB takes as long as the decoding.
+ * The private properties of a zlib stream, which let this file reuse one decoder for many synchronous calls. Node's
+ * public synchronous functions create a new decoder and buffer for each call. For a batch of 16 KiB, that takes as long
+ * as the decoding itself.
  */
 interface ZlibStream {
   readonly _handle: {
@@ -29,7 +31,10 @@ let isUsable: boolean | undefined
 let idleStream: ZlibStream | undefined
 let idleOutput: Buffer | undefined
 
-/** Returns whether `nativePieces` can be given this data: it must be one frame, and this runtime must have a decoder. */
+/**
+ * Returns whether Node's native zstd decoder can be used for this data. The data must be exactly one frame, and this
+ * version of Node must have a working decoder.
+ */
 export function canDecodeNatively(data: Buffer): boolean {
   isUsable ??= decodesSample()
   return isUsable && data.length <= INPUT_BYTES && isOneFrame(data)
@@ -58,7 +63,8 @@ export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer,
   idleOutput = undefined
   let [read, yielded] = [0, 0]
   try {
-    // libzstd consumes the last byte of a frame only after it has returned all of the frame's output.
+    // Looping until the input is used up also drains the output, because libzstd consumes the last byte of a frame only
+    // after it has returned all of that frame's output.
     for (let room = strict ? outputBytesAt(frame, 0) : PIECE_BYTES; read < frame.length; room = PIECE_BYTES) {
       stream._handle.writeSync(CONTINUE, frame, read, frame.length - read, output, 0, room)
       const [bytes, readNow] = [room - stream._writeState[0]!, frame.length - stream._writeState[1]!]

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, bytes, int32, string } from '../schema/types.ts'
 
 /**
- * Partitions that a classic group's leader assigns to a consumer: the `assignment` of SyncGroup. An int16 version
- * precedes it; later versions have the same fields.
+ * The partitions that the leader of a classic group assigns to one consumer. SyncGroup carries this message in its
+ * `assignment` field, after an int16 version. All versions have the same fields.
  */
 
 export const ConsumerProtocolAssignment = message(

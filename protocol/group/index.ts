@@ -62,7 +62,10 @@ import {
 } from './streams-group-target-assignment-metadata.ts'
 import { StreamsGroupTopologyKey, StreamsGroupTopologyValue } from './streams-group-topology.ts'
 
-/** Records of `__consumer_offsets`: classic groups (KIP-62), consumer groups (KIP-848), share and streams groups. */
+/**
+ * The types of record in `__consumer_offsets`. They store committed offsets and the state of classic groups (KIP-62),
+ * consumer groups (KIP-848), share groups and streams groups.
+ */
 
 const TYPES = {
   LegacyOffsetCommit: { key: LegacyOffsetCommitKey, value: LegacyOffsetCommitValue },

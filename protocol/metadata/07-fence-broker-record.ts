@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
-/** Fences a broker. Only written by old metadata versions, but still replayed. */
+/** This record fences a broker. Only old metadata versions write it, but it is still applied when a log contains it. */
 
 export const FenceBrokerRecord = message(
   'FenceBrokerRecord',

@@ -1,7 +1,9 @@
 import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
-/** Unfences a broker. Only written by old metadata versions, but still replayed. */
+/**
+ * This record unfences a broker. Only old metadata versions write it, but it is still applied when a log contains it.
+ */
 
 export const UnfenceBrokerRecord = message(
   'UnfenceBrokerRecord',

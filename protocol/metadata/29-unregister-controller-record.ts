@@ -1,7 +1,10 @@
 import { message } from '../schema/message.ts'
 import { int32 } from '../schema/types.ts'
 
-/** Removes the registration of a controller, but not the controller from the quorum's voters (KIP-1312). */
+/**
+ * This record removes the registration of a controller (KIP-1312). It does not change the set of voters in the metadata
+ * quorum.
+ */
 
 export const UnregisterControllerRecord = message(
   'UnregisterControllerRecord',

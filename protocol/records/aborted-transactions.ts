@@ -11,7 +11,10 @@ interface Aborted {
 export class AbortedTransactions {
   /** The aborted transactions that begin after the last batch seen so far, sorted by first offset. */
   readonly #later: Aborted[]
-  /** The producers with an aborted transaction that has begun, but whose abort marker has not been seen yet. */
+  /**
+   * The ids of the producers that are inside an aborted transaction at the current read position. The transaction's
+   * first offset has been reached, but its abort marker has not.
+   */
   readonly #producers = new Set<number>()
 
   constructor(aborted: readonly Aborted[]) {

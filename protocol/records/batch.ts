@@ -61,9 +61,9 @@ export function addToSequence(sequence: number, increment: number): number {
 }
 
 /**
- * View of one entry of a log: a v2 batch, or a legacy message (possibly a compressed wrapper). Header fields are read
- * on access, so `buffer` may end after the header if only they are used. Fields that magic 0 and 1 lack read as -1 or
- * false.
+ * Gives access to one log entry in a buffer, without copying it. The entry is a v2 batch or a legacy message, which may
+ * wrap compressed messages. Fields are read on demand, so `buffer` needs to hold only the header if only header fields
+ * are used. For a legacy message, the fields that its format lacks are -1 or false.
  */
 export class BatchView {
   readonly buffer: Buffer
@@ -78,7 +78,10 @@ export class BatchView {
     this.sizeInBytes = sizeInBytes
   }
 
-  /** @throws ProtocolError CORRUPT_MESSAGE if the buffer has no complete entry at `start` */
+  /**
+   * Returns a view of the batch or legacy message at `start`. Throws a ProtocolError with CORRUPT_MESSAGE if the buffer
+   * does not hold all of it.
+   */
   static at(buffer: Buffer, start = 0): BatchView {
     const size = wholeBatchSize(buffer, start)
     if (size === 0) throw corrupt('truncated batch')
@@ -258,7 +261,7 @@ export class BatchView {
     return crc32(this.buffer, this.start + MessageField.MAGIC, this.end) === this.crc
   }
 
-  /** @throws ProtocolError CORRUPT_MESSAGE if the checksum is wrong */
+  /** Verifies the checksum, and throws a ProtocolError with CORRUPT_MESSAGE if it is wrong. */
   ensureValid(): void {
     if (!this.verifyCrc()) throw corrupt(`wrong checksum in the batch at offset ${this.baseOffset}`)
   }

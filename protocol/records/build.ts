@@ -127,7 +127,7 @@ function attributesOf(header: FullHeader): number {
   )
 }
 
-/** @throws ProtocolError UNKNOWN_SERVER_ERROR for a timestamp below -1, as in Apache Kafka */
+/** Throws a ProtocolError for a timestamp below -1. The error code is UNKNOWN_SERVER_ERROR, as in Apache Kafka. */
 export function checkTimestamp(timestamp: number): void {
   if (timestamp < NO_TIMESTAMP) {
     throw new ProtocolError(

@@ -18,7 +18,7 @@ const KEY_VERSION = 0
 const MARKER_BYTES = 6
 const MARKER_VERSION = 0
 
-/** Returns the key of a control record: int16 version, int16 type. */
+/** Returns the key of a control record, which consists of an int16 version and an int16 type. */
 export function controlKey(type: ControlType): Buffer {
   const key = Buffer.alloc(KEY_BYTES)
   key.writeInt16BE(KEY_VERSION, 0)
@@ -70,7 +70,10 @@ export interface MarkerInput extends TransactionMarker {
   timestamp: number
 }
 
-/** Builds the batch that ends a producer's transaction in a partition: one record, 78 bytes. */
+/**
+ * Builds the control batch that commits or aborts a producer's transaction in a partition. The batch has one record and
+ * is 78 bytes long.
+ */
 export function buildMarker({ isCommit, coordinatorEpoch, timestamp, ...header }: MarkerInput): Buffer {
   const value = Buffer.alloc(MARKER_BYTES)
   value.writeInt16BE(MARKER_VERSION, 0)

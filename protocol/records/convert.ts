@@ -27,9 +27,10 @@ export interface DownConvertOptions {
 }
 
 /**
- * Converts stored entries to the format of an older client (Fetch v0, v1: magic 0; v2, v3: magic 1). Leaves out control
- * batches and record headers; entries already in that format or an older one are not changed. Stops at a zstd batch,
- * which these clients cannot read.
+ * Converts stored batches to the message format that an old client reads. Fetch v0 and v1 need magic 0, and v2 and v3
+ * need magic 1. Control batches and record headers are dropped. Data that is already in the target format or an older
+ * one is not changed. The conversion stops at a zstd batch, which these clients cannot read.
+ *
  * @param entries buffers of complete entries; a truncated last one is skipped
  * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the first batch to be converted is zstd; MESSAGE_TOO_LARGE
  *   for a batch that is too large to convert; errors of reading
@@ -103,7 +104,8 @@ function charged<T>(budget: ConversionBudget, decompress: () => T): T {
 }
 
 /**
- * Returns a filler that a client takes for a truncated entry: offset -1, and a size greater than the bytes that follow.
+ * Returns padding for a Fetch response that a client will ignore as a truncated batch. The padding declares the offset
+ * -1, and a size greater than the bytes that follow.
  */
 function overflowHeader(bytes: number): Buffer {
   const filler = Buffer.alloc(Math.max(bytes, LOG_OVERHEAD))

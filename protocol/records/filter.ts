@@ -12,7 +12,9 @@ export interface FilterOptions {
    * current delete horizon, if it has any.
    */
   deleteHorizonMs?: number | undefined
-  /** The new last offset of the batch, to cut off its end. No record that is kept may come after this offset. */
+  /**
+   * If set, the batch's offset range is shortened to end at this offset. The caller must not keep any record after it.
+   */
   lastOffset?: number | undefined
 }
 

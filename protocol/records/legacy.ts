@@ -27,8 +27,9 @@ export interface LegacyRecord {
 export type LegacyMagic = 0 | 1
 
 /**
- * Reads an entry of magic 0 or 1: a single message, or the messages in a compressed wrapper. Verifies the checksums of
- * wrapped messages; the caller must verify that of the entry.
+ * Decodes a legacy message (magic 0 or 1). If it is a compressed wrapper, returns the messages inside it and verifies
+ * their checksums. The caller must verify the checksum of the outer message.
+ *
  * @throws ProtocolError INVALID_RECORD: a wrapper that is empty, nested or of mixed magic, invalid lengths or offsets;
  *   CORRUPT_MESSAGE: a wrapped message with an invalid size or a wrong checksum; errors of `decompress`
  */
@@ -60,7 +61,8 @@ export function readMessages(
 function applyWrapper(messages: LegacyRecord[], wrapper: BatchView): LegacyRecord[] {
   const lastInner = messages.at(-1)!.offset
   const last = wrapper.lastOffset
-  // Old producers (librdkafka before 0.9.2) left the wrapper's offset at 0.
+  // If the compressed wrapper has the offset 0, the inner offsets are used as they are. Old producers (librdkafka
+  // before 0.9.2) did not set the wrapper's offset.
   const base = last === 0 ? 0 : last - lastInner
   if (base < 0)
     throw invalidRecord(`a compressed message at offset ${last} contains the greater relative offset ${lastInner}`)

@@ -9,7 +9,9 @@ export function partitionOfKey(key: Uint8Array, partitions: number): number {
 const M = 0x5bd1e995
 const SEED = 0x9747b28c
 
-/** Returns the MurmurHash2, 32 bits, little-endian, with the seed that Kafka's producers use. */
+/**
+ * Returns the 32-bit MurmurHash2 of the data. It uses the same seed and little-endian byte order as Kafka's producers.
+ */
 export function murmur2(data: Uint8Array): number {
   let hash = SEED ^ data.length
   const whole = data.length & ~3

@@ -8,8 +8,8 @@ import { Cursor } from './varint.ts'
  */
 const MAX_STEP_BYTES = 256 * 1024
 /**
- * At each yield, the generator reports at least this many bytes of work to its caller, because even a tiny buffer costs
- * a call of the codec.
+ * The minimum work, in bytes, that the reader reports to its caller each time it yields. Even a tiny buffer counts as
+ * this much, because it costs a call of the codec.
  */
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
@@ -32,8 +32,8 @@ export class PieceInput {
   /** The position in the most recently decompressed buffer up to which bytes are read before the next yield. */
   #stepEnd = 0
   /**
-   * The position in the codec's last buffer up to which bytes have been passed to the cursor. It lags behind `#stepEnd`
-   * while the cursor reads from a temporary copy of bytes that span two buffers.
+   * The position in the most recently decompressed buffer up to which bytes have been handed to the cursor. It normally
+   * equals `#stepEnd`. It is lower while the cursor reads from a temporary copy of bytes that span two buffers.
    */
   #taken = 0
   /** The total size of the buffers that the codec has returned before its last buffer. */
@@ -79,7 +79,10 @@ export class PieceInput {
     this.#point(parts.length === 1 ? parts[0]! : Buffer.concat(parts), 0, have)
   }
 
-  /** Skips bytes, and passes them to `sink`. @throws ProtocolError INVALID_RECORD if fewer remain */
+  /**
+   * Advances past the next `bytes` bytes, and writes them to `sink` if one is given. Throws a ProtocolError with
+   * INVALID_RECORD if the data ends before that.
+   */
   *skip(bytes: number, sink?: ByteSink): Steps<void> {
     const { cursor } = this
     for (let left = bytes; left > 0; ) {

@@ -3,12 +3,15 @@ import type { Int64 } from './integers.ts'
 import type { ByteSink } from './piece-input.ts'
 
 /**
- * Timestamps below this limit need no bigint: the sum or difference of two of them, and its zigzag encoding, are exact
- * as a number.
+ * Timestamps below this limit can be handled as plain numbers instead of bigints. Adding or subtracting two of them,
+ * and zigzag-encoding the result, loses no precision.
  */
 export const MAX_SMALL_TIMESTAMP = 2 ** 50
 
-/** The fields of a record, up to the length of its value. `walkRecords` reuses one such object for all records. */
+/**
+ * Describes the record that `walkRecords` is currently visiting. It holds the fields that precede the record's value,
+ * including the key. One object is reused for all records.
+ */
 export class RecordView {
   /** Position among the records of the batch. */
   index = -1
@@ -33,7 +36,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * A visitor sets this to receive the value and the headers. They are written to the sink after the visitor returns.
+   * The callback that visits a record can set this field to get the record's value and headers. They are written to the
+   * sink after the callback returns.
    */
   sink: ByteSink | undefined = undefined
 
@@ -68,9 +72,9 @@ export type RecordVisitor = (record: RecordView) => boolean | void
 
 export interface WalkOptions {
   /**
-   * If true, `walkRecords` makes three more checks: the value and the headers add up to the record's size, no key is
-   * larger than REQUEST_LIMITS allows, and the Java client can decompress the records. The visitor cannot set a `sink`
-   * then.
+   * Turns on three extra checks. The value and the headers must add up to the record's size, no key may exceed the size
+   * limit, and the Java client must be able to decompress the records. With this option, the visiting callback cannot
+   * ask for the value and the headers by setting `sink`.
    */
   verify?: boolean
 }

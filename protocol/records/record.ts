@@ -94,7 +94,9 @@ export interface RecordScan {
 }
 
 /**
- * Checks the structure of a v2 batch's records. Does less than `walkRecords`, and is faster.
+ * Checks the structure of a v2 batch's records, and returns a summary of their timestamps, keys and offsets. It is
+ * faster than `walkRecords`, because it has no callback to run for each record.
+ *
  * @param body the records, decompressed
  * @throws ProtocolError INVALID_RECORD
  */

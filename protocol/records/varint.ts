@@ -141,7 +141,10 @@ export function writeVarlong(buffer: Buffer, value: number, at: number): number 
   return next
 }
 
-/** Like `writeVarlong`, for values beyond 2^52. */
+/**
+ * Writes a bigint as a 64-bit zigzag varint, and returns the position after it. Use it for values beyond 2^52, which
+ * `writeVarlong` cannot encode exactly.
+ */
 export function writeExactVarlong(buffer: Buffer, value: bigint, at: number): number {
   const signed = BigInt.asIntN(64, value)
   let raw = BigInt.asUintN(64, (signed << 1n) ^ (signed >> 63n))

@@ -20,13 +20,15 @@ const LENGTH_BYTES = 4
 const NO_HEADERS = Buffer.from([0])
 
 /**
- * Does the work of `walkRecords` for magic 0 and 1: visits a single message, or those in a compressed wrapper message.
+ * Calls `visit` for a legacy message (magic 0 or 1). If the message is a compressed wrapper, calls `visit` for each
+ * message inside it instead.
  */
 export function* walkMessages(entry: BatchView, visit: RecordVisitor, verify: boolean): Steps<boolean> {
   if (!entry.isCompressed) return yield* new MessageWalk(entry, entry.bytes, false).run(visit)
   const wrapped = wrappedBytes(entry)
   const walk = () => new MessageWalk(entry, wrapped, verify)
-  // Old producers (librdkafka before 0.9.2) left the wrapper's offset at 0.
+  // The inner offsets are used as they are in two cases. With magic 0 they are already absolute. And old producers
+  // (librdkafka before 0.9.2) left the offset of the compressed wrapper at 0, so it gives no base offset.
   if (entry.magic === 0 || entry.lastOffset === 0) return yield* walk().run(visit)
   // With magic 1 the inner messages have relative offsets, and their compressed wrapper has the absolute offset of the
   // last message. A first pass finds the last relative offset, from which the base offset follows.
@@ -136,7 +138,10 @@ class MessageWalk implements ByteSink {
     return message
   }
 
-  /** Reads the value, and any bytes after it. */
+  /**
+   * Reads the rest of the current legacy message, starting at its value. If verification is on, compares the message's
+   * checksum with `crc`.
+   */
   *#readRest(crc: number, bytes: number): Steps<void> {
     const { sink, valueLength, offset } = this.#record
     const copied = sink === undefined ? 0 : Math.max(valueLength, 0)

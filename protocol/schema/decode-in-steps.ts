@@ -8,8 +8,9 @@ import { defaultOf, type FieldSpec, minBytes, type Type } from './types.ts'
 const STEP_ELEMENTS = 2048
 
 /**
- * Decodes a message with long arrays in steps, between which the caller can do other work. A step can end only between
- * two elements of a top-level array. The reader's limit `pieceElements` applies to each such element separately.
+ * Decodes a message with long arrays as a generator, so that the caller can do other work at each yield. It yields only
+ * between two elements of a top-level array. The number of array elements nested in each such element is limited by the
+ * reader's `pieceElements`.
  *
  * @throws DecodeError
  */

@@ -16,8 +16,8 @@ export class DecoderSource extends Source {
   }
 
   /**
-   * Returns the expression for the initial value of a field: read from the input, or the default if it is tagged or
-   * absent.
+   * Returns the source code that gives a field its initial value. For an ordinary field, that code reads from the
+   * input. For a tagged field, or a field that this version lacks, it is the field's default.
    */
   #initial(spec: FieldSpec, flexible: boolean): string {
     return isPresent(spec, this.version) && spec.tag === undefined ? this.#read(spec, flexible) : this.default(spec)

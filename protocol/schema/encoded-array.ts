@@ -1,8 +1,9 @@
 import type { Writer } from '../wire/writer.ts'
 
 /**
- * Stands for an array whose elements are already encoded (`Message.encodeElements`), so that a long response need not
- * be in memory as objects. To all code but the encoder it looks like an empty array.
+ * A placeholder for an array field in a message, which holds the array's elements as already encoded bytes. It lets the
+ * broker build a long response without keeping every element in memory as an object. Only the encoder sees the bytes,
+ * and all other code sees an empty array.
  */
 export class EncodedArray extends Array<never> {
   count = 0

@@ -15,8 +15,9 @@ import {
 } from './types.ts'
 
 /**
- * Codecs made of nested closures. They replace the compiled codecs where Node runs with
- * `--disallow-code-generation-from-strings`. Tests also compare the compiled codecs with them.
+ * This file builds message encoders and decoders from nested closures, without generating source code. They are used
+ * when Node runs with `--disallow-code-generation-from-strings`. Tests also use them as a reference for the generated
+ * encoders and decoders.
  */
 
 type Struct = Record<string, unknown>
@@ -185,7 +186,7 @@ function typeWriter(type: Type, version: number, flexible: boolean, nullable: bo
   }
 }
 
-/** Calls a method of the writer, which checks the value. */
+/** Returns a write function that passes its value to the named method of `Writer`. That method validates the value. */
 const call =
   (
     method: Exclude<

@@ -58,13 +58,16 @@ export class Message<F extends Fields> {
     return version >= this.oldest && version <= this.newest
   }
 
-  /** @throws DecodeError */
+  /** Reads a message of the given version. Throws a DecodeError if the bytes are malformed. */
   decode(reader: Reader, version: number): ValueOf<F> {
     const decoder = this.#decoders[version] ?? this.#makeDecoder(version)
     return decoder(reader)
   }
 
-  /** @throws EncodeError if the value does not match the definition or the version */
+  /**
+   * Writes the message in the given version. Throws an EncodeError if the value does not match the message's definition
+   * in that version.
+   */
   encode(writer: Writer, version: number, value: InputOf<F>): void {
     const encoder = this.#encoders[version] ?? this.#makeEncoder(version)
     encoder(writer, value)

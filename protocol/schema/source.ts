@@ -6,7 +6,7 @@ import { defaultOf, type FieldSpec, isPresent, type NamedField, type StructType,
  * values are inserted into that source. `identifier` checks the names, and `literal` checks the values.
  */
 
-/** Checks a name, so that it can be inserted into the source. */
+/** Returns a field name unchanged if it is safe to insert into generated JavaScript, and throws otherwise. */
 export function identifier(name: string): string {
   if (!/^[a-zA-Z][a-zA-Z0-9]*$/.test(name)) throw new Error(`not a valid field name: ${JSON.stringify(name)}`)
   return name
@@ -19,7 +19,10 @@ export function literal(value: unknown): string {
   throw new Error(`not a scalar default value: ${value}`)
 }
 
-/** Source text of one codec, with one function per struct and array type. */
+/**
+ * The base class that collects the generated JavaScript source of one encoder or decoder. The source has one function
+ * for each struct type and each array type.
+ */
 export abstract class Source {
   protected readonly layout: Layout
   readonly #functions: string[] = []

@@ -92,7 +92,10 @@ export class Field<T, In = T, Optional extends boolean = false> {
     return this.#with({ defaultValue: value })
   }
 
-  /** Makes it a tagged field, from version `since` on if given. */
+  /**
+   * Makes the field a tagged field (KIP-482) with this tag number. If `since` is given, the field exists from that
+   * version on.
+   */
   tag(tag: number, since = this.spec.since): Field<T, In, true> {
     return this.#with({ tag, since })
   }
@@ -141,12 +144,19 @@ export const int16 = field<number>({ kind: 'int16' })
 export const uint16 = field<number>({ kind: 'uint16' })
 export const int32 = field<number>({ kind: 'int32' })
 export const uint32 = field<number>({ kind: 'uint32' })
-/** int64 as a bigint, for values that may exceed 2^53: ids, epochs, counters. */
+/**
+ * The field type for an int64 that is decoded as a bigint. It is used for ids, epochs and counters that may exceed
+ * 2^53.
+ */
 export const int64 = field<bigint>({ kind: 'int64' })
-/** int64 as a number, for offsets, timestamps and durations. Rounded beyond 2^53. */
+/**
+ * The field type for an int64 that is decoded as a number. It is used for offsets, timestamps and durations. Values
+ * beyond 2^53 are rounded.
+ */
 export const int53 = field<number>({ kind: 'int53' })
 /**
- * Like int53, but a value beyond 2^53 is a bigint. It is for values that a client stores and expects back unchanged.
+ * The field type for an int64 that is decoded as a number, or as a bigint if it exceeds 2^53. It is used for values
+ * that a client stores and expects back unchanged.
  */
 export const exactInt53 = field<Int64>({ kind: 'exactInt53' })
 export const float64 = field<number>({ kind: 'float64' })
@@ -224,7 +234,10 @@ export function minBytes(type: Type, version: number, flexible: boolean): number
   return size
 }
 
-/** Returns whether encode accepts undefined for the field; must agree with the type parameter Optional of Field. */
+/**
+ * Returns whether the field may be omitted when a message is encoded. The result must agree with the compile-time flag
+ * `Optional` of the `Field` class.
+ */
 export const isOptional = (spec: FieldSpec): boolean =>
   spec.defaultValue !== undefined || spec.tag !== undefined || spec.since > 0 || spec.until < Number.POSITIVE_INFINITY
 

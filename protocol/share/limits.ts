@@ -41,7 +41,10 @@ export const STATE_RANGES = {
    * limit applies separately to its roles as partition leader and as share coordinator.
    */
   ofBroker: 250_000,
-  /** A share partition may have this many ranges even when others have used up the limit of the broker. */
+  /**
+   * Each share partition may always keep this many offset ranges with their own delivery state, even if other
+   * partitions have used up the broker-wide limit.
+   */
   guaranteed: 500,
 } as const
 

@@ -25,7 +25,10 @@ export interface ShareKey {
   readonly partition: number
 }
 
-/** Returns the key for FindCoordinator, whose hash chooses the partition of `__share_group_state`. */
+/**
+ * Returns the FindCoordinator key of a share partition. The hash of this key selects the partition of
+ * `__share_group_state` that stores its state.
+ */
 export const coordinatorKey = ({ groupId, topicId, partition }: ShareKey): string =>
   `${groupId}:${topicId}:${partition}`
 
@@ -35,7 +38,7 @@ export interface OffsetRange {
   readonly lastOffset: number
 }
 
-/** Returns the index of the first of the sorted ranges that ends at or after the offset. */
+/** Searches sorted offset ranges, and returns the index of the first range that ends at or after `offset`. */
 export function placeOf(ranges: readonly OffsetRange[], offset: number): number {
   let low = 0
   for (let high = ranges.length; low < high; ) {

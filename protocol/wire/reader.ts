@@ -41,8 +41,8 @@ export class Reader {
   /** Limits that are checked at each array length, before the elements are read. */
   limits: ElementLimits | undefined
   /**
-   * The value of `elements` when decoding last resumed after yielding to other work. The limit `pieceElements` is
-   * counted from here. Infinity turns that limit off.
+   * The number of array elements that had been read when decoding last resumed after a pause for other work. At most
+   * `pieceElements` more may be read before the next pause. Infinity turns that limit off.
    */
   pieceStart = Number.POSITIVE_INFINITY
   #longestText = 0
@@ -192,7 +192,10 @@ export class Reader {
     return this.#elements(this.#notNull(this.int32()), elementSize)
   }
 
-  /** Like `arrayLength`; -1 for a null array. */
+  /**
+   * Reads the length of a nullable array whose elements take at least `elementSize` bytes each. Returns -1 if the array
+   * is null.
+   */
   nullableArrayLength(elementSize: number): number {
     return this.#elements(this.#nullable(this.int32()), elementSize)
   }
@@ -205,7 +208,10 @@ export class Reader {
     return this.#elements(this.uvarint() - 1, elementSize)
   }
 
-  /** Reads the byte before a struct that may be null: -1 or 0 for null, else 1. Returns whether the struct follows. */
+  /**
+   * Reads the marker byte of a nullable struct, and returns whether the struct follows. The marker is 1 if it does, and
+   * -1 or 0 if the struct is null.
+   */
   present(): boolean {
     return this.int8() > 0
   }

@@ -15,7 +15,10 @@ const TWO_POW_32 = 4294967296
 /** A reused buffer for splitting a bigint into two 32-bit halves. It avoids bigint arithmetic, which allocates. */
 const INT64 = new DataView(new ArrayBuffer(8))
 
-/** Bytes that are not in memory, such as a range of a file. A `Writer` counts them and keeps their place. */
+/**
+ * Stands for bytes that are not in memory, such as a range of a file. A `Writer` includes their length in the message
+ * size, and puts this object into its output where the bytes belong.
+ */
 export interface ExternalBytes {
   readonly length: number
   readonly isExternal: true
@@ -52,7 +55,10 @@ export class Writer {
     return this.finishWithExternal() as Buffer[]
   }
 
-  /** Like `finish`, for a message that may contain external bytes. */
+  /**
+   * Returns all chunks written, in order, including placeholders for bytes that are not in memory, such as file ranges.
+   * The writer must not be used afterwards.
+   */
   finishWithExternal(): (Buffer | ExternalBytes)[] {
     this.#cut()
     return this.#chunks

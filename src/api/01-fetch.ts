@@ -88,14 +88,14 @@ export const fetch = (services: Services) =>
 const EMPTY = Buffer.alloc(0)
 
 /**
- * Returns the function that decides whether records are sent as a range of their file. With test controls all records
- * are buffers, because the controls read responses and may drop them.
+ * Returns a function that decides whether records are sent from their file instead of from a buffer. Returns undefined
+ * if fault injection or request recording is on, because both need the response in memory.
  */
 function rangesFor({ faults, requests }: Services, { connection }: RequestContext) {
   return faults === undefined && requests === undefined ? connection.acceptsRange?.bind(connection) : undefined
 }
 
-/** Charges the fetched records to the client's quota. Above the quota, drops the records and returns false. */
+/** Charges the fetched records to the client's quota. If that is exceeded, drops the records and returns false. */
 function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): boolean {
   const records = results.flatMap((result) => result.records)
   if (usage.admitFetch(records)) return true

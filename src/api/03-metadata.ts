@@ -116,7 +116,7 @@ function withOperations(services: Services, topic: ResponseTopic, context: Reque
   return { ...topic, topicAuthorizedOperations: authorizedOperations(services, context, 'TOPIC', topic.name) }
 }
 
-/** Returns the authorization error, also for a missing topic, so that the response does not reveal which exist. */
+/** Returns the entry for a topic that the client may not describe. It does not reveal whether the topic exists. */
 const forbidden = (name: string | null, topicId: string): ResponseTopic =>
   failed(name, topicId, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
 

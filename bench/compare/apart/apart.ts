@@ -34,9 +34,9 @@ const REPLICATED = Object.fromEntries(
 )
 
 /**
- * Compares Odradek with Apache Kafka on clusters with a long network delay between brokers, where round trips decide
- * the rate. Sets the exit code to 1 if a rate is below LOWEST_RATIO times that of Apache Kafka, or if a request to
- * Odradek failed.
+ * Compares Odradek with Apache Kafka on clusters with a long network delay between brokers, so that throughput depends
+ * on the number of round trips. Sets the exit code to 1 if Odradek's throughput is too far below Apache Kafka's, or if
+ * a request to Odradek failed.
  */
 export async function apart(settings: Settings): Promise<object> {
   const parts = settings.workloads
@@ -80,7 +80,8 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
   try {
     const runs = await Promise.all(clusters.map(async (cluster) => ({ cluster, steps: await clients(cluster) })))
     const measure = ({ cluster, steps }: (typeof runs)[number]) => runFor(seconds, cluster, steps)
-    // The first round warms up, and waits for coordinators that are still loading.
+    // The first round is discarded. It warms up the brokers, and includes the wait for coordinators that are still
+    // loading.
     return (await inTurns(runs, 1 + rounds, measure)).slice(1)
   } finally {
     for (const cluster of clusters) cluster.close()

@@ -71,8 +71,8 @@ export const committers =
   }
 
 /**
- * The request versions for the two transaction protocols: either clients add partitions to a transaction, or brokers
- * add them (KIP-890).
+ * The request versions to use with each of Kafka's two transaction protocols. In the older protocol the client adds
+ * partitions to a transaction. In the newer one (KIP-890) the broker adds them.
  */
 const VERSIONS = {
   'by clients': { produce: 9, commit: 3, end: 3 },
@@ -162,7 +162,10 @@ export const shareConsumers =
     return each(members, (member) => shareConsumer(cluster, member, topicId))
   }
 
-/** Joins the group, and waits for the assignment, which shows that the state of the partition is initialized. */
+/**
+ * Joins a share group and waits for an assignment. The assignment shows that the broker has initialized the share state
+ * of the partition.
+ */
 async function startShareGroup(cluster: Cluster, groupId: string, topic: string): Promise<void> {
   await startFromEarliest(cluster.addressOf('leader'), groupId)
   const coordinator = await cluster.connectToCoordinatorOf(groupId)

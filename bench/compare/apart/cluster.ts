@@ -15,9 +15,9 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * Maps each role (the three coordinators and the partition leader) to the id of its node. Roles that send requests to
- * each other are on different nodes, so that these requests are delayed for Odradek and Apache Kafka alike. On a shared
- * node only Apache Kafka's would be delayed, because it sends even requests to itself through the delaying proxy.
+ * The id of the node that hosts each of the three coordinators and the partition leader. Those that send requests to
+ * each other are placed on different nodes, so that the requests are delayed in Odradek and Apache Kafka alike. Sharing
+ * a node would be unfair, because only Apache Kafka sends requests to itself through the delaying proxy.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
@@ -66,8 +66,8 @@ export class Cluster {
   }
 
   /**
-   * Returns unused names, such as group ids, whose coordinator is the node that has `role`. The key for FindCoordinator
-   * is the name followed by `suffix`.
+   * Returns `count` unused keys, such as group ids, that map to the node chosen as the coordinator of the kind `role`.
+   * `suffix` is appended to each key for the FindCoordinator request.
    */
   async namesAt(role: keyof typeof KEY_TYPE, count: number, suffix = ''): Promise<string[]> {
     const connection = await this.connect(role)

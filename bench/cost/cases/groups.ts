@@ -71,7 +71,8 @@ async function prepare(connection: Connection, topicCount: number): Promise<stri
 const JOIN = { memberEpoch: 0, rebalanceTimeoutMs: HOUR_MS, topicPartitions: [] }
 
 /**
- * Lets a first member subscribe by regular expression and receive all matching topics. Then 1,000 more members join.
+ * Makes one member subscribe by regular expression and get all matching topics assigned. Then makes 1,000 more members
+ * join its group.
  */
 async function membersWithManyTopics(connection: Connection): Promise<string> {
   const heartbeat = (memberId: string, memberEpoch = 0) => {

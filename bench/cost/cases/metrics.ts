@@ -20,7 +20,10 @@ export const cases: Record<string, CostCase> = {
   },
 }
 
-/** Sets two default quotas, and sends a Produce request with each client id. */
+/**
+ * Sets default quotas on the byte rate and the request time of clients, and then sends Produce requests that each have
+ * a different client id.
+ */
 async function produceUnderQuotas({ address }: StartedBroker): Promise<void> {
   const connection = await Connection.open(address)
   const ops = ['producer_byte_rate', 'request_percentage'].map((key) => ({ key, value: 1e9, remove: false }))

@@ -21,7 +21,10 @@ export const cases: Record<string, CostCase> = {
   fetchSessionsOfLongNames: { load: fetchSessions(100, 300, 10_000) },
 }
 
-/** Opens sessions on one connection, each for a group of its own, and then closes the connection. */
+/**
+ * Returns a load that opens `count` share sessions on one connection, each for a different share group, and then closes
+ * the connection.
+ */
 function shareSessions(count: number, partitionCount: number, firstPartition: number): Load {
   return async ({ address }) => {
     const connection = await Connection.open(address)

@@ -25,7 +25,7 @@ export const cases: Record<string, GrowthCase> = {
   oneQuotaAmongMany: { n: 5000, limit: { ratio: 2 }, warmsUp: true, measure: (n) => oneChangeMs(n, createQuotas) },
 }
 
-/** Creates an entry for each number, and returns the error codes. */
+/** A function that creates one ACL or quota for each of `numbers`, and returns the broker's error code for each. */
 type Create = (admin: Connection, numbers: number[]) => Promise<{ errorCode: number }[]>
 
 async function createAcls(admin: Connection, numbers: number[]): ReturnType<Create> {
@@ -49,7 +49,10 @@ async function createQuotas(admin: Connection, numbers: number[]): ReturnType<Cr
   return (await admin.call(API_KEY.ALTER_CLIENT_QUOTAS, 1, { entries, validateOnly: false })).entries
 }
 
-/** Returns the median CPU time to create one more entry, and then to write a record on a new connection. */
+/**
+ * Returns the median CPU time that it takes to create one more ACL or quota and then write a record on a new
+ * connection.
+ */
 async function oneChangeMs(count: number, create: Create): Promise<number> {
   const broker = await startBroker({ host: '127.0.0.1', topics: ['orders'], config })
   const address = `127.0.0.1:${broker.port}`

@@ -10,7 +10,10 @@ export const cases: Record<string, GrowthCase> = {
   shareAcknowledgementsBackwards: { n: 1000, limit: { ratio: 12 }, warmsUp: true, measure: acknowledgeBackwardsMs },
 }
 
-/** Returns the CPU time to acknowledge locked records from the newest to the oldest, with alternating types. */
+/**
+ * Returns the CPU time that it takes a share consumer to acknowledge its acquired records, from the newest to the
+ * oldest. Neighbouring records get different acknowledgement types.
+ */
 async function acknowledgeBackwardsMs(count: number): Promise<number> {
   const broker = await startBroker({ host: '127.0.0.1', topics: [SHARE_TOPIC] })
   const member = await ShareMember.holding(`127.0.0.1:${broker.port}`, count)

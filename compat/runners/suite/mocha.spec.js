@@ -2,8 +2,8 @@ const assert = require('node:assert')
 const FakeTimers = require('@sinonjs/fake-timers')
 const scenarios = require('./scenarios.cjs')
 
-// Loads node:http before the fake timers are installed. Otherwise every HTTP server of the process gets a fake
-// interval.
+// Loads node:http before the fake timers are installed. Otherwise the module would keep the fake setInterval, and every
+// HTTP server in the process would use it.
 require('node:http')
 
 const toFake = Object.keys(FakeTimers.timers).filter((name) => name !== 'nextTick')
