@@ -1,5 +1,6 @@
-// This file imports schema versions from another registry, and keeps their ids. The schemas are neither parsed nor
-// checked for compatibility. The same holds for records that another registry has written to the `_schemas` topic.
+// This file imports schema versions from another registry, and keeps their ids. Imported schemas are trusted, like the
+// records that another registry writes directly to the `_schemas` topic: they are neither parsed nor checked for
+// compatibility.
 import type { CompatibilityLevel } from './config.ts'
 import { type Content, fingerprintOf } from './content.ts'
 import { notPermitted } from './errors.ts'
@@ -56,7 +57,10 @@ export async function importVersions(store: Store, versions: readonly ImportedVe
   }
 }
 
-/** Returns the versions that the registry does not have yet, and checks that it can take them. */
+/**
+ * Returns the versions that the registry does not have yet. Throws if an id or version number is already used by
+ * another schema, or if the registry would exceed its size limit.
+ */
 function missingOf(state: RegistryState, versions: readonly ImportedVersion[]): ImportedVersion[] {
   const missing = versions.filter((imported) => {
     const { subject, version, id } = imported

@@ -21,7 +21,8 @@ export function countingOf(schema: string, client = ''): ClientCounting {
       : client.startsWith('javascript/')
         ? 'withoutMapEntries'
         : 'unknown'
-  // The Go serializer takes its indexes from a descriptor whose order cannot be told from the schema text it sends.
+  // Confluent's Go serializer computes message indexes from its own descriptor. The schema text that it sends does not
+  // reveal the order of the messages in that descriptor.
   if (/^go[/-]/i.test(client)) return 'unknown'
   // Other clients number the messages that their schema text declares. So they count map entry types only if the text
   // declares those explicitly.
@@ -29,8 +30,8 @@ export function countingOf(schema: string, client = ''): ClientCounting {
 }
 
 /**
- * Returns the `_schemas` record that notes how a client counts message indexes. There is no record if the version
- * already notes that, or is read-only.
+ * Returns the `_schemas` record that stores, for a schema version, how a client numbers nested Protobuf messages.
+ * Returns an empty list if that is already stored, or if the version is deleted or read-only.
  */
 export function countingRecords(
   state: RegistryState,

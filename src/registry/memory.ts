@@ -1,4 +1,4 @@
-// Estimates of heap memory, by which the registry limits what it holds.
+// This file estimates the heap memory of values, so that the registry can limit how much data it holds.
 
 /** The heap memory of an empty object with the pointer to it. Numbers and the headers of strings take less. */
 const BYTES_PER_VALUE = 64
@@ -6,7 +6,7 @@ const BYTES_PER_VALUE = 64
 /** Estimates the bytes that a parsed JSON value takes on the heap. */
 export function memoryOf(json: unknown): number {
   let bytes = 0
-  // A loop and not a recursion, since the JSON of a stored record may nest to any depth.
+  // This uses a loop instead of recursion, since deeply nested JSON in a stored record could overflow the stack.
   const pending = [json]
   while (pending.length > 0) {
     const value = pending.pop()

@@ -18,11 +18,14 @@ export interface Position {
 export interface SchemasTopic {
   /** The topic id in this node's metadata, or undefined if there is no such topic. */
   readonly id: string | undefined
-  /** The end of the committed records, if this node has the only replica and so knows the end without a request. */
+  /**
+   * The offset after the last committed record. It is defined only if this node has the only replica, and so needs no
+   * request to learn it.
+   */
   readonly knownEnd: number | undefined
   /** Whether the registries of other nodes may write too. */
   readonly isShared: boolean
-  /** Creates the topic if it is missing, and checks that it keeps its records. */
+  /** Creates the topic if it is missing, and checks that it has one partition and `cleanup.policy=compact`. */
   prepare(): Promise<void>
   /** Returns the log start offset. */
   start(): Promise<number>
@@ -32,8 +35,8 @@ export interface SchemasTopic {
    */
   checkMissing(): Promise<void>
   /**
-   * Returns the end of the committed records; undefined while a new leader does not know it. Rejects unless it is
-   * certain that no newer leader had acknowledged records when the call began.
+   * Returns the offset after the last committed record, or undefined if a newly elected leader does not know it yet.
+   * Rejects if the offset could be outdated, because a newer leader may have acknowledged records before this call.
    */
   end(): Promise<number | undefined>
   /**

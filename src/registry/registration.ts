@@ -64,7 +64,8 @@ function imported(
 }
 
 /**
- * Returns the decision to add a version. If `same` is an existing version with this id, its GUID and text are reused.
+ * Returns the `_schemas` record that adds a version, together with the result for the client. `same` is an existing
+ * version with the same schema id, if there is one; its GUID and text are reused.
  */
 function added(
   subject: string,

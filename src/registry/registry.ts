@@ -51,7 +51,9 @@ export class Registry {
     return this.#store.read(() => {})
   }
 
-  /** Registers schemas in their order. @throws RegistryError that names the file */
+  /**
+   * Registers the start-up schemas one after another. @throws RegistryError that names the file of the failing schema
+   */
   async registerAll(schemas: readonly StartSchema[]): Promise<void> {
     const earlier: EarlierSchema[] = []
     for (const schema of schemas) {
@@ -67,7 +69,9 @@ export class Registry {
     }
   }
 
-  /** Adds versions of another registry with their ids, and its compatibility levels. @throws RegistryError */
+  /**
+   * Imports schema versions and compatibility levels from another registry. Schema ids are kept. @throws RegistryError
+   */
   async importVersions(versions: readonly ImportedVersion[], levels: readonly ImportedLevel[]): Promise<void> {
     await importVersions(this.#store, versions)
     await importLevels(this.#store, levels)

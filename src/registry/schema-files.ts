@@ -5,7 +5,7 @@ import { parseAvroJson, typeNamesIn } from './formats/avro/declarations.ts'
 import { isObject, type Json, type JsonObject } from './formats/json.ts'
 import type { SchemaReference, SchemaType } from './formats/schema.ts'
 
-/** A schema that the registry has from the start, and after each reset. */
+/** A schema that is registered when the broker starts, and again after each reset of the broker. */
 export interface StartSchema {
   readonly subject: string
   readonly text: string
@@ -66,7 +66,10 @@ export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]
   return { schema: text, schemaType, references: schema.references ?? [...references.values()] }
 }
 
-/** Returns the full name of the other schema, if the text uses that type and does not define it. */
+/**
+ * Returns a list with the full name of the Avro type that `other` defines, if `text` uses that type without defining
+ * it. Otherwise the list is empty.
+ */
 function avroNames(text: string, other: EarlierSchema): string[] {
   const top = jsonOf(other.text)
   const [fullName] = [...typeNamesIn(top).declared].find(([, { json }]) => json === top) ?? []
@@ -76,7 +79,10 @@ function avroNames(text: string, other: EarlierSchema): string[] {
   return names.some((each) => used.has(each)) && !declared.has(fullName) ? [fullName] : []
 }
 
-/** Returns the imports and `$ref` URLs of the text that name the other schema: by its subject, `$id` or file. */
+/**
+ * Returns the Protobuf imports and `$ref` URLs in `text` that refer to the schema `other`. They may refer to it by its
+ * subject, its `$id` or its file name.
+ */
 function fileNames(text: string, other: EarlierSchema): string[] {
   const pattern = /\bimport\s+(?:public\s+|weak\s+)?["']([^"']+)|"\$ref"\s*:\s*"([^"#]+)/g
   const named = [...text.matchAll(pattern)].map(([, path, url]) => path ?? url!)

@@ -11,7 +11,7 @@ export interface Version extends Content {
   readonly version: number
   readonly id: number
   readonly guid: string
-  /** The digest of the content. It differs from the GUID if another registry has written the record. */
+  /** A hash of the schema's content. It equals the schema's GUID, unless another registry has written the record. */
   readonly fingerprint: string
   /** True if another registry has written the record. That registry may have reordered the schema. */
   readonly isForeign: boolean
@@ -29,7 +29,10 @@ export interface Version extends Content {
   messageIndexes?: IndexCounting | undefined
   /** True if this version has been soft-deleted. */
   deleted: boolean
-  /** The value of the record, with the fields that only other registries know. */
+  /**
+   * The complete value of this version's record in `_schemas`, including any fields that only other registries
+   * understand.
+   */
   readonly stored: JsonObject
 }
 
@@ -112,7 +115,10 @@ export class RegistryState {
    * compares bytes, so each spelling needs its own tombstone.
    */
   readonly keySpellings = new Map<string, readonly string[]>()
-  /** The versions of each subject in ascending order, also the soft-deleted versions. No list is empty. */
+  /**
+   * The versions of each subject in ascending order, including soft-deleted versions. A subject without versions has no
+   * entry.
+   */
   readonly #subjects = new Map<string, Version[]>()
   readonly #ids = new Index<number>()
   readonly #guids = new Index<string>()
@@ -127,7 +133,9 @@ export class RegistryState {
   }
 
   /**
-   * Checks a change before it is written. Replay never checks the limit, so a topic that holds more still opens.
+   * Checks that the registry has room for a change before the change is written. The size limit does not apply when
+   * `_schemas` is replayed, so a topic that already exceeds it can still be loaded.
+   *
    * @throws RegistryError if the state would grow beyond its limit
    */
   checkRoom(addedBytes: number): void {

@@ -49,9 +49,10 @@ const nameOf = (offset: number, { crc }: BatchView): string => `${offset} ${crc}
 /**
  * Reads and changes the state of the registry, on any node.
  *
- * A node decides a change on its copy of the topic. The leader of the partition appends the records only if its log
- * still ends where that copy ended; otherwise the node reads on and decides again. So each change is decided on all
- * earlier changes, and no id is given twice (ADR 16).
+ * A node computes the records of a change from its local copy of the `_schemas` topic. The leader of the partition
+ * appends them only if its log still ends where that copy ended. Otherwise the node reads the newer records and
+ * computes the change again. So each change takes all earlier changes into account, and no schema id is assigned twice.
+ * ADR 16 describes this design.
  */
 export class Store {
   readonly #system: Pick<System, 'clock' | 'timers'>
@@ -189,10 +190,11 @@ export class Store {
       await pause(timers, 1)
     }
     if (!isAppended) return undefined
-    // This node's copy must learn the new schema id now, in case the topic is deleted before the next request.
+    // Read the write back at once, so that this node remembers the new schema id even if the topic is deleted before
+    // the next request.
     this.#copy.update().catch(() => {})
-    // Without this pause the leader's node, which has the shortest way to the log, would win each race against other
-    // nodes.
+    // Pause now and then to let other nodes write. Otherwise the node that leads `_schemas` would win every race to
+    // append, since its writes need no network round trip.
     if (this.#topic.isShared && ++this.#writes % WRITES_BETWEEN_PAUSES === 0)
       await pause(timers, Math.ceil(PAUSE_IN_WRITES * Math.min(clock.monotonicMs() - startMs + 1, 100)))
     return decision

@@ -21,7 +21,10 @@ interface Copy {
   lastEpoch: number
 }
 
-/** The state of the registry in the memory of this node. It reads new records when a request needs them. */
+/**
+ * Holds this node's in-memory copy of the registry state, and reads new records from `_schemas` when a request needs
+ * them.
+ */
 export class TopicCopy {
   /** Called for each batch of `_schemas` after its records have been applied to the registry state. */
   onBatch: ((batch: BatchView) => void) | undefined
@@ -53,7 +56,10 @@ export class TopicCopy {
     return this.#copy.topicId === this.#options.topic.id
   }
 
-  /** Whether this node knows without a request that the copy has all committed records. */
+  /**
+   * Whether the in-memory state is known to include all committed records of `_schemas`, so that the leader need not be
+   * asked.
+   */
   get isCurrent(): boolean {
     const { topicId, offset } = this.#copy
     return (
@@ -66,7 +72,7 @@ export class TopicCopy {
     if (!this.isLoaded || this.#expectedToGo === undefined) this.#copy = this.#empty(undefined)
   }
 
-  /** Reads all records that were committed before this call. Calls at the same time share their requests. */
+  /** Reads all records that were committed before this call. Concurrent calls share one read of the topic. */
   update(): Promise<void> {
     if (this.isCurrent) return Promise.resolve()
     if (this.#next === undefined) {
@@ -96,8 +102,8 @@ export class TopicCopy {
   }
 
   /**
-   * Replaces the copy. The schema ids of a deleted `_schemas` are not reused, since records in other topics still carry
-   * them.
+   * Replaces the in-memory state with a newly loaded one. The highest schema id is carried over unless a test has reset
+   * the registry. This prevents the reuse of ids that records in other topics may still carry.
    */
   #replace(copy: Copy): void {
     const { topicId, state } = this.#copy
@@ -116,8 +122,8 @@ export class TopicCopy {
    * cannot be brought up to date this way.
    *
    * @param end undefined to read as far as the leader serves records
-   * @param refusesGaps whether a gap in the offsets ends the copy. Compaction may have removed a tombstone there, for a
-   *   key that the copy still has.
+   * @param refusesGaps whether to return false at a gap in the offsets. Compaction may have removed a tombstone there,
+   *   for a key that the copy still has.
    */
   async #read(copy: Copy, end: number | undefined, refusesGaps: boolean): Promise<boolean> {
     if (end !== undefined && copy.offset > end) return false

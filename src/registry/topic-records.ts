@@ -1,5 +1,5 @@
-// The records of `_schemas`, as other registries read and write them. Compaction compares the bytes of keys, so the
-// order of their fields matters.
+// This file encodes and decodes the records of the `_schemas` topic, in the format that other schema registries use
+// too. The order of the fields in a key matters, because compaction compares keys byte by byte.
 import { isObject } from '../base/json/value.ts'
 import { COMPATIBILITY_LEVELS, type CompatibilityLevel } from './config.ts'
 import { type Content, contentJson, fingerprintOf, type JsonObject } from './content.ts'
@@ -16,7 +16,10 @@ export interface TopicRecord {
   readonly value: object | null
 }
 
-/** Subject of the record that keeps the highest id when its schema is deleted. Other registries skip NOOP records. */
+/**
+ * The subject name of a NOOP record that preserves the highest schema id after the schema with that id is deleted.
+ * Other registries ignore NOOP records.
+ */
 const HIGHEST_ID = 'odradek.highest.id'
 
 /**
@@ -75,7 +78,10 @@ export const highestIdRecord = (id: number): TopicRecord => ({
   value: { id },
 })
 
-/** Returns the bytes of records. A tombstone is repeated for each other spelling of its key that the topic has. */
+/**
+ * Serializes records for the `_schemas` topic. The topic may hold the same JSON key as different bytes, for example
+ * with its fields in another order. A tombstone is therefore written for each of those variants.
+ */
 export function encodeRecords(
   state: RegistryState,
   records: readonly TopicRecord[],
@@ -87,11 +93,14 @@ export function encodeRecords(
   })
 }
 
-/** Applies a record. Skips unknown key types. @throws Error for a damaged record, which changes nothing */
+/**
+ * Applies one record of `_schemas` to the registry state, and skips a record with an unknown key type. Throws if the
+ * record is damaged, and then leaves the state unchanged.
+ */
 export function replay(state: RegistryState, keyBytes: Buffer | null, valueBytes: Buffer | null): void {
   const key = objectOf(keyBytes, 'key')
   const subject = typeof key.subject === 'string' ? key.subject : null
-  // Karapace writes an empty value in place of a tombstone.
+  // The schema registry Karapace writes an empty value in place of a tombstone.
   const isDeletion = valueBytes === null || valueBytes.length === 0
   const value = () => objectOf(valueBytes, 'value')
   const noteKey = (own: JsonObject) => noteSpelling(state, JSON.stringify(own), keyBytes!.toString(), isDeletion)

@@ -73,7 +73,7 @@ export class HostedPartitions {
   /**
    * Truncates the logs that have lost a range of records, so that they fetch it from their leaders again.
    *
-   * @param image has the current registration of this broker
+   * @param image a metadata image that already includes this broker's current registration
    * @returns the replicas that must be fetched again
    */
   removeHoles(image: MetadataImage): Partition[] {
@@ -87,8 +87,8 @@ export class HostedPartitions {
 
   /** Applies metadata changes. Returns the replicas that have a new leader epoch or were deleted. */
   apply(changes: LocalChanges, changedConfigs: ReadonlySet<string>, image: MetadataImage): Partition[] {
-    // The first metadata image is kept only if a log directory is offline. It then tells which replicas may have their
-    // logs in that directory.
+    // The first metadata image after start-up is kept only if a log directory is offline. The replicas that this image
+    // assigns to the broker may have their logs in the offline directory.
     if (this.#atStart === undefined) this.#atStart = this.#logs.dirs.every(isOnline) ? EMPTY_IMAGE : image
     const restarted: Partition[] = []
     // This set collects the changed partitions. The requests that wait on them are checked only after all changes, so

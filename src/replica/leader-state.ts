@@ -5,8 +5,8 @@ import { type FollowerProgress, RemoteReplica } from './isr/remote-replica.ts'
 import type { Partition, PartitionContext } from './partition.ts'
 
 /**
- * State that only a leader has: the progress of its followers, and the pending ISR change. Computes the high watermark.
- * Exists while this broker leads the partition, also across leader epochs if it is re-elected.
+ * Tracks the progress of a partition's followers and its pending ISR change, and computes the high watermark. The
+ * object exists for as long as this broker leads the partition, and survives a re-election.
  */
 export class LeaderState {
   readonly #partition: Partition
@@ -22,7 +22,8 @@ export class LeaderState {
   }
 
   /**
-   * Applies the partition's replicas and ISR from the metadata. Offsets of known followers stay, also in a new epoch.
+   * Updates the set of followers from the partition's metadata. The offsets of existing followers are kept, even in a
+   * new leader epoch.
    */
   updateReplicas(isNewEpoch: boolean): void {
     const { replicas, isr, epochStartOffset } = this.#partition
@@ -56,9 +57,9 @@ export class LeaderState {
   }
 
   /**
-   * Returns whether compaction may remove tombstones and transaction markers below `end`. It may if every follower that
-   * has fetched recently has reached both `end` and the offset up to which earlier compactions have removed them (ADR
-   * 14).
+   * Returns whether compaction may remove tombstones and transaction markers below `end`. Every follower that has
+   * fetched recently must have reached `end`. It must also have reached the offset up to which earlier compactions
+   * removed such records. ADR 14 explains why.
    */
   mayPurge(end: Offset): boolean {
     const { log, config } = this.#partition
@@ -75,7 +76,10 @@ export class LeaderState {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
   }
 
-  /** Lowest log start offset of the live replicas and of a copy in another log directory. */
+  /**
+   * The lowest log start offset among the partition's live replicas. If this replica is moving to another log
+   * directory, the new copy counts too.
+   */
   get lowWatermark(): Offset {
     const { log, future } = this.#partition
     let low = Math.min(log.logStartOffset, future?.logStartOffset ?? Number.POSITIVE_INFINITY)
@@ -86,9 +90,9 @@ export class LeaderState {
   }
 
   /**
-   * Advances the high watermark to the lowest log end offset of the maximal ISR and of all other replicas that are
-   * caught up and could join the ISR. Never lowers it, and leaves it alone while the ISR is smaller than
-   * min.insync.replicas. Returns whether it moved.
+   * Advances the high watermark, and returns whether it moved. The new value is the lowest log end offset among the ISR
+   * members and the followers that are joining the ISR or are ready to join it. The high watermark never goes down, and
+   * does not move while the ISR is smaller than min.insync.replicas.
    */
   advanceHighWatermark(): boolean {
     const { log, writtenEnd, hasEnoughInSync } = this.#partition

@@ -3,8 +3,8 @@ import type { Timers } from '../base/time.ts'
 import type { Partition } from './partition.ts'
 
 /**
- * Collects the appends of one turn of the event loop, and then writes each log once. Responses are sent after that
- * write: an acknowledged record has been handed to the operating system, and many requests share one system call.
+ * Collects the appends of one turn of the event loop, and then writes each log once, so that many requests share one
+ * system call. Responses are sent only after that write, so every acknowledged record has reached the operating system.
  */
 export class LogWriter {
   readonly #timers: Timers
@@ -45,8 +45,8 @@ export class LogWriter {
     const waiters = partition.takeWriteWaiters()
     const { truncations } = partition
     const written = () => {
-      // This advances the offset up to which the partition counts as written. That is skipped if the log was truncated
-      // during the fsync, because `end` is then outdated and the truncation has already set the offset.
+      // Mark the partition as written up to `end`, unless the log was truncated during the fsync. In that case `end` is
+      // outdated, and the truncation has already set the correct offset.
       const moved = partition.truncations === truncations && partition.written(end)
       for (const waiter of waiters) waiter.written(partition)
       this.#onWritten(partition, moved)

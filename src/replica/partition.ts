@@ -52,9 +52,9 @@ export interface WriteWaiter {
 /**
  * This broker's replica of a partition: its log, its leadership as the metadata shows it, and what may be read from it.
  *
- * Offsets in order: log start <= last stable <= high watermark <= written end <= log end. Consumers read up to the high
- * watermark or the last stable offset, followers up to the written end. Records between written end and log end were
- * appended in this turn of the event loop and are not acknowledged yet.
+ * The "written end" is the offset up to which the log has been written to its file. Records beyond it are not
+ * acknowledged yet. Consumers read up to the high watermark or the last stable offset, and followers up to the written
+ * end. The offsets are always in this order: log start <= last stable <= high watermark <= written end <= log end.
  */
 export class Partition {
   readonly topic: string
@@ -68,7 +68,10 @@ export class Partition {
   /** The offset below which the records were in the log already when this broker started. */
   loadedEnd: Offset
   #log: Log
-  /** Id of the log directory in the metadata; undefined if this broker is not assigned. */
+  /**
+   * The id of the log directory that the metadata names for this replica. It is undefined if the partition is not
+   * assigned to this broker.
+   */
   #directory: string | undefined
   #state: PartitionState = 'new'
   #leader = NO_LEADER
@@ -193,8 +196,8 @@ export class Partition {
   }
 
   /**
-   * Whether the latest offset may be served. It is false while a new leader's high watermark is below the start of its
-   * epoch, since that offset could then go backwards.
+   * Whether this leader may tell clients the partition's latest offset. It may not until its high watermark reaches the
+   * start of its leader epoch, because the previous leader may have reported a higher offset.
    */
   get knowsLatest(): boolean {
     return this.#epochStartOffset <= this.highWatermark
@@ -253,7 +256,8 @@ export class Partition {
    * follower truncates its log at the first missing offset, and so fetches everything from there again. An ISR member
    * does not truncate, since it may have to lead. A leader accepts the loss.
    *
-   * @param image must be newer than the registration of this broker, which has ended its membership and its leadership
+   * @param image the partition's metadata. It must be newer than this broker's registration, since registering ends the
+   *   broker's earlier ISR membership and leadership.
    * @returns whether records were removed
    */
   removeHole({ leader, isr }: PartitionImage): boolean {
@@ -265,7 +269,10 @@ export class Partition {
     return true
   }
 
-  /** Compares a request's leader epoch with the current one; -1 is not checked. */
+  /**
+   * Returns an error code if a request's leader epoch differs from the current one, and NONE otherwise. An epoch of -1
+   * skips the check.
+   */
   checkEpoch(currentLeaderEpoch: LeaderEpoch): ErrorCode {
     if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.#leaderEpoch) return ErrorCode.NONE
     return currentLeaderEpoch < this.#leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH
@@ -286,7 +293,10 @@ export class Partition {
     return this.#leaderState?.advanceHighWatermark() ?? false
   }
 
-  /** Number of truncations. If it changed during a write, the end offset of that write is outdated. */
+  /**
+   * The number of times that the log has been truncated. A writer compares it before and after a write, to detect that
+   * the end offset of the write is outdated.
+   */
   get truncations(): number {
     return this.#truncations
   }
@@ -300,7 +310,7 @@ export class Partition {
     this.#writtenEnd = Math.min(this.#writtenEnd, this.log.logEndOffset)
   }
 
-  /** Empties a follower's log and continues at `offset`. */
+  /** Deletes all records of a follower's log, and makes `offset` the next offset to append. */
   restartAt(offset: Offset): void {
     this.#truncations += 1
     this.future?.truncated(offset)

@@ -5,15 +5,16 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import type { BrokerEpoch } from '../base/brand.ts'
 
 /**
- * Connection of one fetcher to a leader. A call rejects if the connection breaks, and with NetworkError ETIMEDOUT if no
- * response arrives in time; the fetcher then closes the connection and opens another.
+ * A follower's connection to a leader. A call rejects if the connection breaks. It rejects with the NetworkError
+ * ETIMEDOUT if no response arrives in time. After either failure the follower closes the connection and opens a new
+ * one.
  */
 export interface LeaderLink {
   /**
    * Sends a Fetch request to the leader. The memory of the response's records is reused by the next call, unless the
    * caller holds on to it as described in base/slabs.ts.
    *
-   * @param version follows from metadata.version: every broker registered at that level supports it
+   * @param version the Fetch version, chosen from the cluster's metadata.version so that every broker supports it
    */
   fetch(request: typeof FetchRequest.Input, version: number, timeoutMs: number): Promise<FetchResponse>
   listOffsets(request: typeof ListOffsetsRequest.Input, version: number): Promise<ListOffsetsResponse>
@@ -41,7 +42,10 @@ export interface ReplicationPorts {
   brokerEpoch(): BrokerEpoch
 }
 
-/** A transaction, and partitions that its producer is about to write to. */
+/**
+ * A request to a transaction coordinator. It identifies a transaction, and lists the partitions that the producer is
+ * about to write to.
+ */
 export interface TransactionPartitionsRequest {
   readonly transactionalId: string
   readonly producerId: number

@@ -1,7 +1,10 @@
 import { assert } from '../base/assert.ts'
 import type { ProducerId } from '../base/brand.ts'
 
-/** A range of producer ids assigned to this broker: `length` ids, the lowest is `first`. */
+/**
+ * A range of producer ids that the controller has assigned to this broker. It starts at `first` and contains `length`
+ * ids.
+ */
 export interface ProducerIdBlock {
   first: number
   length: number

@@ -20,7 +20,7 @@ export function assignedDirectoryOf({ replicas, directories }: PartitionImage, b
  * undefined if it may, or else the reason against it. A replica that once had records must not become leader with an
  * empty log, because its followers would truncate their logs.
  *
- * @param isOld the replica may have existed here before this start
+ * @param isOld whether the replica may have existed on this broker before the broker last started
  */
 export function whyAbsent(
   partition: PartitionImage,

@@ -85,14 +85,18 @@ export interface ReplicaManagerOptions {
    * transaction. Without it, only appends that need no such verification succeed.
    */
   transactionCoordinators?: TransactionPartitions
-  /** Lets the test controls see each append on a leader. */
+  /**
+   * A callback that is called for each append to a partition that this broker leads. Tests use it to observe produced
+   * records.
+   */
   onAppend?: AppendListener | undefined
   onDivergence?: DivergenceListener
 }
 
 /**
- * The partitions on this broker. Applies metadata to them, and serves appends, fetches and other requests. Each request
- * type is implemented in a file of serve/, which takes the shared state from this object.
+ * Manages the partition replicas on this broker. It applies metadata changes to them, and serves appends, fetches and
+ * other requests. The code for each request type is in the directory serve/, and gets its shared state from this
+ * object.
  */
 export class ReplicaManager {
   readonly config: ReplicaConfig
@@ -218,13 +222,14 @@ export class ReplicaManager {
   }
 
   /**
-   * Deletes, creates and updates replicas, in this order. A large metadata delta may be applied in several calls, and
-   * the last call then brings the changed configs.
+   * Applies a metadata change by deleting, creating and updating replicas, in that order. A large change may be split
+   * over several calls, in which case only the last call passes the changed configs.
    */
   applyChanges(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void {
     this.#image = image
     const restarted = this.#hosted.apply(changes, configs, image)
-    // Moves between log directories are resumed first, so that their copies see the truncations that follow.
+    // Moves between log directories are resumed first, so that any log truncation below is also applied to the copy in
+    // the target directory.
     this.#resumeMoves(changes)
     const epoch = image.cluster.brokers.get(this.#brokerId)?.epoch
     if (epoch !== undefined && epoch === this.#ownEpoch()) restarted.push(...this.#hosted.removeHoles(image))
@@ -250,8 +255,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Called when controlled shutdown begins. Partitions whose ISR this broker has left are no longer fetched, because it
-   * would join again.
+   * Called when controlled shutdown begins. This broker stops fetching a partition once it has left that partition's
+   * ISR, because further fetches would bring it back into the ISR.
    */
   beginControlledShutdown(): void {
     this.#isLeaving = true
@@ -310,19 +315,23 @@ export class ReplicaManager {
   }
 
   /**
-   * Yields all batches that are written in a partition that this broker leads, as of the first read. Coordinators load
-   * their state this way.
+   * Yields the batches of a partition that this broker leads, up to the end of the log at the time of the first read.
+   * Coordinators use this to load their state.
    */
   readBatches(topic: string, partition: number): AsyncIterable<Buffer> {
     return readBatches(this, { topic, topicId: ZERO_UUID, partition })
   }
 
-  /** Returns this broker's replica, by topic id if `name` has one, or the error code for the client. */
+  /**
+   * Returns this broker's replica of a partition, or the error code for the client if there is none. The topic is
+   * looked up by its id if `name` has one.
+   */
   find(name: PartitionName): Partition | ErrorCode {
     let { topic } = name
     if (name.topicId !== ZERO_UUID) {
       const known = this.#image.topics.byId.get(name.topicId)
-      // A fetch session remembers the name of a deleted topic; its partitions get the error for an unknown name.
+      // An unknown topic id gets UNKNOWN_TOPIC_ID only if no topic name comes with it. A fetch session still knows the
+      // name of a deleted topic, so in that case the lookup continues by name.
       if (known === undefined && topic === '') return ErrorCode.UNKNOWN_TOPIC_ID
       topic = known?.name ?? topic
     }
@@ -356,7 +365,10 @@ export class ReplicaManager {
     return image && { leaderId: image.leader, leaderEpoch: image.leaderEpoch }
   }
 
-  /** Checks all requests that wait for the partition, after its offsets, leadership or existence changed. */
+  /**
+   * Tries to complete the requests that are waiting on a partition. Call it when the partition's offsets or leader have
+   * changed, or when the partition was deleted.
+   */
   changed(partition: Partition): void {
     this.moves.changed(partition)
     this.produces.check(partition)
@@ -367,7 +379,8 @@ export class ReplicaManager {
   #written(partition: Partition, highWatermarkMoved: boolean): void {
     partition.future?.wake()
     if (highWatermarkMoved) this.produces.check(partition)
-    // Followers read up to the written end, so they may continue even if the high watermark did not move.
+    // Waiting fetches are checked even if the high watermark did not move, because followers may read all written
+    // records.
     this.fetches.check(partition)
   }
 

@@ -5,8 +5,8 @@ import type { ReplicaConfig } from './config.ts'
 import type { Partition } from './partition.ts'
 
 /**
- * Limits copying between log directories (`replica.alter.log.dirs.io.max.bytes.per.second`), all moves together.
- * Nothing is read while the rate is above the limit.
+ * Limits the total rate at which replicas are copied between log directories
+ * (`replica.alter.log.dirs.io.max.bytes.per.second`). Copying pauses while the rate is above the limit.
  */
 export class MoveQuota {
   readonly #clock: Clock

@@ -3,7 +3,9 @@ import type { ReplicaConfig } from './config.ts'
 import type { Partition } from './partition.ts'
 import { FollowerQuota, LeaderQuota } from './replication-quota.ts'
 
-/** Counts record bytes between brokers, and holds the replication quotas. */
+/**
+ * Counts the bytes of records that this broker replicates to and from other brokers, and holds the replication quotas.
+ */
 export class ReplicationTraffic {
   /** Bytes received from leaders (Kafka's metric ReplicationBytesInPerSec). */
   bytesIn = 0

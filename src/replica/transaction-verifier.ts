@@ -8,10 +8,11 @@ import type { TransactionPartitions, TransactionPartitionsRequest } from './port
 import type { PartitionName } from './types.ts'
 
 /**
- * What a leader does before the first write of a transaction, which follows from the version of the request (KIP-890):
- * - verify: check that the client has added the partition to the transaction
- * - verify abortable: the same for clients that know TRANSACTION_ABORTABLE
- * - add: add the partition
+ * What a partition leader asks the transaction coordinator to do before a transaction's first write (KIP-890). The
+ * version of the client's request decides which operation is used:
+ * - `verify` checks that the client has added the partition to the transaction.
+ * - `verify abortable` does the same, for clients that understand the error TRANSACTION_ABORTABLE.
+ * - `add` adds the partition to the transaction.
  */
 export type TransactionOperation = 'verify' | 'verify abortable' | 'add'
 
@@ -21,7 +22,7 @@ export interface TransactionalWrite extends Omit<TransactionPartitionsRequest, '
 }
 
 export interface WrittenPartition extends PartitionName {
-  /** Base sequence of the batch; -1 for records of a coordinator. */
+  /** The base sequence number of the batch, or -1 if a coordinator writes the records. */
   readonly baseSequence: number
 }
 
@@ -53,7 +54,10 @@ export class TransactionVerifier {
     this.#options = options
   }
 
-  /** Asks the coordinator about the partitions in which the transaction is not open yet. Returns a result for each. */
+  /**
+   * Asks the transaction coordinator to verify or add the partitions of a write, and returns a result for each
+   * partition. Partitions in which the transaction is already open need no request.
+   */
   async verify(write: TransactionalWrite): Promise<readonly VerifiedPartition[]> {
     const { operation, partitions } = write
     const isVerified = this.#options.config['transaction.partition.verification.enable']
@@ -74,8 +78,8 @@ export class TransactionVerifier {
   }
 
   /**
-   * Whether a transaction marker has cancelled the verification. That marker ends the producer's previous transaction,
-   * so a second verification can succeed.
+   * Returns whether a pending verification was cancelled by the marker that ended the producer's previous transaction.
+   * In that case a second verification can succeed.
    */
   #hasEnded(verification: Verification, name: PartitionName): boolean {
     const partition = this.#options.find(name)

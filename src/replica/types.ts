@@ -27,21 +27,27 @@ export interface PartitionName {
 export interface AppendRequest {
   /** The producer's acks: -1, 0 or 1. Other values are rejected. */
   acks: number
-  /** Time limit of acks=-1 in milliseconds. */
+  /** How long an append with acks=-1 waits for replication, in milliseconds. */
   timeoutMs: number
-  /** Who has sent the batches. Sequence numbers are checked only in batches from clients. */
+  /**
+   * Whether the batches come from a client or from a coordinator. Sequence numbers are checked only in batches from
+   * clients.
+   */
   origin: 'client' | 'coordinator'
   /**
-   * The version of the Produce request. For an append that comes from no Produce request, it only decides whether a
-   * result names the current leader.
+   * The version of the Produce request. Internal appends set it too, but there it only decides whether an error result
+   * includes the current leader.
    */
   apiVersion: number
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
   transactionalId?: string | undefined
-  /** For transaction markers: their transaction version (KIP-1228). */
+  /** The transaction version (KIP-1228), which is given when the records are transaction markers. */
   transactionVersion?: number | undefined
   entries: readonly ProduceEntry[]
-  /** Called with the time spent on batches that are decompressed in later turns of the event loop. */
+  /**
+   * Called with the time spent decompressing this request's batches, when that work is deferred to later turns of the
+   * event loop.
+   */
   onLaterWork?: ((durationMs: number) => void) | undefined
 }
 
@@ -75,7 +81,7 @@ export interface ProduceResult extends PartitionName {
   currentLeader?: CurrentLeader
 }
 
-/** An invalid record, by its position in the batch (KIP-467). */
+/** Reports an invalid record, which it identifies by its position in the batch (KIP-467). */
 interface RecordError {
   batchIndex: number
   message: string | null
@@ -131,7 +137,10 @@ export interface FetchPartitionResult extends PartitionName {
   abortedTransactions: readonly AbortedTransaction[] | null
   /** The replica that the consumer should read from instead, or -1 for none. */
   preferredReadReplica: number
-  /** Slices of the stored batches, in order; empty if there are no records. Return them with `giveBack`. */
+  /**
+   * The fetched records, as consecutive slices of the stored batches. The caller must release them with `giveBack`, so
+   * that their memory can be reused.
+   */
   records: readonly (Buffer | FileRange)[]
   divergingEpoch?: { epoch: number; endOffset: number }
   /** The current leader, which is set if the error is NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH. */

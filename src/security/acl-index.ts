@@ -85,7 +85,7 @@ class TypeIndex {
     else this.#prefixLengths.set(length, count)
   }
 
-  /** Yields the ACLs that apply to a resource, by principal. */
+  /** Yields the sets of ACLs whose resource pattern matches this name. Each set is a map keyed by principal. */
   *of(name: string): Generator<ByPrincipal> {
     const literal = this.literal.get(name)
     if (literal) yield literal
@@ -140,7 +140,10 @@ export class AclIndex implements MapIndex<Acl> {
     return decision
   }
 
-  /** Returns whether a resource of this type can exist that has no ACLs. */
+  /**
+   * Returns whether some resource of this type could have no ACLs at all. That is the case unless the type has an ACL
+   * for the wildcard name `*`.
+   */
   allowsUnlistedResource(resourceType: number): boolean {
     return this.#types.get(resourceType)?.literal.has(WILDCARD) !== true
   }

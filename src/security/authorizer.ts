@@ -75,8 +75,8 @@ export class Authorizer {
   }
 
   /**
-   * Brings the ACL index up to date and returns it. Requests of super users call this too, although they need no ACLs.
-   * That way the ACLs that a super user creates are indexed a few at a time, instead of all at once later.
+   * Brings the ACL index up to date and returns it. It is called even for super users, although they need no ACLs. That
+   * way, ACLs that a super user creates are indexed a few at a time instead of all at once later.
    */
   #currentIndex(): AclIndex | undefined {
     const acls = this.#options.acls()

@@ -51,8 +51,8 @@ export function loginInFile(file: JaasFile, sections: readonly string[], mechani
 }
 
 /**
- * Returns the options of a mechanism's module; they are empty if the module is missing. If a section repeats the
- * module, the first entry that has an option decides it, as in Apache Kafka.
+ * Returns the options of a SASL mechanism's login module in a JAAS file, or an empty map if the module is missing. If
+ * the section lists the module more than once, the first value of each option wins, as in Apache Kafka.
  */
 export function optionsInFile(
   file: JaasFile | undefined,

@@ -19,10 +19,10 @@ export const userPrincipal = (name: string): Principal => ({ type: USER_TYPE, na
 /** Principal of clients on listeners without authentication. */
 export const ANONYMOUS: Principal = Object.freeze(userPrincipal('ANONYMOUS'))
 
-/** Returns `User:alice`, the format of ACLs and super.users. */
+/** Formats a principal as text such as `User:alice`, which is the form used in ACLs and in super.users. */
 export const principalText = ({ type, name }: Principal): string => `${type}:${name}`
 
-/** Parses `User:alice`; the name can contain colons. Returns undefined if the text is invalid. */
+/** Parses a principal such as `User:alice`. The name may contain colons. Returns undefined if the text is invalid. */
 export function parsePrincipal(text: string): Principal | undefined {
   const colon = text.indexOf(':')
   if (colon <= 0 || colon === text.length - 1) return undefined

@@ -1,4 +1,4 @@
-/** The user of a successful exchange. */
+/** Describes the user that a successful SASL exchange has authenticated. */
 export interface Authenticated {
   readonly user: string
   /** The wall-clock time at which the credential expires. The session ends at that time. */
@@ -9,7 +9,8 @@ export interface Authenticated {
 /** The server's result after it has processed one SASL token from a client. */
 export type SaslStep =
   /**
-   * If `refusal` is set, the challenge tells the client that the login has failed. `refusal` is the reason for the log.
+   * The server sends a challenge to the client. If `refusal` is set, that challenge reports a failed login, and
+   * `refusal` holds the reason for the broker's log.
    */
   | { readonly kind: 'challenge'; readonly token: Buffer; readonly refusal?: string }
   | ({ readonly kind: 'done'; readonly token: Buffer } & Authenticated)

@@ -46,13 +46,19 @@ export class SaslServerAuthenticator implements Authenticator {
    * True after SaslHandshake v0, when tokens have no request header. After v1 they come in SaslAuthenticate requests.
    */
   #bareTokens = false
-  /** Error for the next request of a client that changed the mechanism when it authenticated again. */
+  /**
+   * The error message that is set when a client re-authenticates with a different SASL mechanism. The client's next
+   * request then fails.
+   */
   #wrongMechanism: string | undefined
   /** The principal that the client had before it began to re-authenticate. */
   #previous: Principal | undefined
   /** The reason why a token was refused. It is kept until the client acknowledges the refusal, and is then logged. */
   refusal: string | undefined
-  /** Session lifetime for the client; 0 if the session does not expire, or has expired already. */
+  /**
+   * The session lifetime that is reported to the client. It is 0 if the session does not expire, or has already
+   * expired.
+   */
   #lifetimeMs = 0
   #expiresMs = Number.POSITIVE_INFINITY
   #reauthenticatedMs = Number.NEGATIVE_INFINITY
@@ -181,7 +187,7 @@ export class SaslServerAuthenticator implements Authenticator {
     )
   }
 
-  /** Closes the connection after a delay, which slows down guessing. */
+  /** Fails the authentication, and closes the connection after a delay. The delay slows down password guessing. */
   #fail(problem: string, chunks: readonly Uint8Array[] = []): Promise<Reply> {
     const reason = this.refusal ?? problem
     this.refusal = undefined

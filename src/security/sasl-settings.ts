@@ -33,12 +33,12 @@ const USER_PREFIX = 'user_'
 export interface SaslSettings {
   /** The enabled mechanisms, in the order in which they are listed to clients. */
   readonly mechanisms: readonly string[]
-  /** Passwords of PLAIN, by user. */
+  /** Maps each user name to its password for the SASL mechanism PLAIN. */
   readonly passwords: ReadonlyMap<string, string>
   /** Which tokens the listener accepts. It is set only if OAUTHBEARER is enabled. */
   readonly tokens?: AcceptedTokens
   readonly maxTokenBytes: number
-  /** Session lifetime by mechanism. */
+  /** The longest session lifetime for each SASL mechanism (connections.max.reauth.ms). */
   readonly maxReauthMs: ReadonlyMap<string, number>
   readonly failureDelayMs: number
 }
@@ -106,7 +106,9 @@ function oauthOptions(source: SaslSource, listener: string): JaasEntry['options'
   return optionsInFile(source.jaasFile, serverSections(listener), OAUTHBEARER)
 }
 
-/** Returns the credentials of this node for a listener of other nodes. @throws SaslConfigError */
+/**
+ * Returns the credentials with which this node logs in to the given listener on other nodes. @throws SaslConfigError
+ */
 export function ownCredentials(source: SaslSource, listener: string, key: MechanismKey): OwnCredentials {
   const mechanism = settingOf(source, listener, key)
   requireSupported(mechanism, key, listener)
@@ -209,7 +211,10 @@ function refuseCallbackHandler({ given }: SaslSource, listener: string, mechanis
     throw new SaslConfigError(`${key} is not supported; remove it and define users in ${JAAS_CONFIG}.`)
 }
 
-/** Returns the mechanisms in the order of Apache Kafka, whose Java HashSet puts SCRAM-SHA-256 last. */
+/**
+ * Returns the SASL mechanisms in the order in which Apache Kafka lists them to clients. That order comes from a Java
+ * HashSet, and has SCRAM-SHA-256 last.
+ */
 function orderForClients(enabled: readonly string[]): string[] {
   const last = 'SCRAM-SHA-256'
   return [...enabled.filter((name) => name !== last), ...enabled.filter((name) => name === last)]

@@ -42,8 +42,8 @@ export interface ScramLogin {
 }
 
 /**
- * Server side of SCRAM (RFC 5802): client-first, server-first, client-final, server-final. The exchange for an unknown
- * user is the same as for a wrong password, so that it does not reveal which users exist.
+ * Implements the server side of a SCRAM exchange (RFC 5802). An unknown user gets the same responses as a user with a
+ * wrong password, so that the exchange does not reveal which users exist.
  */
 export class ScramServer implements SaslExchange {
   readonly #options: ScramServerOptions
@@ -99,8 +99,8 @@ export class ScramServer implements SaslExchange {
     const { mechanism } = this.#options
     const { as, credential, nonce, messages } = this.#started!
     const [, withoutProof, echoed, proof] = CLIENT_FINAL.exec(message) ?? []
-    // librdkafka before 2.6.1 repeats its own part of the nonce, which Apache Kafka 4 rejects. Only the server's part
-    // prevents replays, so checking the end of the nonce is sufficient.
+    // Only the end of the nonce is checked, because librdkafka before 2.6.1 sends the client's part of it twice. This
+    // is safe, since it is the server's part that prevents replays. Apache Kafka 4 rejects such a nonce.
     if (withoutProof === undefined || !echoed!.endsWith(nonce)) return failed()
     const bytes = Buffer.from(proof!, 'base64')
     if (bytes.length !== digestBytes(mechanism)) return failed()

@@ -2,7 +2,10 @@ import { pbkdf2Sync } from 'node:crypto'
 import type { Random } from '../base/random.ts'
 import { SCRAM_HASH, type ScramMechanism } from '../metadata/scram.ts'
 
-/** Functions for both sides of a SCRAM exchange (RFC 5802). Those for credentials are in `metadata/scram.ts`. */
+/**
+ * This file has the helpers that SCRAM clients and servers share (RFC 5802). The helpers for stored credentials are in
+ * `metadata/scram.ts`.
+ */
 
 const TEXT_BYTES = 17
 
@@ -25,7 +28,7 @@ export function xor(one: Uint8Array, other: Uint8Array): Buffer {
 /** Escapes `,` and `=` in a user name. */
 export const saslName = (name: string): string => name.replaceAll('=', '=3D').replaceAll(',', '=2C')
 
-/** Reverses `saslName`. Returns undefined for an invalid escape. */
+/** Unescapes `,` and `=` in a user name from a SCRAM message. Returns undefined if an escape is invalid. */
 export function nameOf(saslName: string): string | undefined {
   if (/=(?!2C|3D)/.test(saslName)) return undefined
   return saslName.replaceAll('=2C', ',').replaceAll('=3D', '=')

@@ -5,8 +5,9 @@ import { saltedPassword } from './scram.ts'
 import type { ScramLogin } from './scram-server.ts'
 
 /**
- * Returns a function that finds the SCRAM login of a delegation token (KIP-48): the password is the token's HMAC in
- * base64, and the user is its owner. Each credential is derived once, since that is slow by design.
+ * Returns a function that looks up the SCRAM login for a delegation token (KIP-48). The password is the token's HMAC in
+ * Base64, and the client is authenticated as the token's owner. Credentials are cached, because deriving them is slow
+ * by design.
  */
 export function tokenLogins(secret: string, tokenWith: (id: string) => DelegationToken | undefined) {
   const known = new WeakMap<DelegationToken, Partial<Record<ScramMechanism, ScramLogin>>>()

@@ -67,7 +67,10 @@ export class ManualTime implements Clock, Timers {
     return this.#heap[0]?.atMs
   }
 
-  /** Advances the clock by `ms` and runs due timers, `soon` tasks first. Promise reactions do not run in between. */
+  /**
+   * Advances the clock by `ms`, and runs the timers that become due. Tasks queued with `soon` run before the timers.
+   * Promise callbacks do not run in between.
+   */
   advance(ms: number): void {
     const untilMs = this.#elapsedMs + ms
     this.#drainSoon()

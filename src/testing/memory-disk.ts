@@ -19,7 +19,7 @@ export interface DiskOperation {
 export type DiskHook = (operation: DiskOperation) => Error | { written: number; error: Error } | undefined
 
 /**
- * Data that remains after a crash.
+ * The kind of a simulated crash, which decides what data survives it.
  *
  * - written: the process died; everything it wrote remains.
  * - synced: the machine lost power; files and directories are as of their last sync.
@@ -43,7 +43,7 @@ interface JournalEntry {
   readonly keepsNames?: boolean
 }
 
-/** Content of an unmounted directory. */
+/** Holds the content of a simulated directory while it is unmounted, so that it can be mounted again. */
 export interface Volume {
   /**
    * Files and directories by path below the mount point: as programs see them, and as they would be after a power
@@ -71,14 +71,14 @@ export class MemoryDisk implements Disk {
    * The files and directories that would survive a power failure. Their `Node` objects are shared with the live files.
    */
   #durable = new Map<string, Node>()
-  /** Directories renamed since their parent was synced: new name to old name. */
+  /** Maps the new path of a renamed directory to its old path, until the parent directory is synced. */
   readonly #renamed = new Map<string, string>()
-  /** Host of the process that holds each lock, by path. */
+  /** Maps the path of each held lock to the host on which the holding process runs. */
   #locks = new Map<string, string>()
   #now: () => number
   /**
-   * The states of the directories since the last sync, from which `losePower` picks one. A sync of any file commits the
-   * whole journal, and so empties this list.
+   * Snapshots of the file names, taken at the changes since the last sync. A simulated power failure restores one of
+   * them at random. Syncing any file commits the whole file system journal, and so empties this list.
    */
   readonly #journal: JournalEntry[] | undefined
   /** Counts the changes of file names and file sizes that have been made on this disk. */
@@ -302,7 +302,10 @@ export class MemoryDisk implements Disk {
     for (let dir = name; dir !== ''; dir = parentOf(dir)) this.#durable.set(dir, DIRECTORY)
   }
 
-  /** Moves the durable content of renamed directories along with them. */
+  /**
+   * Makes the renames of directories inside `parent` durable, so that their synced files are found under the new paths
+   * after a power failure.
+   */
   #moveDurable(parent: string): void {
     for (const [to, from] of this.#renamed) {
       if (parentOf(to) !== parent) continue
@@ -389,7 +392,7 @@ export class MemoryDisk implements Disk {
 const DIRECTORY = Symbol('directory')
 type Node = FileNode | typeof DIRECTORY
 
-/** Removes the entries whose path begins with `prefix`; returns them without it. */
+/** Removes the entries whose path begins with `prefix`, and returns them with that prefix stripped from their paths. */
 function takeBelow(entries: Map<string, Node>, prefix: string): Map<string, Node> {
   const taken = new Map<string, Node>()
   for (const [path, node] of entries) {
@@ -400,7 +403,10 @@ function takeBelow(entries: Map<string, Node>, prefix: string): Map<string, Node
   return taken
 }
 
-/** Content of a file. Bytes between the stored ones and `size` are zeros, so a preallocated file takes no memory. */
+/**
+ * Holds the content of a simulated file. Zeros at the end of the file need not be stored, so a preallocated file takes
+ * no memory.
+ */
 class FileNode {
   #data = Buffer.alloc(0)
   #synced = Buffer.alloc(0)

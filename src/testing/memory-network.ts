@@ -30,8 +30,8 @@ export interface MemoryNetworkOptions {
 }
 
 /**
- * Network of hosts in this process. Everything is driven by `timers`, so that with a manual clock a run is a function
- * of its seed. Links can be slowed down, cut and reset while connections exist.
+ * A simulated network of hosts inside one process. All activity is scheduled through `timers`, so with a manual clock
+ * the same random seed always gives the same run. Tests can slow down, cut and reset links while connections are open.
  */
 export class MemoryNetwork {
   readonly #timers: Timers
@@ -43,7 +43,7 @@ export class MemoryNetwork {
   readonly #cut = new Map<string, Set<string>>()
   /** Hosts without power. */
   readonly #down = new Set<string>()
-  /** Connection attempts that arrived during a cut. */
+  /** Callbacks that retry the connection attempts which are blocked because their network link is cut. */
   #stalled: (() => void)[] = []
   readonly #connections = new Set<MemoryConnection>()
   #nextPort = FIRST_FREE_PORT
@@ -86,7 +86,7 @@ export class MemoryNetwork {
     else receivers.add(to)
   }
 
-  /** Ends a cut; bytes held back arrive. */
+  /** Restores the link between two hosts, and delivers the bytes that were held back while it was cut. */
   heal(a: string, b: string): void {
     this.#cut.get(a)?.delete(b)
     this.#cut.get(b)?.delete(a)
@@ -238,7 +238,7 @@ interface MemoryConnection {
   readonly pipes: readonly [Pipe, Pipe]
 }
 
-/** Returns whether the key of a listener belongs to the host. */
+/** Returns whether a listener's address, given as `host:port`, belongs to this host. */
 function isOf(host: string, key: string): boolean {
   return key.startsWith(`${host}:`) || key.startsWith(`[${host}]:`)
 }
@@ -319,7 +319,10 @@ class Pipe {
     this.#send()
   }
 
-  /** Discards queued bytes. Bytes in transit still arrive, then the end. */
+  /**
+   * Discards the bytes that have not been sent yet. The peer still receives the bytes in transit, followed by the end
+   * of the stream.
+   */
   abandon(): void {
     this.#queued.length = 0
     this.queuedBytes = 0
@@ -421,7 +424,7 @@ class MemorySocket implements Socket {
   #handlers: SocketHandlers | undefined
   #in: Pipe | undefined
   #out: Pipe | undefined
-  /** The buffer that the reader has offered for the next bytes, after the previous delivery. */
+  /** The buffer that the socket's reader has provided to receive the next bytes, if any. */
   #space: Buffer | undefined
   #paused = false
   #wantsDrain = false
@@ -443,7 +446,10 @@ class MemorySocket implements Socket {
     this.#out = outgoing
   }
 
-  /** True if bytes can be delivered. A closed socket discards them, so that the peer's end of stream arrives. */
+  /**
+   * Whether the socket accepts incoming bytes now. A closed socket accepts and discards them, so that the peer's end of
+   * stream can still arrive.
+   */
   get takesData(): boolean {
     return this.#closed || (this.#handlers !== undefined && !this.#paused)
   }

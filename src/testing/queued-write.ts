@@ -40,7 +40,7 @@ export class QueuedWrite {
   }
 }
 
-/** Returns the first bytes of a range. It fails if the file has been closed or has become shorter. */
+/** Returns up to `limit` bytes from the start of a file range. It fails if the file has been closed or truncated. */
 function pagesOf({ file, position, length }: FileRange, limit: number): Buffer {
   assert(file.underlying instanceof MemoryFile, 'a simulated socket sends only simulated files')
   const pages = file.underlying.pages(position, Math.min(limit, length))

@@ -18,7 +18,7 @@ t.test('OffsetFetch', async (t) => {
   }))
   await broker.send(API_KEY.OFFSET_COMMIT, 8, { groupId: 'g', memberId: '', topics: [{ name: 't', partitions }] })
 
-  /** Returns the group's part of the response, in every version. */
+  /** Sends OffsetFetch for one group, and returns that group's result in the same shape for every API version. */
   const ask = async (version: number, groupId: string, partitionIndexes: number[] | null, id = topicId) => {
     const topics = partitionIndexes && [{ name: 't', topicId: id, partitionIndexes }]
     if (version < 8) return broker.send(API_KEY.OFFSET_FETCH, version, { groupId, topics })

@@ -5,7 +5,8 @@ import { coordinator } from './group-harness.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
 t.test('WriteTxnMarkers', async (t) => {
-  // Without verification a producer can begin a transaction without asking a transaction coordinator.
+  // Partition verification is turned off, so that the test can write transactional records without a transaction
+  // coordinator.
   const config = { 'transaction.partition.verification.enable': 'false', 'offsets.topic.num.partitions': '1' }
   const broker = await TestBroker.start(t, { topics: { t: { partitions: 2 } }, config })
   const markerOf = (producerId: number, name: string, partitionIndexes: readonly number[]) => ({

@@ -26,7 +26,10 @@ t.test('AlterReplicaLogDirs', async (t) => {
       partitions.map(({ partitionIndex, errorCode }) => [topicName, partitionIndex, errorCode]),
     )
   }
-  /** Returns the log directories of a replica: two while it moves. */
+  /**
+   * Returns the log directories that DescribeLogDirs reports for a replica. There are two while the replica is being
+   * moved.
+   */
   const shown = async (topic: string, partition: number) => {
     const { results } = await broker.send(API_KEY.DESCRIBE_LOG_DIRS, 4, {
       topics: [{ topic, partitions: [partition] }],

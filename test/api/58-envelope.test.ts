@@ -16,7 +16,7 @@ const deletion = { topicNames: ['orders'], timeoutMs: 1000 }
 const DELETION_VERSION = 5
 const connection = { listener: 'PLAINTEXT', remote: { host: '10.1.2.3', port: 4 }, principal: ANONYMOUS }
 
-/** Returns a request as a connection passes it to the API. */
+/** Builds the request object that an API handler would receive from a client connection. */
 function incoming<Key extends ApiKey>(key: Key, version: number, body: ApiOf<Key>['request']['Input']) {
   const frame = Buffer.concat(encodeRequest(apiByKey(key), version, 77, 'someone', body as never)).subarray(4)
   const header = decodeRequestHeader(frame)

@@ -4,7 +4,8 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { batchOf, TestBroker } from './harness.ts'
 
 t.test('DescribeProducers', async (t) => {
-  // Without verification a producer can begin a transaction without asking a transaction coordinator.
+  // Partition verification is turned off, so that the test can write transactional records without a transaction
+  // coordinator.
   const config = { 'transaction.partition.verification.enable': 'false' }
   const broker = await TestBroker.start(t, { topics: { t: { partitions: 2 } }, config })
   const describe = async (name: string, ...partitionIndexes: number[]) => {

@@ -98,7 +98,10 @@ const byClient = {
   v3AndBelowTopics: added,
 }
 const byBroker = { ...transaction, verifyOnly: false, topics: added }
-/** Returns the fields of a test case whose request comes from a transactional producer and may need more grants. */
+/**
+ * Returns the fields of a test case for a transactional producer's request. `others` lists the permissions that it
+ * needs besides the one for its transactional id.
+ */
 const transactional = (...others: readonly Grant[]) => ({
   refusal: TRANSACTIONAL_ID,
   grants: [[onTransactionalId('WRITE', 'x'), ...others]],

@@ -4,7 +4,10 @@ import { createMissingTopic } from '../../src/api/auto-create.ts'
 import type { Services } from '../../src/api/services.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 
-/** Creates the offsets topic in a cluster, and returns the replication factors that the broker has asked for. */
+/**
+ * Auto-creates the offsets topic against a fake controller, and returns the replication factor of each attempt. The
+ * cluster has `brokers` brokers, of which the requesting broker knows `known`.
+ */
 async function askedFor(t: Test, { brokers, known }: { brokers: number; known: number }): Promise<number[]> {
   const asked: number[] = []
   const services = {

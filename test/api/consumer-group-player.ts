@@ -15,7 +15,10 @@ import { type RequestOf, type ResponseOf, TestBroker, Wire } from './harness.ts'
 
 type Options = Readonly<Record<string, string | undefined>>
 
-/** Additional transcript commands, by their first word. Each command returns a response. */
+/**
+ * Handlers for additional commands in a test script, keyed by the command's first word. Each handler returns a
+ * response.
+ */
 export type Commands = Readonly<
   Record<
     string,
@@ -297,7 +300,10 @@ class ConsumerGroupPlayer {
     return [...this.#aliases].reduce((text, [id, alias]) => text.replaceAll(id, alias), String(value))
   }
 
-  /** Returns the names of the topics whose metadata gives this hash. */
+  /**
+   * Finds the set of topics that has the given group metadata hash, and returns their names for printing in place of
+   * the hash.
+   */
   #hashedTopics(hash: bigint): string {
     const hashOf = (name: string) => {
       const { topicId, partitions } = this.#topics.get(name)!

@@ -42,17 +42,23 @@ export interface EncodeOptions extends PayloadOptions {
   readonly message?: string | undefined
 }
 
-/** A parsed schema. Each method ends within the limits of `limits.ts`. */
+/** A parsed schema. The work that each method may do is bounded by the limits in `limits.ts`. */
 export interface Schema {
   readonly type: SchemaType
-  /** The text to store and to compare. White space and comments do not change it. */
+  /**
+   * The schema text in the form that the registry stores and compares. It does not depend on the white space and
+   * comments of the source.
+   */
   readonly text: string
   /**
    * True for a Protobuf schema in which the index of a nested message depends on whether the hidden entry types of
    * `map` fields are counted (see `IndexCounting`).
    */
   readonly hasShiftedIndexes?: boolean
-  /** Like `text`, but also independent of the order of properties, imports and options, and with full names. */
+  /**
+   * Returns the normalized schema text. Unlike `text`, it uses fully qualified names and does not depend on the order
+   * of properties, imports and options.
+   */
   normalText(): string
   /**
    * Returns a normalized text like `normalText`, which also ignores the changes that other schema registries make to a
@@ -64,9 +70,15 @@ export interface Schema {
    * can work with it. Returns undefined if there is no such reason.
    */
   objection?(): string | undefined
-  /** The answer for `format=serialized`: a FileDescriptorProto in Base64 for Protobuf, otherwise `text`. */
+  /**
+   * Returns the schema as it is sent for the query parameter `format=serialized`: a FileDescriptorProto in Base64 for
+   * Protobuf, and `text` for other formats.
+   */
   serialized(): string
-  /** Returns the reasons why this schema cannot read all that `writer` can write; none if it can. */
+  /**
+   * Returns the reasons why this schema cannot read some data written with the schema `writer`. The list is empty if
+   * the schemas are compatible.
+   */
   incompatibilities(writer: Schema): Incompatibility[]
   /**
    * Checks that a payload fits this schema. The payload is the part of a record's key or value after the schema id. For
@@ -79,7 +91,7 @@ export interface Schema {
   decode(payload: Buffer, options?: DecodeOptions): Json
   /** Returns the name of the Protobuf message of a payload, unless it is the first message of the schema. */
   messageOf?(payload: Buffer, options?: PayloadOptions): string | undefined
-  /** The reverse of `decode`. @throws ValueError */
+  /** Encodes a JSON value as a payload of this schema. @throws ValueError */
   encode(value: Json, options?: EncodeOptions): Buffer
   /**
    * Returns an example value for a user to edit. For a JSON Schema, the example may break rules such as `pattern`.

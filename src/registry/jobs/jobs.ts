@@ -1,10 +1,11 @@
-// The work on schemas that the REST API needs. Arguments and results are plain data, so a job can run on any thread.
+// This file defines the jobs that parse and compare schemas for the REST API. Their arguments and results are plain
+// data, so a job can run on any thread.
 import { isDeepStrictEqual } from 'node:util'
 import { checkSize, parseTexts, type SchemaTexts } from '../formats/parse.ts'
 import { roundedText } from '../formats/rounded-text.ts'
 import { describeIncompatibility, type Schema, SchemaError, SchemaTooLargeError } from '../formats/schema.ts'
 
-/** A schema as the registry prints it. */
+/** The result of parsing a schema and printing it again in the registry's own formatting. */
 export interface Printed {
   /** The text to store. */
   readonly text: string
@@ -16,8 +17,8 @@ export interface Printed {
 }
 
 /**
- * Caches the parsed new schema of the last comparison, because a transitive compatibility level compares the same
- * schema with many versions.
+ * Caches the parsed form of the schema that was last checked for compatibility. A transitive compatibility level
+ * compares that same schema with many older versions.
  */
 let lastCompared: { readonly texts: SchemaTexts; readonly schema: Schema } | undefined
 

@@ -14,7 +14,10 @@ import type { RegisteredSchema, SchemaLookup, StoredSchema } from './lookup.ts'
 const MAX_PARSED_BYTES = 16 * 1024 * 1024
 
 export interface Decoded {
-  /** The value for JavaScript code. A number that a double would round is a bigint or a string. */
+  /**
+   * The decoded value as JavaScript data. A number that would lose precision as a double is given as a bigint or a
+   * string.
+   */
   readonly value: Json
   /** The decoded value as JSON text, in which every number keeps its exact digits. */
   readonly text: string
@@ -43,8 +46,8 @@ export class RecordCodec {
   readonly #lookup: SchemaLookup
   readonly #timesAsText: boolean
   /**
-   * Caches parsed schemas. The key is the object that the schema lookup has returned, and not the schema id, since ids
-   * begin again after a test's reset.
+   * Caches parsed schemas, keyed by the object that the schema lookup has returned. The schema id cannot be the key,
+   * because ids are reused after a test resets the broker.
    */
   readonly #parsed = new SizedCache<SchemaSource, Schema | SchemaError>(MAX_PARSED_BYTES)
 
@@ -72,7 +75,10 @@ export class RecordCodec {
     }
   }
 
-  /** Returns a function that decodes the payloads of one schema without waiting, for callers with many records. */
+  /**
+   * Returns a synchronous function that decodes payloads of one schema. It is meant for callers that decode many
+   * records.
+   */
   async decoderOf(name: SchemaName): Promise<(payload: Buffer) => Json> {
     const source = await this.#source(name)
     const schema = await this.#parse(source)
@@ -86,8 +92,8 @@ export class RecordCodec {
   }
 
   /**
-   * Decodes a key. A failure returns undefined, since a small binary number begins with the same zero byte as a schema
-   * id prefix.
+   * Decodes a key, and returns undefined if that fails. A failure is not an error here: a key that is a small binary
+   * integer begins with a zero byte, and so only looks as if it had a schema id prefix.
    */
   decodeKey(bytes: Buffer | null, headers: readonly RecordHeader[]): Promise<Decoded | undefined> {
     return this.decode(bytes, headers, 'key').catch((error) =>
@@ -96,7 +102,8 @@ export class RecordCodec {
   }
 
   /**
-   * Encodes by the latest version of a subject.
+   * Encodes a key or value with the latest schema of a subject.
+   *
    * @param text JSON, or a string without its quotes
    */
   async encode(subject: string, text: string, message?: string): Promise<Buffer> {

@@ -19,7 +19,7 @@ export const describeName = (name: SchemaName): string => ('id' in name ? `id ${
 /**
  * Splits a key or value into its schema id and its payload. Returns undefined if it has no schema id.
  *
- * @throws ValueError if the name is cut short
+ * @throws ValueError if the schema id is truncated
  */
 export function unframe(
   bytes: Buffer,

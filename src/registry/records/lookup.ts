@@ -2,8 +2,8 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * How this Protobuf schema's clients number its nested messages. It is set only if that matters and all clients
-   * agree.
+   * How the clients of this Protobuf schema number its nested messages. It is set only if the schema can be numbered in
+   * more than one way, and all its clients use the same way.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }
@@ -14,7 +14,10 @@ export interface RegisteredSchema extends StoredSchema {
 
 type Found<T> = T | undefined | Promise<T | undefined>
 
-/** The schemas of a registry, in this process or behind a URL. Each method returns undefined for what does not exist. */
+/**
+ * Looks up schemas in a registry that runs in this process or is reached over HTTP. Each method returns undefined if
+ * the requested item does not exist.
+ */
 export interface SchemaLookup {
   byId(id: number): Found<StoredSchema>
   byGuid(guid: string): Found<StoredSchema>

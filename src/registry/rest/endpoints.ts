@@ -25,7 +25,7 @@ export interface Call {
   readonly descriptors: SizedCache<Version, string>
 }
 
-/** A route of the REST API, which either reads the state or decides a change. Its result is sent as JSON. */
+/** A route of the REST API, which either reads or changes the registry's state. Its result is sent as JSON. */
 export type Endpoint = Pick<Route, 'method' | 'path'> & {
   /** With `text`, the result is sent as it is. With `list`, the result is an array that is sent item by item. */
   readonly form?: 'text' | 'list'
@@ -43,7 +43,10 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
   return found
 }
 
-/** Applies `format=serialized`, with which Confluent's clients ask for the descriptor of a Protobuf schema. */
+/**
+ * Replaces the text of a Protobuf schema with its Base64 descriptor if the request has the query parameter
+ * `format=serialized`, as Confluent's clients send it.
+ */
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
@@ -113,8 +116,8 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // A lookup also records how the client counts Protobuf message indexes, since some producers never register. The
-  // response does not wait for this write.
+  // Some producers only look their schema up and never register it. So a lookup, too, stores how the client numbers
+  // nested Protobuf messages. The response does not wait for this write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }
@@ -139,7 +142,10 @@ async function checkCompatibility(state: RegistryState, call: Call): Promise<Jso
   return { is_compatible: messages.length === 0, ...(flag(call.query, 'verbose') && { messages }) }
 }
 
-/** Wraps a decision so that it writes the same records, but returns a converted result. */
+/**
+ * Wraps a function that computes a change to the registry. The wrapper returns the same records to write, but converts
+ * the result with `json`.
+ */
 const withResult =
   <T>(decide: Decide<T>, json: (result: T) => unknown): Decide<unknown> =>
   async (state) => {

@@ -1,4 +1,5 @@
-// Checks the parts of requests. Unknown fields and parameters are ignored, since clients send some.
+// This file parses and validates the bodies and parameters of REST requests. Unknown fields and parameters are ignored,
+// since some clients send them.
 import { isObject } from '../../base/json/value.ts'
 import type { SchemaRequest } from '../candidate.ts'
 import { COMPATIBILITY_LEVELS } from '../config.ts'

@@ -49,7 +49,7 @@ export class FetchSessionCache {
     return this.#shards.reduce((sum, shard) => sum + shard.sessions.size, 0)
   }
 
-  /** Partitions in all open sessions (NumIncrementalFetchPartitionsCached). */
+  /** The number of partitions in all open sessions (Kafka's metric NumIncrementalFetchPartitionsCached). */
   get partitions(): number {
     let sum = 0
     for (const shard of this.#shards) for (const session of shard.sessions.values()) sum += session.size

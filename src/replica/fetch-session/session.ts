@@ -57,7 +57,10 @@ export interface SessionAnswer<Result> {
 
 /** Handles one Fetch request, with or without a session. */
 export interface FetchContext {
-  /** An error of the session. If it is not 0, nothing is fetched, and `build([])` returns the response. */
+  /**
+   * The error code of the fetch session. If it is not 0, nothing is fetched, and `build([])` returns the error
+   * response.
+   */
   readonly errorCode: number
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
@@ -75,7 +78,7 @@ export const FINAL_EPOCH = -1
 export const MAX_INT32 = 0x7fffffff
 export const NO_SESSION = 0
 
-/** Returns the epoch after `epoch`: 1, 2, ..., 2147483647, 1. */
+/** Returns the next fetch session epoch. After 2147483647 it wraps around to 1. */
 export function nextSessionEpoch(epoch: number): number {
   if (epoch < 0) return FINAL_EPOCH
   return epoch === MAX_INT32 ? 1 : epoch + 1
@@ -87,7 +90,10 @@ export interface CachedPartition extends SessionPartition {
   sentLogStartOffset: number
 }
 
-/** State of a session, known to client and broker, so that only changes are sent. */
+/**
+ * The state of an incremental fetch session. The client and the broker both keep it, so that requests and responses
+ * need to carry only changes.
+ */
 export interface Session {
   readonly id: number
   readonly privileged: boolean
@@ -113,8 +119,8 @@ export function keyOf(of: { topic: string; topicId: string; partition: number })
 }
 
 /**
- * Returns the number of extra partitions that a long topic name adds to the size of the cache. The name of an unknown
- * topic can be 32 kB long.
+ * Returns how many extra partitions an entry counts as in the cache's size limit, because of the memory for its topic
+ * name. A client can send a name of up to 32 kB for a topic that does not exist.
  */
 const nameWeightOf = (of: { topic: string; topicId: string }): number =>
   of.topicId === ZERO_UUID ? of.topic.length >>> 6 : 0
@@ -167,8 +173,8 @@ export function update(session: Session, request: SessionRequest): void {
 }
 
 /**
- * Returns the high watermark to remember as sent: -1 after an error or a divergence, so that the partition is sent
- * again once it can be read.
+ * Returns the value that the session stores as the high watermark last sent for a partition. After an error or a
+ * diverging epoch it is -1, which forces the partition into a later response once it can be read.
  */
 export function sentHighWatermark(result: SessionResult): number {
   return result.errorCode !== ErrorCode.NONE || result.divergingEpoch !== undefined ? -1 : result.highWatermark
@@ -178,7 +184,10 @@ export function hasRecords(result: SessionResult): boolean {
   return result.records.length > 0
 }
 
-/** Remembers what is sent for a partition. Returns false if nothing in it is new to the client. */
+/**
+ * Stores a partition's high watermark and log start offset as sent to the client. Returns false if the result has
+ * nothing new for the client, so that the response can omit the partition.
+ */
 export function note(partition: CachedPartition, result: SessionResult): boolean {
   const news =
     hasRecords(result) ||

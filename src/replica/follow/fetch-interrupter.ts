@@ -4,8 +4,8 @@ import type { Timer, Timers } from '../../base/time.ts'
 const ANSWER_MS = 50
 
 /**
- * Abandons a follower's long-polling fetch when its fetcher gets another partition. Writes to that partition with
- * acks=all would otherwise wait for up to replica.fetch.wait.max.ms.
+ * Aborts a follower's long-polling Fetch request when a new partition must be fetched from the same leader. Otherwise
+ * writes to that partition with acks=all would wait for up to replica.fetch.wait.max.ms.
  */
 export class FetchInterrupter {
   readonly #timers: Timers

@@ -40,7 +40,9 @@ export class FetchState<Target extends FetchTarget = Partition> {
   lag: number | undefined
   /** Monotonic time before which the partition is not fetched. */
   readyAtMs = Number.NEGATIVE_INFINITY
-  /** The number of fetches that arrived at a newly elected leader before that broker had learned of its election. */
+  /**
+   * The number of Fetch requests that a newly elected leader rejected because it had not yet learned of its election.
+   */
   earlyFetches = 0
 
   /**

@@ -47,8 +47,8 @@ export class FetcherManager {
   }
 
   /**
-   * Restarts replication of partitions whose leader epoch changed, and ends it for those that are deleted or that this
-   * broker leads.
+   * Restarts replication for partitions that have a new leader epoch. It only stops replication if the partition has
+   * been deleted, or if this broker is now its leader.
    */
   restart(partitions: Iterable<Partition>): void {
     if (this.#closed) return

@@ -41,15 +41,15 @@ export interface FetcherContext {
 
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
 
-/** A partition and its entry in a Fetch response. */
+/** Pairs the fetch state of a partition with that partition's data in a Fetch response. */
 interface Answered {
   readonly state: FetchState
   readonly answer: PartitionAnswer
 }
 
 /**
- * Replicates partitions from one leader. Sends one Fetch request at a time, the next one when all records of the last
- * response are written. `replica.fetch.response.max.bytes` bounds the memory for the response.
+ * Replicates partitions from one leader. Only one Fetch request is in flight at a time, and the next is sent after all
+ * records of the last response are written. `replica.fetch.response.max.bytes` limits the memory for a response.
  */
 export class Fetcher {
   readonly leaderId: number
@@ -85,7 +85,10 @@ export class Fetcher {
     return this.#states.size
   }
 
-  /** Lag in records of each partition that the leader has answered for (ConsumerLag). */
+  /**
+   * Yields each partition with its lag in records (Kafka's metric ConsumerLag). A partition is skipped until the leader
+   * has sent a response for it.
+   */
   *lags(): Generator<{ partition: Partition; lag: number }, void, undefined> {
     for (const { partition, lag } of this.#states.values()) if (lag !== undefined) yield { partition, lag }
   }
@@ -167,7 +170,10 @@ export class Fetcher {
     return wanted
   }
 
-  /** Returns the time until a partition that is not among `wanted` may be fetched again. */
+  /**
+   * Returns how long it takes until the first of the delayed partitions may be fetched again. `wanted` holds the
+   * partitions that can be fetched now.
+   */
   #untilReadyMs(wanted: ReadonlyMap<string, AskedPartition>, nowMs: number): number {
     let waitMs = Number.POSITIVE_INFINITY
     if (wanted.size === this.#states.size) return waitMs
@@ -194,7 +200,8 @@ export class Fetcher {
 
   async #fetchOnce(wanted: ReadonlyMap<string, AskedPartition>, waitMs: number): Promise<void> {
     let response: FetchResponse
-    // The first fetch of a connection does not wait: it opens the session, and `wanted` may be outdated by then.
+    // The first Fetch request on a connection does not long-poll. It only opens the fetch session, and the set of
+    // partitions to fetch may have changed by the time the connection is established.
     const maxWaitMs = this.#link === undefined ? 0 : Math.min(this.#context.config['replica.fetch.wait.max.ms'], waitMs)
     this.#interrupter.fetchStarted(maxWaitMs > 0 && this.maxLag === 0)
     try {
@@ -287,7 +294,10 @@ export class Fetcher {
     for (const state of outOfRange) if (this.#isCurrent(state)) await this.#resolveOutOfRange(state)
   }
 
-  /** Yields the partitions of a response, except those that changed since the request was sent. */
+  /**
+   * Yields the partitions of a Fetch response. It skips a partition if its fetch offset or leader epoch has changed
+   * since the request was sent.
+   */
   *#answersIn(response: FetchResponse): Generator<Answered, void, undefined> {
     for (const { topicId, partitions } of response.responses) {
       for (const answer of partitions) {
@@ -297,7 +307,10 @@ export class Fetcher {
     }
   }
 
-  /** Returns the state of a partition in a response, unless it changed since the request was sent. */
+  /**
+   * Returns the fetch state of a partition that a response names. Returns undefined if the partition was removed, or
+   * its fetch offset or leader epoch changed, after the request was sent.
+   */
   #stateFor(key: string): FetchState | undefined {
     const state = this.#states.get(key)
     const asked = this.#session.asked(key)
@@ -402,7 +415,8 @@ export class Fetcher {
   }
 
   /**
-   * Ends replication of one partition; others continue. Unexpected errors are rethrown, since they affect the process.
+   * Stops replicating one partition after an error, while the other partitions continue. An unexpected error is
+   * rethrown, since it may affect the whole process.
    */
   #fail(partition: Partition, error: unknown): void {
     if (!(error instanceof ProtocolError || error instanceof DiskError)) throw error

@@ -30,7 +30,8 @@ export async function leaderRange(
     const start = await ask(SPECIAL_TIMESTAMP.EARLIEST)
     return typeof start === 'number' ? start : { start: start.offset, end: end.offset }
   } catch {
-    // The connection broke; the next fetch fails too and reconnects.
+    // The connection has broken. It is not reopened here, because the next Fetch request will fail too and then
+    // reconnect.
     return ErrorCode.NETWORK_EXCEPTION
   }
 }

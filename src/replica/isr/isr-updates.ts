@@ -68,7 +68,10 @@ export class IsrUpdates {
     if (proposal !== undefined) this.#submit(partition, proposal)
   }
 
-  /** Proposes to remove lagging followers from the ISR. A chaos run passes a shorter `maxLagMs` than the config has. */
+  /**
+   * Proposes to remove lagging followers from the ISR. Fault injection passes `maxLagMs` to override
+   * `replica.lag.time.max.ms` with a shorter time.
+   */
   maybeShrink(partition: Partition, maxLagMs?: number): void {
     const proposal = partition.leaderState?.proposeShrink(maxLagMs)
     if (proposal !== undefined) this.#submit(partition, proposal)
@@ -101,7 +104,10 @@ export class IsrUpdates {
     })
   }
 
-  /** Returns the broker epoch of a member's last fetch; -1 if it has not fetched from this leader yet. */
+  /**
+   * Returns the broker epoch that an ISR member sent in its last Fetch request, or -1 if it has not fetched from this
+   * leader yet.
+   */
   #epochOf(partition: Partition, brokerId: number): number {
     return brokerId === this.#brokerId
       ? this.#ports.brokerEpoch()

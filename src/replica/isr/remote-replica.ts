@@ -27,8 +27,8 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * Identifies the last compaction that had removed tombstones from the leader's log when this follower began to copy
-   * the log from its start. If no compaction has removed tombstones since then, the follower cannot have missed a
+   * Identifies the leader's most recent compaction that removed tombstones, as of the moment when this follower began
+   * to copy the log from its start. If there has been no such compaction since, the follower cannot have missed a
    * tombstone.
    */
   copyBeganAt: Purge | undefined
@@ -56,8 +56,8 @@ export class RemoteReplica {
   }
 
   /**
-   * Resets the follower's timestamps, but not its offsets, when this leader is re-elected. ISR members count as caught
-   * up.
+   * Resets the follower's timestamps when this broker is re-elected as leader, and keeps its offsets. For an ISR member
+   * the caller passes the current time, so that it counts as caught up.
    */
   newEpoch(lastCaughtUpMs: number, epochStartOffset: Offset): void {
     this.lastCaughtUpMs = lastCaughtUpMs

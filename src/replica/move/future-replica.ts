@@ -170,7 +170,7 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#truncatedTo = Number.POSITIVE_INFINITY
     if (this.#state === undefined || this.#state.leaderEpoch !== this.leaderEpoch) this.#state = new FetchState(this)
     while (this.#truncate(this.#state)) {
-      // Each iteration truncates the copy by at most one leader epoch, beginning with the newest.
+      // The condition does the work: each call truncates at most one leader epoch from the end of the copied log.
     }
     return this.#state
   }

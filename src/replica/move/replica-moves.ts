@@ -48,9 +48,9 @@ export interface ReplicaMovesOptions {
 }
 
 /**
- * Moves replicas between the log directories of this broker (KIP-113). `num.replica.alter.log.dirs.threads` replicas
- * are copied at a time, in the order of their names, each until it has caught up. Requests are served between two
- * reads.
+ * Moves replicas between the log directories of this broker (KIP-113). The config `num.replica.alter.log.dirs.threads`
+ * limits how many replicas are copied at a time. They are taken in the order of their names, and each is copied until
+ * it has caught up. The broker keeps serving requests meanwhile.
  */
 export class ReplicaMoves {
   readonly #options: ReplicaMovesOptions
@@ -190,7 +190,10 @@ export class ReplicaMoves {
     })
   }
 
-  /** Returns whether the metadata names the target directory, or does not track directories at all. */
+  /**
+   * Returns whether the controller's metadata allows a move to complete. It does if it assigns the replica to the
+   * target directory, or if it does not track log directories at all.
+   */
   #isAgreed({ partition, directory }: FutureReplica): boolean {
     return directory === undefined || this.#options.reports() === undefined || partition.directory === directory
   }

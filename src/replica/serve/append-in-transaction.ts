@@ -15,8 +15,9 @@ const ADDS_SINCE = 12
 const OUTSIDE: VerifiedPartition = { errorCode: ErrorCode.NONE, verification: undefined }
 
 /**
- * Appends batches of a client's transaction, as `append` does, after the transaction coordinator has confirmed or added
- * their partitions. Requests of one producer are appended in their order.
+ * Appends the batches of a transactional Produce request. The transaction coordinator must first confirm that the
+ * partitions belong to the transaction, or add them to it. The requests of one producer are appended in the order in
+ * which they arrived.
  */
 export async function appendInTransaction(
   manager: ReplicaManager,

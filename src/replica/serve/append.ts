@@ -20,11 +20,10 @@ const LEADER_SINCE = 10
 const ACKS_ALL = -1
 
 /**
- * Appends to partitions that this broker leads; each entry succeeds or fails alone. Results are in the order of the
- * entries.
- *
- * Resolves for acks=0 and acks=1 when the records are written, for acks=-1 when they are below the high watermark or
- * the timeout expires. Invalid input leads to error codes, never to a rejection.
+ * Appends records to partitions that this broker leads, and resolves with one result per entry, in order. Each entry
+ * succeeds or fails independently. With acks=0 or acks=1 it resolves when the records are written. With acks=-1 it
+ * resolves when they are below the high watermark, or when the timeout expires. Invalid input produces error codes,
+ * never a rejection.
  */
 export function append(manager: ReplicaManager, request: AppendRequest): Promise<ProduceResult[]> {
   const { entries } = request
@@ -64,7 +63,10 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ])
 
-/** An entry that was appended and is not acknowledged yet. */
+/**
+ * Describes records of a Produce request that have been appended to one partition, but not yet acknowledged to the
+ * client.
+ */
 interface Appended {
   readonly partition: Partition
   readonly lastOffset: Offset
@@ -117,14 +119,17 @@ export class ProduceOperation implements WriteWaiter {
 
   readonly #checkNow: CheckRunner = (start) => this.#manager.largeAppends.checkNow(start, this.#work)
 
-  /** Sets the error of an entry that is not appended. */
+  /** Rejects one partition's records without appending them, and stores the error as that partition's result. */
   refuse(entry: ProduceEntry, position: number, code: ErrorCode, message: string | null): void {
     const result = resultOf(entry, code, message)
     if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addCurrentLeader(result)
     this.#setResult(result, entry, position)
   }
 
-  /** Appends after the earlier appends to the partition, and after the records have been validated. */
+  /**
+   * Queues an append. It runs once the earlier appends to the partition are done and its own records have been
+   * validated.
+   */
   #appendLater(partition: Partition, entry: ProduceEntry, position: number, first?: UnfinishedCheck): void {
     this.#unwritten += 1
     this.#manager.largeAppends.add(partition, async () => {
@@ -166,7 +171,8 @@ export class ProduceOperation implements WriteWaiter {
     if (acks !== ACKS_ALL && acks !== 0 && acks !== 1) return resultOf(entry, ErrorCode.INVALID_REQUIRED_ACKS)
     const partition = this.#manager.find(entry)
     if (typeof partition === 'number') return this.#fail(entry, partition)
-    // An entry without a topic id means the current topic of that name.
+    // If the request has a topic id, it must match the partition's. A request without one refers to whichever topic now
+    // has that name.
     if (entry.topicId !== ZERO_UUID && entry.topicId !== partition.topicId) {
       return this.#fail(entry, ErrorCode.UNKNOWN_TOPIC_ID, partition)
     }
@@ -277,7 +283,9 @@ export class ProduceOperation implements WriteWaiter {
   }
 }
 
-/** Turns a result into an error because its records were not written, which makes its offsets invalid. */
+/**
+ * Changes a successful result into an error after the write of its records has failed, and resets its offsets to -1.
+ */
 function markLost(result: ProduceResult, code: ErrorCode): void {
   result.errorCode = code
   result.baseOffset = -1

@@ -10,7 +10,10 @@ import { PartitionWait } from './partition-wait.ts'
 /** Requested offset that stands for the high watermark. */
 const UP_TO_HIGH_WATERMARK = -1
 
-/** A partition whose log start offset was raised here, and perhaps not on all followers yet. */
+/**
+ * Tracks a partition whose log start offset has been raised on the leader, while the request waits for the followers to
+ * do the same.
+ */
 interface Deletion {
   readonly partition: Partition
   readonly offset: Offset

@@ -4,8 +4,9 @@ import type { ReplicaManager } from '../replica-manager.ts'
 import type { EpochEndEntry, EpochEndResult } from '../types.ts'
 
 /**
- * Returns the end offsets of leader epochs (KIP-101, KIP-279): the log end for the latest epoch, the start of the next
- * epoch for an older one, -1 for an unknown one. Only for partitions that this broker leads.
+ * Returns the offset at which each requested leader epoch ends (KIP-101, KIP-279). The latest epoch ends at the log end
+ * offset, and an older epoch ends where the next one starts. An unknown epoch gets -1. This broker answers only for
+ * partitions that it leads.
  */
 export function offsetForLeaderEpoch(manager: ReplicaManager, entries: readonly EpochEndEntry[]): EpochEndResult[] {
   return entries.map((entry) => {

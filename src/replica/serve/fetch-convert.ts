@@ -7,9 +7,9 @@ import type { FetchPartition, FetchPartitionResult, FetchRequest } from '../type
 const MAGIC_1_SINCE = 2
 
 /**
- * Converts records to the message format of clients below Fetch v4. If only part of a batch was read, it is replaced by
- * a partial message of that size, which tells such clients that a message exceeds their limit. Once the request's size
- * limit is reached, the remaining partitions get no records.
+ * Converts records to the old message format that clients below Fetch v4 need. If only part of a batch was read, the
+ * client gets a truncated message of the same size. That is how such clients learn that a message exceeds their size
+ * limit. Once the request's size limit is reached, the remaining partitions get no records.
  */
 export function downConvertResult(
   result: FetchPartitionResult,

@@ -12,8 +12,8 @@ const SHARE_OF_FREE = 1 / 8
 export const MIN_CONSUMER_BYTES = 256 * 1024
 /**
  * The size that a follower's Fetch response may have even when memory is short. It is the default of
- * replica.fetch.response.max.bytes. Followers get this much because acks=all waits for them, and because there are at
- * most brokers times num.replica.fetchers of them.
+ * replica.fetch.response.max.bytes. Followers get this much because writes with acks=all wait for them. The total stays
+ * bounded, since each other broker has only `num.replica.fetchers` fetchers.
  */
 export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 /**
@@ -23,12 +23,13 @@ export const MIN_FOLLOWER_BYTES = 10 * 1024 * 1024
 export const MIN_OLD_FETCH_BYTES = 1024 * 1024
 
 /**
- * Limits the memory of Fetch responses. Records in buffers stay in memory from the read until the client has received
- * them, and the client decides how much it requests and how fast it reads. File ranges are counted like buffers.
+ * Limits the memory of Fetch responses. Records stay in memory until the client has received them, so a client that
+ * requests much and reads slowly could otherwise use up the broker's memory. Records that are sent directly from a file
+ * are counted too.
  *
- * A connection has one Fetch response at a time, so a limit per response is a limit per connection. The limit is a part
- * of the free memory: clients that request much and read slowly leave most of it to others. A Fetch response may always
- * have fewer bytes than requested.
+ * A consumer's response may use only a fraction of the free memory, which leaves most of it to other clients. This also
+ * limits each connection, since a connection has one Fetch response at a time. The protocol always allows a response to
+ * be smaller than requested.
  */
 export class FetchMemory {
   readonly #limit: number
@@ -46,7 +47,10 @@ export class FetchMemory {
     return Math.max(0, this.#limit - this.#reading - this.#unsentBytes())
   }
 
-  /** Returns how many bytes a response that holds `heldBytes` may add. Its first batch is exempt (KIP-74). */
+  /**
+   * Returns how many more bytes a Fetch response may take if it already holds `heldBytes`. The first batch of a
+   * response may exceed this limit (KIP-74).
+   */
   room(isFollower: boolean, heldBytes = 0): number {
     const { free } = this
     const answerBytes = isFollower

@@ -102,8 +102,9 @@ export function divergence(
 }
 
 /**
- * Reads all partitions in order, within the limits of the request. Returns a promise only if a log has to read from
- * disk. `noteFollower`: true for the first read of a request, which updates the leader's view of the follower.
+ * Reads all partitions in order, within the size limits of the request. Returns a promise only if a log has to read
+ * from disk. Pass `noteFollower` as true for the first read of a request, so that the leader records the follower's
+ * progress.
  */
 export function readAll(
   manager: ReplicaManager,
@@ -255,7 +256,10 @@ class ReadPass {
     return preferredReadReplica(partition, { rackId, fetchOffset }, image)
   }
 
-  /** Returns whether the request was sent before the follower restarted: its old log end must not count (KIP-903). */
+  /**
+   * Returns whether the request was sent before the follower's latest restart. The fetch offset of such a request must
+   * be ignored, since the follower may have lost records in the restart (KIP-903).
+   */
   #isFormerIncarnation(): boolean {
     const { replicaId, replicaEpoch = -1 } = this.#request
     const broker = this.#manager.image.cluster.brokers.get(replicaId)
@@ -318,8 +322,8 @@ class ReadPass {
       this.#manager.fetchMemory.take(maxBytes)
       const { truncations } = partition
       const arrived = (slice: Slice): FetchPartitionResult => {
-        // The log was truncated during the read. The records may come from a new leader, so `upTo` and the epoch check
-        // do not hold for them.
+        // Discard the records if the log was truncated during the read. They may then come from a new leader, and the
+        // offset limit and leader epoch that were checked before the read no longer apply.
         if (partition.truncations !== truncations) {
           giveBack(slice.records)
           return this.#refuse(asked, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -352,8 +356,9 @@ class ReadPass {
     empty: FetchPartitionResult,
   ): FetchPartitionResult | undefined {
     if (!this.#mayMissDeletions(partition, asked)) return undefined
-    // A file range cannot be checked for removed tombstones, so no records are sent. This happens only if a compaction
-    // ran during the read. The follower's next Fetch is read into buffers, which can be checked.
+    // No records are sent if they are only references to a segment file, because those cannot be checked for removed
+    // tombstones. This happens only if a compaction ran during the read. The follower's next Fetch reads the records
+    // into memory, where they can be checked.
     if (records.some(isFileRange)) return empty
     return missesDeletions(asked, buffersOf(records))
       ? { ...empty, divergingEpoch: divergenceAtStart(asked) }

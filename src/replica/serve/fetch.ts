@@ -64,7 +64,10 @@ function answerOrPark(
   })
 }
 
-/** A fetch waiting for more records. Counts new bytes, and reads again when there are enough. */
+/**
+ * A Fetch request that is waiting for more records. It counts the bytes that arrive, and reads the partitions again
+ * when there are enough.
+ */
 class ParkedFetch implements DelayedOperation<Partition> {
   readonly #manager: ReplicaManager
   readonly #request: FetchRequest
@@ -90,7 +93,7 @@ class ParkedFetch implements DelayedOperation<Partition> {
     this.#manager = manager
     this.#request = request
     this.#asked = asked
-    // A fetch with an unknown partition has an error, so it does not wait.
+    // The cast is safe: a fetch that names an unknown partition is answered at once with an error, and never gets here.
     this.#partitions = outcome.partitions as Partition[]
     this.#resolve = resolve
     this.#fromDisk = outcome.fromDisk
@@ -139,7 +142,8 @@ class ParkedFetch implements DelayedOperation<Partition> {
     if (isThrottled(this.#manager, partition, this.#request)) return false
     const bound = readBound(partition, this.#request)
     if (bound <= this.#countedTo[place]! || asked.partitionMaxBytes <= this.#counted[place]!) return false
-    // One read never spans two segments, so waiting would not add records.
+    // Respond now if any record satisfies min_bytes, or if the fetch offset is in an older segment. A read never spans
+    // two segments, so in that case waiting would not add records.
     if (this.#request.minBytes <= 1 || log.isInOlderSegment(asked.fetchOffset, bound)) return true
     return this.#count(place, partition, bound)
   }

@@ -35,8 +35,8 @@ interface Found {
 const NOTHING: Found = { offset: -1, timestamp: -1, leaderEpoch: -1 }
 
 /**
- * Returns offsets by timestamp, in the order of the entries; each entry succeeds or fails alone. A partition named more
- * than once gets one result, INVALID_REQUEST.
+ * Looks up an offset by timestamp for each entry, and returns the results in the same order. Each entry succeeds or
+ * fails independently. A partition that is named more than once gets a single result with the error INVALID_REQUEST.
  */
 export async function listOffsets(
   manager: ReplicaManager,

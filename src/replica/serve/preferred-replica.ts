@@ -12,8 +12,9 @@ export const REPLICA_SELECTOR = {
 } as const
 
 /**
- * Returns the replica from which a consumer should read: the leader if it is in the consumer's rack, else the most
- * caught-up ISR member in that rack that has the offset, else NO_PREFERENCE.
+ * Returns the replica from which a consumer should read. The leader is preferred if it is in the consumer's rack. The
+ * next choice is the most caught-up ISR member in that rack that has the fetch offset. If there is none, the result is
+ * NO_PREFERENCE.
  */
 export function preferredReadReplica(
   partition: Partition,

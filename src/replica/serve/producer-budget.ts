@@ -8,7 +8,10 @@ import type { Partition } from '../partition.ts'
  * so producers may fill more than half of the heap.
  */
 export const HEAP_BYTES_PER_PRODUCER = 1024
-/** Counting the producers visits all partitions, so it is done only after this many appends. */
+/**
+ * The number of appends between two counts of the broker's producers. Counting is expensive, because it visits every
+ * partition.
+ */
 const APPENDS_PER_COUNT = 1000
 /** While the limit is reached, the producers are also counted again after this time, since some may have expired. */
 const RECOUNT_MS = 1000

@@ -7,7 +7,8 @@ import type { Timer, Timers } from '../../base/time.ts'
  */
 export interface DelayedOperation<Key> {
   /**
-   * Called when the watched key that is passed as `changed` has changed. Returns true if the operation has completed.
+   * Tries to complete the operation after a change to `changed`, which is one of the keys that it watches. Returns true
+   * if the operation has completed.
    */
   tryComplete(changed: Key): boolean
   /** Called on timeout or shutdown: completes the operation with its current state. */

@@ -8,7 +8,7 @@ export interface LogBatch extends OffsetRange {
   readonly isAborted: boolean
 }
 
-/** The parameters of a member's fetch. */
+/** The parameters of a ShareFetch request that determine which records a share group member acquires. */
 export interface Demand {
   readonly memberId: string
   readonly maxRecords: number
@@ -57,8 +57,8 @@ export function acquire(
 }
 
 /**
- * Archives the available and never delivered records of a range. The change is not sent to the share coordinator: the
- * next write of the start offset makes it permanent.
+ * Archives the records in a range that are available or have never been delivered. The change is not sent to the share
+ * coordinator. It becomes durable when the share partition's start offset is next stored.
  */
 function archive(records: InFlightRecords, range: OffsetRange): void {
   if (range.lastOffset < range.firstOffset) return
@@ -75,8 +75,8 @@ class Acquisition {
   readonly #lockedUntilMs: number
   #count = 0
   /**
-   * The offset range in which the records that were locked last were delivered for the first time. Records that were
-   * first delivered together are kept together in one range of the response.
+   * The offset range of the original delivery to which the most recently locked records belong. It is used to redeliver
+   * records together if they were first delivered together.
    */
   #delivery: OffsetRange | undefined
 
@@ -129,8 +129,8 @@ class Acquisition {
   }
 
   /**
-   * Delivers records that have failed repeatedly apart from all other records. Each attempt has half as many records as
-   * the attempt before, and the last attempt has only one record.
+   * Acquires records that have repeatedly failed delivery, without mixing them with other records. Each attempt
+   * delivers half as many records as the previous one, and the last attempt delivers only one.
    */
   #takeSuspects(first: Run, available: readonly Run[], maxCount: number): void {
     const isLastAttempt = (run: Run) => this.#deliveryLimit > 2 && run.deliveryCount >= this.#deliveryLimit - 1

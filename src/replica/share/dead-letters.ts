@@ -28,8 +28,9 @@ type Content = Pick<RecordInput, 'key' | 'value'>
 const NO_CONTENT: Content = { key: null, value: null }
 
 /**
- * Writes a record to the group's dead-letter topic for each offset of the ranges (KIP-1191). Its headers say where the
- * original is. A failure is logged, and ends the writing.
+ * Writes one record to the share group's dead-letter topic for each offset in the ranges (KIP-1191). The headers of
+ * each record identify the original record. If a write fails, the error is logged and the remaining offsets are
+ * skipped.
  */
 export async function writeDeadLetters(
   context: ShareContext,

@@ -18,7 +18,10 @@ const MAX_SPLICED = 1000
 export interface Run {
   firstOffset: number
   lastOffset: number
-  /** The delivery state of the run's records. Only `InFlightRecords.setState` changes this field and `pending`. */
+  /**
+   * The delivery state of the records in this offset range. Only `InFlightRecords.setState` changes this field and
+   * `pending`.
+   */
   readonly deliveryState: number
   deliveryCount: number
   /**
@@ -199,7 +202,7 @@ export class InFlightRecords {
     if (open !== 0) this.#moveStart(this.#runs[open]?.firstOffset ?? this.#endOffset)
   }
 
-  /** Forgets the offsets below the start of the log, whatever their state. */
+  /** Stops tracking the offsets below `offset`, the new log start offset, whatever their delivery state. */
   dropBefore(offset: number): void {
     if (offset <= this.#startOffset) return
     this.#moveStart(offset)

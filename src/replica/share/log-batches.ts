@@ -9,7 +9,10 @@ import type { ReplicaManager } from '../replica-manager.ts'
 import { READ_COMMITTED, readAll } from '../serve/fetch-read.ts'
 import type { LogBatch } from './acquire.ts'
 
-/** The log is read as for a Fetch of this version, which gets batches unconverted and only from the leader. */
+/**
+ * The Fetch version that is used internally to read the log for share consumers. At this version, batches are not
+ * converted and only the leader serves them.
+ */
 const FETCH_VERSION = 10
 
 /** Whole batches that were read from the log of a partition, in order. Call `release` when done. */

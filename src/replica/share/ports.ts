@@ -3,7 +3,7 @@ import type { Logger } from '../../base/logger.ts'
 import type { Clock, Timers } from '../../base/time.ts'
 import type { ReplicaManager } from '../replica-manager.ts'
 
-/** The configs of a share group, with the broker's values where the group has none. */
+/** The effective settings of a share group. A setting that the group does not override has the broker's value. */
 export interface ShareSettings {
   readonly lockMs: number
   /** The most offsets that may lie between the first unfinished record and the last delivered record. */
@@ -21,7 +21,10 @@ export interface ShareSettings {
   readonly copiesDeadLetters: boolean
 }
 
-/** Writes to dead-letter topics, wherever their leaders are. Both methods reject with the reason for a failure. */
+/**
+ * Writes to dead-letter topics, whether this broker or another one leads them. On failure, both methods reject with an
+ * error that gives the reason.
+ */
 export interface DeadLetterTopics {
   /** Checks that share groups may use the topic, and creates it if that is allowed. Returns its max.message.bytes. */
   prepare(topic: string): Promise<number>

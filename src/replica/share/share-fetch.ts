@@ -47,7 +47,10 @@ export class ShareFetch {
   readonly #led: readonly SharePartition[]
   readonly #options: ShareFetchOptions
   readonly #settings: ShareSettings
-  /** The readable offsets of each partition at its last read. A partition is read again only when they have changed. */
+  /**
+   * Records which offsets were available in each partition when this fetch last read it. A partition is read again only
+   * after they have changed.
+   */
   readonly #seen = new Map<SharePartition, string>()
   #recordCount = 0
   #bytes = 0
@@ -89,8 +92,8 @@ export class ShareFetch {
   }
 
   /**
-   * Returns whether a partition has an error that ends the wait of the fetch. The error for a partition that another
-   * broker leads does not end it, because the client would repeat its request at once.
+   * Returns whether a partition has an error that makes the fetch respond without waiting. The error for a partition
+   * that another broker leads does not count, because the client would then repeat its request in a tight loop.
    */
   readonly #isNewFailure = (result: SharedRecords, place: number): boolean =>
     result.failure !== undefined && this.#shares[place] instanceof SharePartition
@@ -99,7 +102,7 @@ export class ShareFetch {
     return this.#session.isClosed || this.#led.some((share) => share.ended)
   }
 
-  /** Resolves with true when a partition has records for this fetch, and with false when the time is over. */
+  /** Resolves with true when a partition has records for this fetch, and with false on timeout. */
   #wait(timeoutMs: number): Promise<boolean> | boolean {
     if (timeoutMs <= 0) return false
     if (this.#led.some((share) => this.#startReading(share))) return true
@@ -125,8 +128,8 @@ export class ShareFetch {
   }
 
   /**
-   * Makes this fetch the only reader of a partition that has new records, so that those records wake only one of the
-   * waiting fetches.
+   * Reserves a partition for this fetch if it has new records and no other fetch is reading it, and returns whether it
+   * did. This way new records wake only one of the waiting fetches.
    */
   #startReading(share: SharePartition): boolean {
     const readable = share.reader === undefined ? this.#readable(share) : undefined
@@ -154,8 +157,8 @@ export class ShareFetch {
       const hasRead = await read.read(missing, this.#settings.isReadCommitted).catch(() => undefined)
       read.release()
       missing -= read.bytes
-      // A read that stops before the end of the readable records has met a batch that is larger than the missing bytes.
-      // There is then enough data for min_bytes.
+      // If the read stopped although more records are readable, the next batch is larger than the bytes still needed.
+      // So there is enough data to satisfy min_bytes.
       if (hasRead === undefined || missing <= 0 || read.nextOffset < share.readableEnd(this.#settings)) return true
     }
     return false
@@ -202,7 +205,8 @@ export class ShareFetch {
       return { failure: undefined, records, acquiredRecords }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error
-      // The start of the log has moved during the read; the next read begins there.
+      // OFFSET_OUT_OF_RANGE is not reported to the client. It means that the log start offset advanced during the read,
+      // and the next read begins at the new offset.
       return nothing(error.code === ErrorCode.OFFSET_OUT_OF_RANGE ? undefined : failure(error.code))
     } finally {
       read.release()

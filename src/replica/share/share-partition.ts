@@ -25,7 +25,7 @@ const CLIENT_ERRORS: ReadonlyMap<number, ErrorCode> = new Map<number, ErrorCode>
 const failureOf = ({ errorCode, errorMessage }: StateResult): Failure =>
   failure(CLIENT_ERRORS.get(errorCode) ?? ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage)
 
-/** What a share partition needs from the collection of all share partitions of its broker. */
+/** The callbacks through which a share partition reaches the object that manages all share partitions of the broker. */
 export interface SharePartitionOwner {
   /** Called whenever `isIdle` may have become true. */
   onIdle(share: SharePartition): void
@@ -41,7 +41,10 @@ export interface SharePartitionOwner {
 export class SharePartition {
   readonly key: ShareKey
   readonly partition: Partition
-  /** The fetch that reads the log for this group now. Other fetches wait, since they would read the same records. */
+  /**
+   * The ShareFetch request that is currently reading this partition's log for the group. Other requests wait, since
+   * they would read the same records.
+   */
   reader: object | undefined
   /** Average size of the records that were last read, to choose the size of the next read. */
   bytesPerRecord = 128
@@ -96,7 +99,7 @@ export class SharePartition {
     this.wake()
   }
 
-  /** Lets waiting fetches look at this partition again. */
+  /** Wakes the ShareFetch requests that wait on this partition, so that they check for records again. */
   wake(): void {
     this.#context.replicas.fetches.check(this.partition)
   }
@@ -155,7 +158,10 @@ export class SharePartition {
     return this.#context.settingsOf(this.key.groupId)
   }
 
-  /** Returns where the next fetch reads, and how many records; undefined if there is nothing to deliver now. */
+  /**
+   * Returns the offset at which the next fetch should read, and the number of records to read. Returns undefined if
+   * there is nothing to deliver now.
+   */
   nextRead(maxRecords: number, settings: ShareSettings): { offset: number; count: number } | undefined {
     const records = this.#records
     if (!records || this.#isVerifying || this.ended) return undefined
@@ -188,7 +194,7 @@ export class SharePartition {
     this.wake()
   }
 
-  /** Applies all acknowledgements or none. Resolves when the share coordinator has them. */
+  /** Applies a member's acknowledgements atomically. Resolves when the share coordinator has stored them. */
   async acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Promise<Failure | undefined> {
     const settings = this.#settings
     const records = this.#records ?? new InFlightRecords(0)
@@ -296,8 +302,8 @@ export class SharePartition {
   }
 
   /**
-   * Releases the records whose locks have expired, without waiting for the write. If the write fails, the only harm is
-   * that their stored delivery counts are too low.
+   * Releases the records whose locks have expired, without waiting for the share coordinator to store the change. If
+   * storing it fails, the only harm is that the stored delivery counts are too low.
    */
   async #expireLocks(): Promise<void> {
     const records = this.#records

@@ -93,7 +93,10 @@ export class SharePartitions {
     return code === ErrorCode.NONE ? found : code
   }
 
-  /** Returns the share partition, which begins to load its state if it is new. */
+  /**
+   * Returns a group's share partition, and creates it if necessary. A new share partition starts loading its state from
+   * the share coordinator.
+   */
   #loaded(groupId: string, id: SessionPartition): SharePartition | Failure {
     const known = this.#groups.get(groupId)?.get(idOf(id))
     if (known && !known.ended) {

@@ -11,7 +11,8 @@ export interface SessionPartition extends PartitionId {
 }
 
 /**
- * The partitions that a member fetches from this broker. A request names only the partitions that it adds or removes.
+ * A share session, which remembers the partitions that a group member fetches from this broker. The member's requests
+ * then need to list only the partitions to add or remove.
  */
 export class ShareSession {
   readonly groupId: string
@@ -35,7 +36,7 @@ export class ShareSession {
   }
 }
 
-/** The share sessions of this broker. A session ends by a request of its member, or with its connection. */
+/** Holds the share sessions of this broker. A session ends when its member closes it, or when its connection closes. */
 export class ShareSessions {
   /** The open sessions, by group id and then by member id. */
   readonly #groups = new Map<string, Map<string, ShareSession>>()

@@ -7,7 +7,7 @@ import type { ShareSettings } from './ports.ts'
 
 const AS_CONSUMER = { replicaId: -1, isolationLevel: 0, apiVersion: 5 }
 
-/** Returns where a group starts in a partition for which it has no start offset. */
+/** Returns the offset at which a share group begins to read a partition for which no start offset is stored. */
 export async function firstOffsetOf(
   replicas: ReplicaManager,
   partition: Partition,
@@ -15,7 +15,7 @@ export async function firstOffsetOf(
 ): Promise<number | Failure> {
   const named = { earliest: SPECIAL_TIMESTAMP.EARLIEST, latest: SPECIAL_TIMESTAMP.LATEST }
   const timestamp = typeof start === 'number' ? Math.max(0, Math.round(replicas.clock.wallMs() - start)) : named[start]
-  // If no record is young enough, the group starts with the records that arrive from now on.
+  // If all records are older than the configured duration, the group starts with the records that arrive from now on.
   const { highWatermark } = partition
   const entry = { topic: partition.topic, partition: partition.index, currentLeaderEpoch: -1, timestamp }
   const { errorCode, offset } = (await replicas.listOffsets(AS_CONSUMER, [entry]))[0]!

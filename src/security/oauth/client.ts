@@ -7,8 +7,8 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * New logins reuse a token for this fraction of its lifetime. Re-authentication comes later than that, and so gets a
- * new token.
+ * The fraction of a token's lifetime during which new logins reuse it. A connection re-authenticates only after this
+ * point, and so always gets a new token.
  */
 const REUSED_PART = 0.5
 /** How long a failure of the token endpoint is remembered, and how long a token without a known expiry is reused. */
@@ -87,8 +87,8 @@ export class OAuthBearerClient {
 const formEncoded = (text: string): string => new URLSearchParams({ '': text }).toString().slice('='.length)
 
 /**
- * Returns the access token in an answer of the token endpoint. An error of JSON.parse is dropped, because its message
- * quotes the answer, which may contain a token.
+ * Returns the access token from a response of the token endpoint. An error from JSON.parse is discarded, because its
+ * message quotes the response and could leak a token.
  */
 function accessTokenIn(answer: Buffer): unknown {
   try {

@@ -1,6 +1,9 @@
 import { boolean, configTable, int, list, long, password, string } from '../../base/config.ts'
 
-/** Configuration keys of OAUTHBEARER (KIP-768). They can have the prefix of a listener, or of its mechanism. */
+/**
+ * The configuration keys of OAUTHBEARER (KIP-768). Each key may be prefixed with `listener.name.<listener>.` or
+ * `listener.name.<listener>.oauthbearer.`.
+ */
 export const oauthConfig = configTable({
   'sasl.oauthbearer.jwks.endpoint.url': string({
     default: null,

@@ -26,7 +26,10 @@ const MAX_REFRESH_WAIT_MS = 1000
 const UNKNOWN_KEY_INTERVAL_MS = 5000
 const FILE_REFRESH_MS = 1000
 
-/** Reads a JSON Web Key Set when logins need it, one read at a time. After a failed read the old keys stay valid. */
+/**
+ * Loads and caches the JSON Web Key Set with which OAuth tokens are verified. It loads on demand, with one load at a
+ * time. If a load fails, the old keys stay in use.
+ */
 export class KeySource<Keys> {
   readonly #settings: KeySourceSettings
   readonly #ports: KeySourcePorts
@@ -61,7 +64,10 @@ export class KeySource<Keys> {
     return this.#keys
   }
 
-  /** Reads the key set again, at a limited rate, since the issuer may have published the unknown key meanwhile. */
+  /**
+   * Reloads the key set after a token has named an unknown key id, since the issuer may have published that key in the
+   * meantime. These reloads are rate-limited.
+   */
   async afterUnknownKey(): Promise<Keys> {
     const nowMs = this.#ports.clock.monotonicMs()
     if (nowMs - this.#unknownKeyMs >= UNKNOWN_KEY_INTERVAL_MS) {

@@ -93,7 +93,7 @@ export type TokenOrigin =
 
 export interface TokenCredentials {
   readonly mechanism: typeof OAUTHBEARER
-  /** The user is not known in advance, since the token names it. */
+  /** OAuth credentials have no configured user name, because the name comes from the token. */
   readonly user?: undefined
   readonly origin: TokenOrigin
   readonly extensions: readonly string[]
@@ -107,7 +107,8 @@ type ClientKey = Extract<
 type ClientSetting = (key: ClientKey) => string | undefined
 
 /**
- * Returns how a node or a command gets its own token.
+ * Returns the settings with which a node or a CLI command obtains the OAuth token for its own login.
+ *
  * @param options the JAAS options of OAuthBearerLoginModule
  * @throws SaslConfigError
  */

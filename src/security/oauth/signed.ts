@@ -12,9 +12,9 @@ type Keys = ReturnType<typeof createLocalJWKSet>
 const PRIVATE_MEMBERS = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth']
 
 /**
- * Parses a JSON Web Key Set, and keeps only what is needed to verify signatures. Some issuers publish keys whose
- * `key_ops` include `sign`, and test set-ups use files of private keys. Apache Kafka accepts both, but Web Crypto would
- * refuse them unchanged.
+ * Parses a JSON Web Key Set, and strips each key down to what is needed to verify signatures. Without that, the Web
+ * Crypto API would refuse private keys and keys whose `key_ops` include `sign`. Both occur in practice, and Apache
+ * Kafka accepts them.
  */
 function keysIn(json: unknown): Keys {
   const keys = (json as { keys: Record<string, unknown>[] }).keys.map(({ key_ops: operations, ...key }) => ({
@@ -24,7 +24,10 @@ function keysIn(json: unknown): Keys {
   return createLocalJWKSet({ keys })
 }
 
-/** Reads a key set once, and returns why logins would fail with it; undefined if it has keys. */
+/**
+ * Loads a JSON Web Key Set once to check it. Returns the reason why logins would fail with it, or undefined if it
+ * contains keys.
+ */
 export function problemOfKeySet(settings: KeySourceSettings, ports: KeySourcePorts): Promise<string | undefined> {
   return new KeySource(settings, ports, keysIn).current().then(
     (keys) => (keys.jwks().keys.length > 0 ? undefined : `the key set at ${urlForLog(settings.url)} is empty`),
@@ -32,7 +35,7 @@ export function problemOfKeySet(settings: KeySourceSettings, ports: KeySourcePor
   )
 }
 
-/** Returns a validator that accepts the JWTs which a key of the issuer has signed (KIP-768). */
+/** Returns a validator that accepts JWTs signed with one of the issuer's keys (KIP-768). */
 export function signedValidator(settings: SignedTokens, ports: KeySourcePorts): TokenValidator {
   const { audience, issuer, skewSeconds, userClaim } = settings
   const source = new KeySource(settings.keys, ports, keysIn)

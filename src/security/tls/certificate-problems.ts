@@ -1,5 +1,5 @@
-// Explains why a certificate is refused. OpenSSL makes the decision, but its reasons name neither the certificate nor a
-// remedy.
+// This file builds the error messages for refused certificates. OpenSSL decides whether to refuse one, but its own
+// messages say neither which certificate is at fault nor how to fix it.
 import { X509Certificate } from 'node:crypto'
 import type { PeerCheck } from '../../base/network.ts'
 import { fieldsOf, oidOf, TAG } from './der.ts'
@@ -34,7 +34,7 @@ export function weaknessIn(chain: Certificates, reason?: string): string | undef
   const isAbout = (weakness: RegExp) => reason === undefined || weakness.test(reason)
   for (const certificate of chain) {
     const name = certificateName(certificate)
-    // The signature of a self-signed certificate proves nothing, so OpenSSL does not judge it.
+    // Self-signed certificates are skipped. Their signature proves nothing, so OpenSSL does not check its strength.
     const hash = isAbout(/(md|algorithm) too weak/) && !isIssuedBy(certificate, certificate) && weakHashOf(certificate)
     if (hash) return `${name} is signed with ${hash}; have it signed with SHA-256, ${FOR_TESTS}`
     const bits = publicKeyOf(certificate)?.asymmetricKeyDetails?.modulusLength ?? MIN_KEY_BITS
@@ -76,8 +76,8 @@ const maySign = (certificate: X509Certificate): boolean => certificate.ca || sig
 /**
  * Returns a function that makes additional checks of a peer's certificate after OpenSSL has verified it.
  *
- * @param trusted undefined for the public CAs
- * @param role what the peer is
+ * @param trusted the certificates of the trust store, or undefined if the public CAs are trusted
+ * @param role whether the peer is a client or a server
  */
 export function peerCheck(trusted: Certificates = [], role: keyof typeof USAGE): PeerCheck {
   const pinned = trusted.filter((certificate) => !maySign(certificate))
@@ -119,7 +119,7 @@ function explain(chain: Certificates, trusted: Certificates, role: keyof typeof 
     const first = chain.reduce((one, other) => (Date.parse(other.validTo) < Date.parse(one.validTo) ? other : one))
     return `${certificateName(first)} expired on ${first.validTo}; renew it`
   }
-  // Node calls the extended key usage `keyUsage`.
+  // Despite its name, Node's property `keyUsage` holds the certificate's extended key usage.
   const unfit = /purpose/.test(reason) && chain.find(({ keyUsage }) => keyUsage && !keyUsage.includes(USAGE[role]))
   if (unfit)
     return `the extended key usage in ${certificateName(unfit)} lacks ${role}Auth; issue it again with that usage`

@@ -18,8 +18,8 @@ export const TAG = {
   SEQUENCE: 0x30,
   SET: 0x31,
   /**
-   * ASN.1 identifies some fields by a number, such as [0]. The tag byte of such a field is IMPLICIT or EXPLICIT plus
-   * that number.
+   * The base tag bytes for ASN.1 fields that are identified by a number, such as [0]. The tag of such a field is its
+   * number added to `IMPLICIT` or to `EXPLICIT`.
    */
   IMPLICIT: 0x80,
   EXPLICIT: 0xa0,
@@ -82,10 +82,16 @@ function present(value: DerValue | undefined): DerValue {
   return value
 }
 
-/** Returns the values in a sequence, a set or an explicit field. @throws RangeError, also if the value is missing */
+/**
+ * Returns the values that an ASN.1 sequence, set or explicitly tagged field contains. Throws a RangeError if `value` is
+ * missing or malformed.
+ */
 export const fieldsOf = (value: DerValue | undefined): DerValue[] => readValues(present(value).content)
 
-/** Returns the bytes of an octet string, which BER may split into pieces. @throws RangeError */
+/**
+ * Returns the bytes of an ASN.1 octet string. If the string is encoded in several pieces, they are joined. Throws a
+ * RangeError if it is malformed.
+ */
 export function octetsOf(value: DerValue | undefined, depth = 0): Buffer {
   const { tag, content } = present(value)
   if ((tag & CONSTRUCTED) === 0) return content
@@ -93,7 +99,7 @@ export function octetsOf(value: DerValue | undefined, depth = 0): Buffer {
   return Buffer.concat(readValues(content).map((piece) => octetsOf(piece, depth + 1)))
 }
 
-/** Returns an integer that is not negative and has at most six bytes. @throws RangeError */
+/** Decodes an ASN.1 integer, which must be non-negative and at most six bytes long. @throws RangeError */
 export function integerOf(value: DerValue | undefined): number {
   const { content } = present(value)
   return content.readUIntBE(0, content.length)

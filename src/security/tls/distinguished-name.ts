@@ -14,8 +14,9 @@ const KEYWORDS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Returns the subject of a certificate as Java's X500Principal.getName writes it (RFC 2253), so that an ACL names the
- * same client on every node of a mixed cluster. Node's `subject` has the opposite order, and loses the string types.
+ * Returns the subject of a certificate in the format of Java's X500Principal.getName (RFC 2253). An ACL then matches
+ * the same client on Odradek and on Apache Kafka brokers. Node's `subject` cannot be used, because it reverses the
+ * order of the attributes and loses their ASN.1 string types.
  */
 export const subjectOf = (certificate: Buffer): string => nameText(signedFields(certificate).subject)
 

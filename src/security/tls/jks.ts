@@ -1,4 +1,4 @@
-// Java's own key store format, as sun.security.provider.JavaKeyStore writes it.
+// This file reads JKS, Java's own key store format, as the class sun.security.provider.JavaKeyStore writes it.
 import { createHash, type X509Certificate } from 'node:crypto'
 import { fieldsOf, octetsOf, readValue } from './der.ts'
 import { utf16 } from './password-ciphers.ts'

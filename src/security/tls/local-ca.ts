@@ -18,8 +18,8 @@ export interface CertificateRequest {
 }
 
 /**
- * The dates are fixed, so that a certificate is also valid under a faked clock and in a directory that is kept for
- * years.
+ * Generated certificates have a fixed validity period. That keeps them valid when a test fakes the clock, and when they
+ * are kept on disk for years.
  */
 const NOT_BEFORE = der(TAG.UTC_TIME, Buffer.from('200101000000Z'))
 const NOT_AFTER = der(TAG.GENERALIZED_TIME, Buffer.from('21000101000000Z'))
@@ -48,8 +48,9 @@ const [DNS_NAME, IP_ADDRESS] = [TAG.IMPLICIT + 2, TAG.IMPLICIT + 7]
 const sequence = (...parts: Buffer[]) => der(TAG.SEQUENCE, ...parts)
 
 /**
- * Makes a P-256 key and a certificate for it (RFC 5280), for local work and tests. Takes milliseconds, where the
- * libraries for this take half a second, which each test would pay.
+ * Generates a P-256 key and an X.509 certificate for it (RFC 5280), for local development and tests. It takes
+ * milliseconds. Existing certificate libraries take half a second, which would slow down every test.
+ *
  * @param issuer a CA that this function has made. Without one the certificate is self-signed.
  */
 export function makeCertificate(request: CertificateRequest, issuer?: KeyAndCertificate): KeyAndCertificate {

@@ -15,7 +15,7 @@ const PBKDF2 = '1.2.840.113549.1.5.12'
 const PBES2 = '1.2.840.113549.1.5.13'
 const PBMAC1 = '1.2.840.113549.1.5.14'
 
-/** Node's names of hash functions, by the identifier of the function or of its HMAC. */
+/** Maps the ASN.1 object identifier of a hash function, or of its HMAC, to Node's name for that hash function. */
 const HASHES: Readonly<Record<string, string>> = {
   '1.2.840.113549.2.5': 'md5',
   '1.3.14.3.2.26': 'sha1',
@@ -86,7 +86,8 @@ export function decryptKey(encrypted: Buffer, password: string, name: string): K
     if (cause instanceof RangeError) throw new Error(`${name} is damaged`, { cause })
     if (!(cause instanceof UnsupportedAlgorithm)) throw cause
     try {
-      // OpenSSL knows further algorithms for keys, such as scrypt and Camellia.
+      // The algorithm is not implemented here, so let OpenSSL try. It supports more algorithms, such as scrypt and
+      // Camellia.
       return createPrivateKey({ key: encrypted, format: 'der', type: 'pkcs8', passphrase: password })
     } catch {
       throw new Error(`${name} has another password, or ${cause.message}`, { cause })
@@ -103,7 +104,8 @@ export function decrypt(algorithm: DerValue | undefined, data: Buffer, password:
       const value = readValue(plain)
       if (value.tag === TAG.SEQUENCE && value.encoded.length === plain.length) return value
     } catch {
-      // A wrong password shows as wrong padding, or as bytes that are not ASN.1.
+      // The error is ignored, since it only indicates a wrong password: decryption then yields bad padding or invalid
+      // ASN.1.
     }
   }
   return undefined
@@ -129,7 +131,7 @@ export function isMacValid(macData: DerValue, content: Buffer, password: string)
   )
 }
 
-/** Encodes text as Java's `char` values, with the high byte first. */
+/** Encodes text as big-endian UTF-16, which matches Java's `char` values. */
 export const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16()
 
 /**
@@ -192,7 +194,7 @@ function pbkdf2(derivation: DerValue | undefined, password: string, keyBytes?: n
   return pbkdf2Sync(password, octetsOf(salt), iterationsIn(count), length, hash)
 }
 
-/** The key derivation of RFC 7292, appendix B.2. */
+/** Derives a key from a password with the algorithm that PKCS12 defines (RFC 7292, appendix B.2). */
 function pkcs12Key(hash: string, password: Buffer, salt: Buffer, iterations: number, purpose: number, length: number) {
   const blockBytes = /^sha(384|512)/.test(hash) ? 128 : 64
   const inBlocks = (bytes: Buffer) =>

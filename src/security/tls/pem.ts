@@ -4,7 +4,10 @@ import { identityIn, keyName, parseCertificate, type StoreAccess, type StoreCont
 
 const BEGIN = '-----BEGIN '
 
-/** Reads PEM whose line ends may have become blanks or `\n`, as they do in properties and environment variables. */
+/**
+ * Reads keys and certificates from PEM text. It accepts spaces or a literal `\n` in place of line breaks, as is common
+ * in properties files and environment variables.
+ */
 export function readPem(text: string, { kind, keyPassword }: StoreAccess): StoreContent {
   const keys: KeyObject[] = []
   const certificates: X509Certificate[] = []
@@ -22,7 +25,7 @@ export function readPem(text: string, { kind, keyPassword }: StoreAccess): Store
 
 function pemKey(label: string, body: string, password: string | null): KeyObject {
   if (label.startsWith('OPENSSH')) throw new Error("the private key has OpenSSH's format; convert it to PKCS #8")
-  // OpenSSL's traditional format names its cipher in header lines.
+  // An encrypted key in OpenSSL's older PEM format names its cipher in header lines before the Base64 data.
   const [headers = '', cipher] = /^\s*Proc-Type: 4,ENCRYPTED\s+DEK-Info: (\S+)/.exec(body) ?? []
   const base64 = body.slice(headers.length).replace(/\s/g, '')
   const isEncrypted = cipher !== undefined || label.startsWith('ENCRYPTED')

@@ -32,8 +32,8 @@ interface Bag {
   readonly value: DerValue
   readonly alias: string | undefined
   /**
-   * Whether the item has a key id, the attribute that links a private key to its certificate. Both of these items have
-   * it.
+   * Whether this store entry has a key id. PKCS12 links a private key to its certificate by giving both the same key
+   * id.
    */
   readonly hasKeyId: boolean
   readonly isTrusted: boolean

@@ -6,11 +6,14 @@ const VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3']
 /** Java accepts these names in ssl.enabled.protocols, but does not negotiate these versions. */
 const DISABLED_VERSIONS = ['TLSv1.1', 'TLSv1', 'SSLv3', 'SSLv2Hello']
 
-/** Java and OpenSSL have the same names for these suites. */
+/** The cipher suites of TLS 1.3, which have the same names in Java and in OpenSSL. */
 const SUITES_OF_1_3 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256']
 const SUITE_OF_1_2 =
   /^TLS_(ECDHE_ECDSA|ECDHE_RSA|DHE_RSA|RSA)_WITH_(AES_128_GCM_SHA256|AES_256_GCM_SHA384|AES_(?:128|256)_CBC_SHA(?:256|384)?|CHACHA20_POLY1305_SHA256)$/
-/** Suites of Java that OpenSSL does not offer. They are skipped, since lists copied from Java's defaults have them. */
+/**
+ * Matches the Java cipher suites that OpenSSL does not offer. They are skipped instead of refused, because they appear
+ * in lists copied from Java's defaults.
+ */
 const UNUSED_SUITE =
   /^(SSL_|TLS_(ECDH_|DHE_DSS_|DH_anon_|EMPTY_RENEGOTIATION_INFO_SCSV$)|TLS_\w+_WITH_(3DES|RC4|NULL)_)/
 

@@ -6,8 +6,9 @@ import type { Stores } from './stores.ts'
 import { TlsConfigError } from './tls-config-error.ts'
 
 /**
- * Resolves each key separately: `prefix + key` takes precedence over `key`, and `key` over the default. An empty value
- * unsets a key that has no default.
+ * Parses the TLS settings. For each configuration key, a value under `prefix + key` takes precedence over one under
+ * `key`, which takes precedence over the default. An empty value unsets a key that has no default.
+ *
  * @param texts the settings as text. Contains secrets.
  * @throws TlsConfigError
  */

@@ -4,7 +4,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 
 /** A private key with the certificates that are sent to peers, byte for byte as they are stored. */
 export interface Identity {
-  /** Names the entry in messages, such as `the key "localhost"`. */
+  /** The name by which error messages refer to this key, such as `the key "localhost"`. */
   readonly name: string
   readonly key: KeyObject
   readonly chain: readonly [own: X509Certificate, ...issuers: X509Certificate[]]
@@ -54,8 +54,8 @@ export function parseKey(der: Buffer, name: string): KeyObject {
 }
 
 /**
- * Finds the chain of a key in a format that stores certificates as a flat list. Tools write a chain right after the
- * key's own certificate, so issuers are looked for there first.
+ * Finds the certificate chain of a private key in a flat list of certificates. Issuers are searched for first among the
+ * certificates that follow the key's own, since that is where tools write them.
  */
 export function identityIn(certificates: readonly X509Certificate[], key: KeyObject, name: string): Identity {
   const at = certificates.findIndex((certificate) => certificate.checkPrivateKey(key))

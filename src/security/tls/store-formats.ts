@@ -9,8 +9,10 @@ const JKS_MAGIC = 'feedfeed'
 const JCEKS_MAGIC = 'cececece'
 
 /**
- * Detects the format of a store from its bytes, since keytool writes PKCS12 also into files named `.jks`, and reads it.
- * @throws Error whose message continues "cannot be read: "
+ * Reads a key store or trust store, and detects its format from its content. The file name is no guide, since Java's
+ * keytool writes PKCS12 even to files named `.jks`.
+ *
+ * @throws Error with a message that is worded to follow the text "cannot be read: "
  */
 export function readStore(bytes: Buffer, access: StoreAccess): StoreContent {
   const magic = bytes.toString('hex', 0, 4)

@@ -30,7 +30,10 @@ export interface Stores {
   readonly trusted: readonly X509Certificate[] | undefined
 }
 
-/** Reads the stores that a configuration names, and refuses the combinations of keys that Apache Kafka refuses. */
+/**
+ * Reads the key store and trust store that a configuration names. It refuses the same combinations of settings as
+ * Apache Kafka.
+ */
 export class StoreReader {
   readonly #disk: Pick<Disk, 'stat' | 'readFile'>
   readonly #kept = new Map<string, { readonly bytes: Buffer; readonly content: StoreContent }>()
@@ -46,7 +49,10 @@ export class StoreReader {
     return { identities: this.#identities(config), trusted: this.#trusted(config) }
   }
 
-  /** Returns a text that changes whenever a store file changes. Follows symbolic links, which Kubernetes replaces. */
+  /**
+   * Returns a string that changes whenever a key store or trust store file changes. It follows symbolic links, because
+   * Kubernetes updates mounted secrets by replacing a link.
+   */
   stamp(config: TlsConfig): string {
     const stampOf = (path: string | null) => {
       try {

@@ -8,7 +8,10 @@ type Library = typeof Core & typeof TextFormat & typeof Wire & typeof WellKnown
 
 let library: Library | undefined
 
-/** Returns Protobuf-ES, which is loaded at its first use. It interprets descriptors, and compiles no code. */
+/**
+ * Returns the library Protobuf-ES, and loads it on the first call. The library interprets descriptors at run time
+ * instead of generating code from them.
+ */
 export function pb(): Library {
   if (library !== undefined) return library
   const require = createRequire(import.meta.url)

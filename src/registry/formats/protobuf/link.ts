@@ -10,7 +10,10 @@ import type { Names } from './names.ts'
 
 const invalid = (place: string, problem: string) => new DeclarationError(place, `${place}: ${problem}`)
 
-/** Replaces the type names of a file by full names, and checks the rules without which the file cannot be used. */
+/**
+ * Replaces the type names in a parsed `.proto` file with fully qualified names. It also rejects errors that would make
+ * the file unusable.
+ */
 export function linkFile(file: FileDescriptorProto, names: Names): void {
   new Linker(file, names).link()
 }

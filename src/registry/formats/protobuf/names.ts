@@ -74,7 +74,7 @@ export class Declarations {
   }
 }
 
-/** The names that one file can use. */
+/** Looks up and resolves the declared names that are visible in one `.proto` file. */
 export class Names {
   readonly get: (fullName: string) => Declaration | undefined
 
@@ -83,8 +83,8 @@ export class Names {
   }
 
   /**
-   * Resolves a name to its full name. As in protoc, the innermost scope that has the name's first part must contain the
-   * whole name.
+   * Resolves a name that is used in `scope` to a fully qualified name. As in protoc, a dotted name such as `A.B` is
+   * looked up only in the innermost scope that declares `A`.
    */
   resolve(name: string, scope: string, wanted: 'type' | 'extension' = 'type'): string | undefined {
     const isWanted = (full: string) => {
@@ -102,7 +102,10 @@ export class Names {
     }
   }
 
-  /** Returns a short name that stands for `fullName` in `scope`. A type of another package keeps its package. */
+  /**
+   * Returns a short name that resolves to `fullName` when it is used in `scope`. The name of a type from another
+   * package keeps its package prefix.
+   */
   relative(fullName: string, scope: string, wanted: 'type' | 'extension' = 'type'): string {
     const [parts, outer] = [fullName.split('.'), scope.split('.')]
     let shared = 0

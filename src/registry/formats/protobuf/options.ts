@@ -37,7 +37,7 @@ export function applyOption(option: OptionStatement, extensions?: Extensions): v
   }
 }
 
-/** Returns `name = value` for each option, in an order that does not depend on that of the text. */
+/** Prints each option as `name = value`. The order of the result does not depend on the order in the source text. */
 export function printOptions(
   schema: DescMessage,
   options: Message | undefined,

@@ -28,10 +28,7 @@ import { Tokens } from './tokens.ts'
 
 const LABELS = new Map(Object.entries(Label).map(([name, label]) => [name.toLowerCase(), label]))
 
-/**
- * The file or message that is being parsed, as the lists to which the parser adds the declarations that it finds
- * inside.
- */
+/** Collects the messages, enums and extensions that the parser finds inside one file or message. */
 interface Scope {
   readonly name: string
   readonly depth: number
@@ -41,8 +38,9 @@ interface Scope {
 }
 
 /**
- * Turns `.proto` text into a descriptor whose names are not resolved yet. protobufjs has a parser, but it loses the
- * `public` of an import, digits of 64-bit defaults and characters that are escaped.
+ * Parses `.proto` text into a descriptor whose type names are not resolved yet. The parser of the library protobufjs is
+ * not used, because it loses information: the `public` modifier of imports, digits of 64-bit defaults, and escaped
+ * characters.
  */
 export function parseProto(text: string, budget: Budget): ParsedFile {
   return new Parser(text, budget).file()
@@ -359,8 +357,8 @@ class Parser {
 }
 
 /**
- * Returns how much an option counts towards the limit on declarations. It counts more than once, because interpreting
- * and printing it takes as long as for several fields.
+ * Returns how many declarations an option counts as, for the limit on the size of a schema. The weight is above 1,
+ * because processing one option takes as long as processing several fields.
  */
 const weightOf = ({ value }: OptionStatement): number => 2 + value.length / 50
 

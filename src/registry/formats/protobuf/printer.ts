@@ -232,7 +232,7 @@ class Printer {
   }
 }
 
-/** Groups neighbours that have the same key. */
+/** Splits a list into groups of consecutive items that have the same key. */
 function runs<T>(items: readonly T[], keyOf: (item: T) => unknown): T[][] {
   const all: T[][] = []
   for (const [index, item] of items.entries()) {

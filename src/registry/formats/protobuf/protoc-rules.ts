@@ -90,7 +90,10 @@ function* enumProblems({ typeName, name, proto }: DescEnum, isProto2: boolean): 
   }
 }
 
-/** Returns a constant as code generators name it: `COLOUR_DARK_RED` of the enum `Colour` is `DarkRed`. */
+/**
+ * Returns the name that code generators give to an enum constant. For example, `COLOUR_DARK_RED` in the enum `Colour`
+ * becomes `DarkRed`.
+ */
 function generatedName(enumName: string, constant: string): string {
   const prefix = enumName.replaceAll('_', '').toLowerCase()
   let [at, matched] = [0, 0]

@@ -24,7 +24,10 @@ interface ValueType {
   readonly message?: DescMessage | undefined
 }
 
-/** Applies "Updating A Message Type" of Protobuf's language guide. Messages match by name, and fields by number. */
+/**
+ * Returns the incompatibilities between a reader's and a writer's schema, following the section "Updating A Message
+ * Type" of Protobuf's language guide. Messages are matched by name, and fields by number.
+ */
 export function updateProblems(reader: Side, writer: Side, budget: Budget): Incompatibility[] {
   const [readerPackage, writerPackage] = [reader.file.proto.package, writer.file.proto.package]
   if (readerPackage !== writerPackage) {
@@ -141,7 +144,10 @@ const isGroup = (field: DescField): boolean => 'delimitedEncoding' in field && f
 const nameOf = ({ scalar, message }: ValueType): string =>
   message === undefined ? (SCALAR_NAMES.get(scalar ?? 0) ?? 'enum') : `message ${message.typeName}`
 
-/** Returns key and value of a map, or of repeated messages that look like its entries. */
+/**
+ * Returns the key type and the value type of a map field. It also accepts a repeated field whose message type has the
+ * shape of a map entry, and returns undefined for any other field.
+ */
 function entryOf(field: DescField): readonly ValueType[] | undefined {
   if (field.fieldKind === 'map') return [{ scalar: field.mapKey }, field]
   const fields = field.fieldKind === 'list' ? field.message?.fields : undefined

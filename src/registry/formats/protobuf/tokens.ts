@@ -12,7 +12,7 @@ const ESCAPED = new Map(
 
 export const IDENTIFIER = /^[A-Za-z_]\w*$/
 
-/** The tokens of `.proto` text, without comments. */
+/** Reads `.proto` text token by token, and skips comments. */
 export class Tokens {
   readonly #text: string
   #end = 0

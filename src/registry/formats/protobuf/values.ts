@@ -10,8 +10,8 @@ import { pb } from './library.ts'
 import { checkWire } from './wire.ts'
 
 /**
- * Returns the message types that the payload's indexes may name, keeping only the types that its bytes fit. @throws
- * ValueError if no type is left
+ * Finds the message types that a payload can have. The indexes at the start of the payload select the candidates, and a
+ * candidate is kept if the remaining bytes are a valid encoding of it.
  */
 export function checkPayload(file: DescFile, registry: Registry, payload: Buffer) {
   const { indexes, bytes } = readIndexes(payload)
@@ -31,8 +31,9 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
 }
 
 /**
- * Returns the message type of a payload, and the message's bytes. If the indexes are ambiguous, it chooses the type
- * that the bytes fit, and among several such types follows the producer's `IndexCounting`.
+ * Returns the message type of a payload, and the message's bytes. The indexes at the start of the payload can match
+ * several types, in which case the type that fits the bytes is chosen. If several types fit, `counting` decides: it
+ * says how the producer numbers nested messages.
  *
  * @throws ValueError if the bytes fit no message, or if the message cannot be known
  */
@@ -82,7 +83,10 @@ export function encodePayload(file: DescFile, registry: Registry, value: Json, o
 const messageNamed = (file: DescFile, registry: Registry, name: string): DescMessage | undefined =>
   [name, `${file.proto.package}.${name}`].map((each) => registry.getMessage(each)).find((type) => type?.file === file)
 
-/** Checks what Protobuf-ES does not check: the size of a value, and that UTF-8 can hold its strings. */
+/**
+ * Checks that a value is within the size limit, and that its strings can be encoded as UTF-8. The library Protobuf-ES
+ * checks neither.
+ */
 function checkValue(json: Json, budget: Budget, objectSteps: number): void {
   budget.spend(isObject(json) ? objectSteps : 2)
   if (typeof json === 'string' && !json.isWellFormed())

@@ -11,7 +11,7 @@ export const REQUIRED = 3
 /** The deepest nesting of messages in a value, which is the same limit as in Protobuf's own parsers. */
 const MAX_NESTING = 100
 
-/** A field, or the key or the value of a map. */
+/** Describes the expected wire encoding of a field, or of the key or value of a map entry. */
 interface Slot {
   readonly name: string
   readonly wire: number
@@ -109,7 +109,8 @@ class Walk {
    */
   message(layout: Layout, end: number, group?: number): void {
     if (this.#path.length > MAX_NESTING) throw this.#error(`messages nest more than ${MAX_NESTING} levels deep`)
-    // Each field of the type costs a step, since decoding creates all fields of a message, even those that are absent.
+    // Every declared field is charged to the work budget, since decoding creates even the fields that are absent from
+    // the bytes.
     this.#budget.spend(4 + layout.slots.size)
     const starts = new Map<number, number>()
     while (this.#at < end || group !== undefined) {
@@ -118,7 +119,8 @@ class Walk {
       if (wire === Wire.END_GROUP && number === group) break
       if (number === 0 || tag >= 2 ** 32) throw this.#error(`a field has the number ${number}`)
       const slot = layout.slots.get(number)
-      // An unknown field number is no sign of a different type if the message allows extensions.
+      // An unknown field number suggests that the bytes were written for another message type, unless this type allows
+      // extensions.
       if (slot === undefined && !layout.isExtensible) this.isExact = false
       if (slot?.isBool && wire === Wire.VARINT && this.#bytes[this.#at]! > 1) this.isExact = false
       if (wire === slot?.wire) starts.set(number, this.#at)
