@@ -7,7 +7,10 @@ import { type BodyLease, MAX_BODY_VALUES } from './body-budget.ts'
 import { JsonOutline, type LongList } from './json-outline.ts'
 import { HttpError } from './routes.ts'
 
-/** The most JSON values that may have to be parsed, and then handled by a route, without yielding to the event loop. */
+/**
+ * Limits how many JSON values are parsed in one uninterrupted step. A body that cannot be split into steps of this size
+ * is refused, because it would block the event loop.
+ */
 const MAX_INDIVISIBLE_VALUES = 100_000
 /** A body up to this size is parsed at once, without first yielding to the event loop. */
 const TINY_BYTES = 4096
@@ -48,7 +51,8 @@ export async function readJsonBody(
 }
 
 /**
- * Checks the size of a JSON text that is embedded as a string in a body, before a route parses it. @throws BodyTooLarge
+ * Throws BodyTooLarge if `text` holds too many JSON values to parse in one step. A route calls this before it parses a
+ * string field of the request body as JSON.
  */
 export async function checkEmbeddedJson(what: string, text: string | Buffer): Promise<void> {
   if (text.length <= MAX_INDIVISIBLE_VALUES) return
@@ -65,7 +69,8 @@ function readBytes(incoming: IncomingMessage, maxBytes: number, lease: BodyLease
     const announcedBytes = Number(incoming.headers['content-length'] ?? 0)
     let chunks: Buffer[] | undefined = []
     let bytes = 0
-    // Only received bytes count for the budget, since announcing a large body costs a client nothing.
+    // Charge the shared memory budget for the bytes as they arrive. Charging for Content-Length would let a client use
+    // up the budget without sending anything.
     incoming.on('data', (chunk: Buffer) => {
       if (chunks === undefined) return
       bytes += chunk.length
@@ -87,8 +92,8 @@ function readBytes(incoming: IncomingMessage, maxBytes: number, lease: BodyLease
 }
 
 /**
- * Joins the chunks, and converts them to UTF-8 if they begin with the byte-order mark of UTF-16, as PowerShell sends
- * files.
+ * Joins the chunks into one buffer. If they begin with a UTF-16 byte-order mark, as files sent by PowerShell do, the
+ * text is converted to UTF-8.
  */
 async function asUtf8(chunks: Buffer[]): Promise<Buffer> {
   if (chunks.length > 1 || (chunks[0]?.length ?? 0) > TINY_BYTES) await ownLoopTurn()

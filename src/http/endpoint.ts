@@ -34,8 +34,9 @@ export interface Endpoint<Context, F extends Fields = Fields, Answer = unknown, 
 }
 
 /**
- * Returns the function with which a server defines its routes. The compiler then checks `run` against the path, the
- * fields and the answer. `Extra` has the properties that only the routes of this server have.
+ * Returns a helper for defining the routes of one server. The helper makes the compiler check each route's handler
+ * against its path parameters, input fields and response type. `Extra` declares additional properties that this
+ * server's routes must have.
  */
 export const endpointsOf =
   <Context, Extra>() =>

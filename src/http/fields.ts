@@ -17,7 +17,7 @@ interface FieldTypes {
   array: readonly unknown[]
 }
 
-/** A field of a body, or a parameter of a query. */
+/** Declares one input of a route: a field of the JSON body or a query parameter. */
 export interface Field {
   readonly type: keyof FieldTypes
   readonly doc: string

@@ -15,11 +15,17 @@ const CLOSE_LIST = 0x5d
 const OPEN_OBJECT = 0x7b
 const CLOSE_OBJECT = 0x7d
 
-/** A field of the outermost object whose value is a list that should be parsed in pieces. */
+/**
+ * Locates a long array in JSON text, so that the array can be parsed in pieces. The array is the value of a top-level
+ * field.
+ */
 export interface LongList {
-  /** Where the name of the field starts and ends, with its quotes. */
+  /** The start and end positions of the field's name in the JSON text, including the quotes. */
   readonly name: readonly [start: number, end: number]
-  /** The positions of the opening bracket, of the commas between the pieces, and of the closing bracket. */
+  /**
+   * The byte positions at which the array is split for parsing: its opening bracket, the commas chosen as split points,
+   * and its closing bracket.
+   */
   readonly cuts: number[]
 }
 

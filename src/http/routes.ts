@@ -11,7 +11,8 @@ export interface HttpRequest {
   /** Aborted when the client has gone or the server closes. */
   readonly signal: AbortSignal
   /**
-   * Reads the body as a JSON object, which is empty if there is no body. It can be read once.
+   * Reads the body as a JSON object, which is empty if there is no body. It may be called only once for a request.
+   *
    * @param parse replaces JSON.parse. It gets the body, and the items of a long list as several shorter lists.
    * @throws HttpError
    */
@@ -40,7 +41,7 @@ export interface Route {
 /** Refuses a request by throwing an HttpError. */
 export type Guard = (request: HttpRequest) => unknown
 
-/** The routes of one feature. */
+/** Groups the HTTP routes of one feature with the access check and the error handling that they share. */
 export interface RouteTable {
   readonly routes: readonly Route[]
   /** A check that runs before the route, for every request to a path of this table. */

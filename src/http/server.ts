@@ -35,8 +35,8 @@ export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions
   const server = createServer(async (incoming, response) => {
     const lease = new BodyLease()
     const request = requestOf(incoming, response, lease)
-    // The router never rejects. The body counts against the memory budget until the route ends, even if the client has
-    // disconnected.
+    // No catch is needed, because the router turns errors into replies. The request body counts against the shared
+    // memory budget until the route has finished, even if the client has disconnected.
     const reply = await answer(request)
     lease.release()
     // If a streamed reply fails halfway, only closing the connection can tell the client.

@@ -1,4 +1,5 @@
-// The HTTP routes of chaos runs. The runs themselves are in src/chaos, which a cluster loads at the first request.
+// Defines the HTTP routes that control a chaos run, which is a test that injects failures. The implementation is in
+// src/chaos, which is imported at the first request.
 import { endpointsOf } from '../http/endpoint.ts'
 import { type InputOf, optional, required } from '../http/fields.ts'
 import { type TypeOf, text } from '../http/shape.ts'
@@ -15,7 +16,10 @@ const CHAOS_FIELDS = {
   patience: optional('string', 'How long the application may make no progress before it is stalled; default 60s.'),
 }
 
-/** The chaos controls of a cluster, as the routes call them. The controls check the items of the lists themselves. */
+/**
+ * The methods that the HTTP routes call to control a chaos run (a test that injects failures). The routes do not
+ * validate the elements of array arguments, so these methods do.
+ */
 export interface HttpChaos {
   chaos(options: Omit<InputOf<typeof CHAOS_FIELDS>, 'expect'>): Promise<{ seed: number }>
   verdict(): Promise<TypeOf<typeof SCHEMAS.ChaosReport>>

@@ -53,7 +53,8 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
       `${topic}-${index} has its replicas on the nodes ${current.replicas.join(', ')}, not on ${nodeId}`,
     )
   const partitionIn = ({ topics }: MetadataImage) => topics.byName.get(topic)?.partitions.get(index)
-  // A node that has just started is not in the ISR yet, and cannot be elected.
+  // Wait for the target node to join the ISR. A node that has just started is still catching up, and cannot be elected
+  // leader.
   const isCatchingUp = () =>
     view.image.cluster.brokers.get(nodeId)?.fenced === false && !partitionIn(view.image)?.isr.includes(nodeId)
   await view.waits.atMost(WITHIN_MS, () => !isCatchingUp())

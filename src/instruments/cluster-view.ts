@@ -84,8 +84,9 @@ export class ClusterView {
   }
 
   /**
-   * Returns the leader of a partition, and ignores a former leader that has not noticed the change. A new leader is
-   * returned once it knows its high watermark, or when too few replicas are in sync to establish it.
+   * Returns the current leader of a partition, ignoring a replica that still acts as leader in an old epoch. A newly
+   * elected leader is not returned until it knows its high watermark, unless too few replicas are in sync for it to
+   * find out.
    */
   findLeader(topic: string, index: number): Leader | undefined {
     const known = this.findTopic(topic)
@@ -138,7 +139,10 @@ export class ClusterView {
   }
 }
 
-/** Adds the latest refused login or denied request to the cause of a failed wait, unless the cause names that error. */
+/**
+ * Appends the most recent failed login or ACL denial to `cause`, the text that explains why a wait has timed out.
+ * Returns `cause` unchanged if it already names an authorization error.
+ */
 export function withRefusal(view: ClusterView, cause: string | undefined): string | undefined {
   const refusal = cause?.includes('_AUTHORIZATION_FAILED') ? undefined : view.describeRefusal()
   return cause && refusal ? `${cause}; ${refusal}` : (cause ?? refusal)

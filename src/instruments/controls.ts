@@ -27,7 +27,7 @@ export interface SeenProducer {
   readonly epoch: number
   readonly lastSequence: number
   readonly lastTimestamp: Date
-  /** First offset of its open transaction; null if it has none. */
+  /** The first offset of the producer's open transaction in this partition, or null if no transaction is open. */
   readonly openSinceOffset: number | null
 }
 
@@ -155,7 +155,7 @@ export interface RecordFields {
     | Readonly<Record<string, RecordData>>
     | readonly { readonly key: string; readonly value: RecordData }[]
     | undefined
-  /** A date, or milliseconds since 1970. Default: the real time. */
+  /** The record's timestamp, as a Date or in milliseconds since 1970. The default is the current real time. */
   readonly timestamp?: Date | number | undefined
   /**
    * The partition to write to. By default the key is hashed as in Kafka's Java client, and a record without a key goes
@@ -171,7 +171,7 @@ export interface RecordFields {
   readonly valueMessage?: string | undefined
 }
 
-/** A record to write. Text or bytes alone are the value of a record without a key. */
+/** A record to produce. A plain string or byte array is shorthand for a record with that value and no key. */
 export type RecordToProduce = RecordFields | string | Uint8Array
 
 export interface ProducedRecord {
@@ -204,8 +204,8 @@ export interface TestControls {
    */
   findings(options?: FindingsOptions): Promise<Finding[]>
   /**
-   * Writes records with acks=all, and resolves with their partitions and offsets. Faults do not apply. Writes nothing if
-   * a record is wrong.
+   * Writes records with acks=all, and resolves with their partitions and offsets. Injected faults do not affect this
+   * call. If any record is invalid, nothing is written.
    */
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
   /** Returns all committed records of a topic. Partitions keep their order, and are merged by timestamp. */
@@ -234,8 +234,8 @@ export interface TestControls {
    */
   reset(): Promise<void>
   /**
-   * Keeps topics, schemas, committed records and group offsets in memory, up to 256 MiB, for `restore`. Rejects while
-   * a transaction is open.
+   * Saves a copy of the topics, schemas, committed records and group offsets in memory, so that `restore` can return to
+   * this state. The size limit is 256 MiB. Rejects if a transaction is open.
    */
   snapshot(name?: string): Promise<void>
   /**
@@ -249,7 +249,7 @@ export interface TestControls {
 export interface RunningNode {
   readonly id: number
   readonly port: number
-  /** `host:port` of this node only. */
+  /** The bootstrap address, as `host:port`, of this node alone. */
   readonly bootstrapServers: string
   /** The URL of this node's schema registry, or undefined if it runs none. */
   readonly schemaRegistryUrl: string | undefined

@@ -3,7 +3,10 @@ import type { Offset } from '../base/brand.ts'
 import type { Partition } from '../replica/partition.ts'
 import type { ClusterView } from './cluster-view.ts'
 
-/** Filling pauses while the followers lack this many bytes, so that they read from memory and stay in the ISR. */
+/**
+ * Restoring batches into a partition pauses while the followers are this many bytes behind the leader. The followers
+ * can then fetch from memory and stay in the ISR.
+ */
 const MAX_BYTES_AHEAD = 8 * 1024 * 1024
 const REPLICATED_WITHIN_MS = 60_000
 
@@ -15,7 +18,10 @@ export interface StoredBatches {
   readonly partition: number
   /** The log start offset. The first batch may begin before or after this offset. */
   readonly startOffset: number
-  /** The batches in the order of their offsets. The log takes over their memory. */
+  /**
+   * The batches to restore, in offset order. The log takes ownership of their buffers, so the caller must not reuse
+   * them.
+   */
   readonly chunks: Iterable<readonly BatchView[]> | AsyncIterable<readonly BatchView[]>
 }
 

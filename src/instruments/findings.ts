@@ -61,7 +61,10 @@ function newestBroker(view: ClusterView): BrokerPart {
   return view.nodes().find(({ broker, loader }) => broker && loader.image === image)?.broker ?? brokers[0]!
 }
 
-/** Returns the finding that keeps a list of findings from being empty after a check has failed. */
+/**
+ * Returns a warning that some diagnostic checks could not run. Without it, an empty result would wrongly suggest that
+ * the cluster has no problems.
+ */
 function notChecked(evidence: readonly string[]): Finding {
   const advice = 'Start the nodes that are down, or look in the log of the broker that did not answer.'
   return { kind: 'not-checked', severity: 'warning', summary: 'Not everything could be checked.', evidence, advice }

@@ -19,7 +19,10 @@ async function codecOf(view: ClusterView, user: string): Promise<RecordCodec> {
 const asRangeError = (prefix: string) => (cause: Error) =>
   Promise.reject(cause.name === 'ValueError' ? new RangeError(prefix + cause.message, { cause }) : cause)
 
-/** Encodes the keys and values that have a subject. @throws RangeError that names the record */
+/**
+ * Encodes each key or value for which the record names a schema registry subject, using that subject's schema. Throws a
+ * RangeError that identifies the record if encoding fails.
+ */
 export async function encodedRecords(
   view: ClusterView,
   records: readonly PlacedRecord[],
@@ -29,7 +32,10 @@ export async function encodedRecords(
   return (await codecOf(view, `${first.place}: a subject`)).encodeRecords(records).catch(asRangeError(''))
 }
 
-/** Decodes the keys and values that name a schema. @throws RangeError that names the record */
+/**
+ * Decodes each key or value that carries a schema id, using the schema from the registry. Throws a RangeError that
+ * identifies the record if its value cannot be decoded.
+ */
 export async function decodedMessages(
   view: ClusterView,
   messages: readonly StoredMessage[],

@@ -1,4 +1,5 @@
-// Checks the records that a test gives, in JavaScript or as JSON, and converts them to bytes.
+// Validates the records that a test wants to produce, and converts them to bytes. They arrive as JavaScript objects or
+// as JSON.
 
 import { types } from 'node:util'
 import { isObject } from '../base/json/value.ts'
@@ -11,7 +12,10 @@ import type { StoredMessage } from './controls.ts'
  * one record, one header, or BYTES_PER_WEIGHT bytes of data.
  */
 const STEP_WEIGHT = 2000
-/** This many bytes count as one unit of work, as does each record and each header. */
+/**
+ * Record conversion yields to the event loop after a fixed number of work units. This many bytes of data count as one
+ * unit, as does each record and each header.
+ */
 const BYTES_PER_WEIGHT = 64
 
 /** Returns `records` if it is an array, and otherwise throws a TypeError. */

@@ -94,7 +94,8 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
     if (!(await hasRecordsFrom(partition, offset))) {
-      // After a restart of all replicas, the high watermark is an old checkpoint, and committed records lie above it.
+      // Conclude that there is no lag only if the leader's high watermark is current. After a restart of all replicas
+      // it comes from an old checkpoint, and committed records may lie above it.
       if (partition.knowsLatest) continue
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }

@@ -1,4 +1,5 @@
-// Finds groups in the brokers of this process, each of which answers only for the groups that it coordinates.
+// Looks up and deletes consumer groups through the brokers of this process. Each broker knows only the groups that it
+// coordinates.
 import { ErrorCode } from '../../protocol/errors.ts'
 import { type CommittedOffset, committedOffsets } from '../client/group-offsets.ts'
 import { deleteGroups, removeMembers, removeShareMember, tryDescribeGroup, tryListGroups } from '../client/groups.ts'
@@ -29,7 +30,9 @@ export async function findGroup(view: ClusterView, groupId: string): Promise<Des
   return { groupId, state: group.state, members, topics: group.topics }
 }
 
-/** Returns the ids of the groups that a broker coordinates. Groups that it still loads are missing. */
+/**
+ * Returns the ids of the groups that a broker coordinates. Groups that the coordinator is still loading are left out.
+ */
 export async function groupIdsOf(broker: BrokerPart): Promise<string[]> {
   return (await tryListGroups(connectionTo(broker))).groups.map(({ groupId }) => groupId)
 }

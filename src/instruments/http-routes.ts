@@ -95,8 +95,8 @@ async function readMessages(
 }
 
 /**
- * Checks the size of string keys and values that will be parsed as JSON for a schema. The limits on the request body do
- * not cover their contents, since they count each string as a single value.
+ * Refuses a string key or value that holds too many JSON values, if it will be parsed as JSON for encoding with a
+ * schema. The limits on the request body miss this case, because they count each string as one value.
  */
 async function checkTextsToEncode(records: readonly unknown[]): Promise<void> {
   for (const record of records as readonly (RecordFields | null)[]) {

@@ -6,7 +6,10 @@ import { ClusterView } from './cluster-view.ts'
 import { writeSeeds } from './seeds.ts'
 import { Waits } from './waits.ts'
 
-/** The data that the start options give, which a cluster has after its start and after each reset. */
+/**
+ * The topics, schemas and dump that the user passed in the start options. A cluster is filled with them at startup and
+ * after each reset.
+ */
 export interface InitialData extends Pick<NodeSetup, 'topics' | 'schemas' | 'dump'> {
   /**
    * The data directory in which the load of the dump is recorded, so that a restart does not load it again. It is
@@ -32,7 +35,10 @@ export async function writeInitialData(view: ClusterView, system: System, data: 
 export const startView = ({ timers }: System, nodes: ClusterView['nodes']): ClusterView =>
   new ClusterView(nodes, new Waits(timers, () => {}))
 
-/** Makes a node write its initial data before it serves clients. The node must lead all partitions that get records. */
+/**
+ * Returns a copy of `setup` that makes the node write the initial schemas and records before it serves clients. The
+ * node must be the leader of every partition that receives records.
+ */
 export function withInitialData(setup: NodeSetup, system: System, logger: Logger): NodeSetup {
   // If there is a dump, register the schemas of the start options only after it is loaded. The node would register them
   // earlier, and could use up schema ids that the dump needs.

@@ -34,7 +34,10 @@ export interface InstrumentsOptions {
   nodes(): readonly NodeComponents[]
   /** Returns all nodes of a cluster in this process, for the routes that stop and start them. */
   members?(): readonly RunningNode[]
-  /** The chaos run of a cluster in this process: its controls, and the function that ends it before a reset. */
+  /**
+   * Controls the chaos runs (tests that inject failures) of an in-process cluster. `reset` ends the current run before
+   * the cluster is reset.
+   */
   readonly chaos?: { readonly controls: HttpChaos; reset(): Promise<void> }
 }
 

@@ -24,8 +24,8 @@ export function connectionTo(broker: BrokerPart): Connection {
 }
 
 /**
- * Returns a transport to a broker of this process. With `forwards`, requests that change topics go to the active
- * controller; without it, they fail unless the broker's own node is that controller.
+ * Returns a transport to a broker of this process. If `forwards` is true, requests that change topics are sent to the
+ * active controller. Otherwise they succeed only if the broker runs on the active controller's node.
  */
 export function transportTo(broker: BrokerPart, { forwards = false } = {}): Transport {
   const versions = new Map(broker.servedApis.map((api) => [api.apiKey, [api.minVersion, api.maxVersion] as const]))

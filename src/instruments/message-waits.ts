@@ -6,7 +6,10 @@ import { decodedMessages } from './framed-records.ts'
 import { committedMessages } from './messages.ts'
 import { checkOptionNames } from './waits.ts'
 
-/** The longest wait for a new leader to learn its high watermark, which it cannot while too few replicas run. */
+/**
+ * How long to wait for a new leader to learn its high watermark. The wait needs a limit, because the leader never
+ * learns it while too few replicas are running.
+ */
 const HIGH_WATERMARK_MS = 2000
 
 /** Returns all committed records of a topic. */
@@ -15,12 +18,14 @@ export async function messagesOf(
   topic: string,
   options: Partial<DecodeOptions> = {},
 ): Promise<StoredMessage[]> {
-  // `topics.map(broker.messages)` passes an index as the second argument, which is not checked as options.
+  // Do not validate a number as an options object: `topics.map(broker.messages)` passes the array index as the second
+  // argument.
   if (typeof options !== 'number') checkOptionNames(options, ['decode'])
   const known = view.topic(topic)
   await view.transactionsEnded()
   const leaders = await view.leadersOf(known)
-  // After a restart of all replicas, a leader has an old high watermark until enough followers are in sync again.
+  // Wait until each leader's high watermark is current. After a restart of all replicas, it is outdated until enough
+  // followers are in sync again.
   await view.waits.atMost(HIGH_WATERMARK_MS, () => leaders.every(({ partition }) => partition.knowsLatest))
   return read(
     view,

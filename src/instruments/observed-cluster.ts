@@ -20,7 +20,9 @@ export interface ObservedCluster {
   readonly view: ClusterView
   readonly system: System
   readonly requests: RequestLog
-  /** The current recording, which is told of every append on a leader. */
+  /**
+   * The recorder of the current chaos run, if there is one. It is notified whenever a partition leader appends records.
+   */
   recording: Recording | undefined
   /** Returns the timeline of the current or the last chaos run, which the web console shows. */
   timeline?: () => ChaosTimeline | undefined

@@ -22,7 +22,10 @@ const TIMEOUT_MS = 10_000
 const RECORD_OVERHEAD = 36
 const HEADER_OVERHEAD = 10
 
-/** Records and headers are encoded into batches when this many have gathered, since as objects they fill the heap. */
+/**
+ * Pending records are encoded into batches once this many records and headers have accumulated. Keeping more of them as
+ * objects would use too much heap.
+ */
 const MAX_UNENCODED = 10_000
 
 const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
@@ -38,7 +41,9 @@ function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: ()
 }
 
 /**
- * Writes the records of a test, and writes none if one of them is wrong. Long lists are handled in steps.
+ * Validates the records that a test passes in, and writes them to a topic. If any record is invalid, none is written. A
+ * long list is processed in steps, so that it does not block the event loop.
+ *
  * @param nowMs timestamp of records that have none
  */
 export async function produce(
@@ -78,7 +83,9 @@ async function topicToWrite(view: ClusterView, name: string): Promise<TopicImage
 export type Write = () => Promise<ProducedRecord[]>
 
 /**
- * Assigns records to the partitions of a topic and checks them, so that one wrong record keeps all from being written.
+ * Validates records, assigns them to the partitions of a topic, and returns a function that writes them. Because
+ * writing is a separate step, nothing is written if any record is invalid.
+ *
  * @param nowMs timestamp of records that have none
  * @throws RangeError that names the record
  */
@@ -201,7 +208,7 @@ async function append(view: ClusterView, topic: TopicImage, leader: Leader, { by
   // Allow internal topics, so that a test can write to `_schemas`, for example to load an export. Brokers still refuse
   // records for their own internal topics.
   const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
-  // Wait in a way that can time out or be aborted, because a leader that is killed never responds.
+  // Await the append with a time limit and a way to abort, because a leader that is killed never responds.
   const { errorCode, errorMessage, baseOffset } = await view.waits.for(
     produceBatch(connectionTo(leader.broker), batch, options),
     () => `${topic.name}-${index} has not replicated the records`,

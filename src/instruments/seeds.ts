@@ -8,7 +8,7 @@ import type { ClusterView } from './cluster-view.ts'
 import { inSteps, recordsToWrite } from './given-records.ts'
 import { prepareWrite, type Write } from './produce.ts'
 
-/** A topic with the records that it has at the start and after each reset. */
+/** A topic to create, together with the initial records that are written to it at startup and after each reset. */
 interface SeededTopic extends TopicToCreate {
   readonly seed?: readonly PlacedRecord[]
 }

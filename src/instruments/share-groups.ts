@@ -63,8 +63,8 @@ export async function restoreShareProgress(view: ClusterView, groupId: string, s
 }
 
 /**
- * Returns a text that says why a share group is not yet sure to receive every new record. This can be the case even
- * after the group has become Stable. Returns undefined if the group is ready, or is not a share group.
+ * Returns the reason why a share group could still miss a record produced now, which is possible even in the Stable
+ * state. Returns undefined if the group is ready, or is not a share group.
  */
 export async function shareGroupDelay(view: ClusterView, groupId: string): Promise<string | undefined> {
   const broker = coordinatorOf(view, groupId)

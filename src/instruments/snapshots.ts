@@ -14,7 +14,7 @@ import { connectionTo } from './local-connection.ts'
 import { committedBatches } from './messages.ts'
 import { restoreShareProgress, type ShareProgress, shareProgress } from './share-groups.ts'
 
-/** Records of a partition as they are stored. */
+/** A snapshot's copy of one partition, which holds the raw bytes of the partition's record batches. */
 interface StoredPartition {
   readonly index: number
   readonly logStartOffset: Offset

@@ -11,8 +11,8 @@ import { checkOptionNames } from './waits.ts'
  */
 const LAST_MS = Date.UTC(9999, 11, 31)
 /**
- * The longest wait for transactions to expire and for replication to catch up. Neither may finish while a node is
- * isolated or a partition has no leader.
+ * How long to wait for transactions to expire and for replication to catch up. The wait needs a limit, because they may
+ * never finish while a node is isolated or a partition has no leader.
  */
 const SETTLED_WITHIN_MS = 2000
 

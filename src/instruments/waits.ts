@@ -14,7 +14,10 @@ export function checkOptionNames(options: object, known: readonly string[]): voi
 }
 
 export const DEFAULT_TIMEOUT_MS = 10_000
-/** A pending wait is reported after this time, which is below the 5 seconds after which Vitest and Jest end a test. */
+/**
+ * A warning is logged when a call such as `waitForMessages` has been waiting this long. The value is below the 5-second
+ * default test timeout of Vitest and Jest, so the warning appears before the test is ended.
+ */
 const REPORT_AFTER_MS = 4000
 const LOOK_AGAIN_MS = 5
 

@@ -28,7 +28,10 @@ export class ClusterChaos {
     processed: async (records) => (await this.#current('processed')).recorder.processed(records),
   }
 
-  /** Begins a run, and resolves with it when it is recording. */
+  /**
+   * Starts a chaos run (a test that injects failures). Resolves with the run once it has begun to record what the
+   * cluster does.
+   */
   async begin(options: ChaosOptions, hooks?: RunHooks): Promise<ChaosRun> {
     if (this.#isUnderWay) throw new Error('a chaos run is under way: wait for its verdict before you begin another run')
     this.#isUnderWay = true

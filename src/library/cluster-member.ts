@@ -13,7 +13,7 @@ import type { NodeLinks } from './node-links.ts'
 
 type Image = NonNullable<Node['components']>['loader']['image']
 
-/** How long a start waits until a node's metadata image has the new topics. */
+/** How long cluster startup waits for newly created topics to appear in a node's metadata image. */
 const TOPICS_APPEAR_MS = 10_000
 
 export interface Ports {
@@ -36,7 +36,9 @@ interface ClusterMemberOptions {
 interface Run {
   readonly system: KillableSystem
   readonly broker: Node
-  /** Aborted when the node is stopped or killed. An unfinished start would otherwise never settle. */
+  /**
+   * Aborted when the node is stopped or killed. This ends a pending `start` call, which would otherwise never settle.
+   */
   readonly ended: AbortController
 }
 
@@ -79,7 +81,10 @@ export class ClusterMember {
     return this.#run?.broker
   }
 
-  /** The newest metadata image that the node has had, also while the node is down or catches up after a restart. */
+  /**
+   * The newest metadata image that the node has ever had. It stays available while the node is down or is catching up
+   * after a restart.
+   */
   get image(): Image | undefined {
     const current = this.broker?.components?.loader.image
     return current && current.offset >= (this.#lastImage?.offset ?? -1) ? current : this.#lastImage
@@ -109,7 +114,7 @@ export class ClusterMember {
     for (const { advertised } of broker.listeners) this.#options.links.register(advertised.port, this.id)
   }
 
-  /** Awaits a step of the start. If the step fails, the node counts as stopped. */
+  /** Awaits one step of the node's startup. If the step fails, the node is marked as stopped. */
   async #whileRunning(step: Promise<void>): Promise<void> {
     const run = this.#run!
     const ended = new Promise<never>((_, reject) => {
@@ -149,7 +154,10 @@ export class ClusterMember {
     await broker!.settled()
   }
 
-  /** Stops the node cleanly: hands over leadership and flushes the logs. Also awaits a stop under way. */
+  /**
+   * Stops the node cleanly, by handing over leadership and flushing the logs. If the node is already stopping, waits
+   * for that to finish.
+   */
   async stop(options: { handOver?: boolean } = {}): Promise<void> {
     const run = this.#endRun()
     if (run === undefined) return void (await this.#stopping)

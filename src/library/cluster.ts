@@ -64,7 +64,10 @@ export interface ClusterSetup {
   readonly logLevel: LogLevel
   /** The most bytes of recent batches that each node keeps in memory. The default is MAX_TAIL_BYTES. */
   readonly maxTailBytes?: number | undefined
-  /** If set, the cluster has `controls` even without `odradek.controls.enable`, and logs their warnings here. */
+  /**
+   * The logger for warnings from the test controls. Passing it also enables the test controls, even if
+   * `odradek.controls.enable` is not set.
+   */
   readonly controlsLogger?: Logger
 }
 
@@ -73,7 +76,7 @@ export class Cluster {
   readonly #freshClusterId: string
   readonly nodes: readonly ClusterMember[]
   readonly dataDirs: readonly string[]
-  /** The chaos run of this cluster. It needs the test controls. */
+  /** Manages this cluster's chaos runs (tests that inject failures). It works only if the test controls are enabled. */
   readonly chaos: ClusterChaos
   readonly #system: System
   readonly #warnings: Logger
@@ -125,7 +128,7 @@ export class Cluster {
     })
   }
 
-  /** Test controls of all nodes together; undefined unless the setup enables them. */
+  /** The test controls that act on the whole cluster, or undefined if they are not enabled. */
   get controls(): TestControls | undefined {
     return this.#instruments?.controls
   }
@@ -223,7 +226,8 @@ function nodeSetup(
     ...options.flags,
     'node.id': String(id),
     'process.roles': 'broker,controller',
-    // The nodes form their own quorum. Voters from the user's configuration would be other processes.
+    // Ignore any voters in the user's configuration. They would refer to other processes, and the nodes of this cluster
+    // form their own controller quorum.
     'controller.quorum.voters': '',
     'controller.quorum.bootstrap.servers': '',
     'controller.listener.names': CONTROLLER_LISTENER,
@@ -242,7 +246,10 @@ function nodeSetup(
 /** Returns the address of node `id`, given the address of node 1. The nodes have consecutive ports. */
 const addressOf = (first: HostPort, id: number): string => formatShifted(first, id - 1)
 
-/** Shifts a configured advertised listener to the port of node `id`. @throws ConfigError */
+/**
+ * Returns the advertised listener setting for node `id`. The configured port belongs to node 1, and the other nodes use
+ * the following ports. Throws a ConfigError if the setting cannot be used.
+ */
 function advertisedListener(common: BrokerConfig, id: number) {
   if (common['advertised.listeners'] === null) return undefined
   const { listeners } = parseListeners({ ...common, listeners: common['advertised.listeners'] })

@@ -21,16 +21,20 @@ export interface CommonOptions {
   /** Broker configs, with the same keys as in Apache Kafka. In a cluster they apply to all nodes. */
   config?: Config
   /**
-   * Topics that exist when the start resolves. In a cluster their default replication factor is 3, or the number of
-   * brokers if there are fewer.
+   * The topics to create during startup. In a cluster their default replication factor is 3, or the number of brokers
+   * if there are fewer.
    */
   topics?: Topics
   /**
-   * A directory that `odradek dump` has written. When the start resolves, and after each `reset`, its records are at
-   * their offsets, its groups at their positions, and its schemas at their ids. The schemas need `schemaRegistry`.
+   * The path of a directory written by `odradek dump`, which is loaded at startup and after each `reset`. Records keep
+   * their offsets, groups keep their committed offsets, and schemas keep their ids. Schemas are loaded only if
+   * `schemaRegistry` is set.
    */
   load?: string
-  /** The release of Apache Kafka whose APIs, features and defaults clients get, such as '3.9'. Default: the newest. */
+  /**
+   * Makes the broker offer the APIs, features and defaults of this Apache Kafka release, such as '3.9'. The default is
+   * the newest release.
+   */
   asVersion?: string
   /**
    * Serves the test controls over HTTP on this loopback port, for other processes; 0 chooses a free port. In a cluster,

@@ -3,7 +3,8 @@ import { NetworkError as Network } from '../base/network.ts'
 import { WaitTimeout as Timeout } from '../instruments/waits.ts'
 import { ConfigError as Config } from '../node/config/config-sources.ts'
 
-// The error classes of the package. Their types are declared here, so that users need no declarations of the broker.
+// Exports the package's error classes. Their types are declared again here, so that the published type declarations do
+// not depend on the broker's internal modules.
 
 /**
  * The type of an exported error class. Users can pass such a class to `instanceof` and to the assertions of test

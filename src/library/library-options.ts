@@ -14,8 +14,9 @@ const MAX_PORT = 65_535
 const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
- * Checks the options that a broker and a cluster share. Returns them as config keys with the precedence of command-line
- * flags, together with the schemas to register, the verified dump and the log level.
+ * Validates the options common to `startBroker` and `startCluster`, and converts them to broker configs that rank like
+ * command-line flags. Also returns the schemas to register, the verified dump and the log level. Throws a ConfigError
+ * for an invalid option.
  *
  * @throws ConfigError
  */

@@ -117,8 +117,8 @@ function saslSettings(sasl: SaslOptions): Texts {
 }
 
 /**
- * Returns the settings with which nodes authenticate each other: a certificate, or without TLS a password that only
- * they have.
+ * Returns the settings with which the nodes authenticate to each other. With TLS they use a certificate. Otherwise they
+ * use SASL/PLAIN with a random password that clients do not know.
  */
 function nodeSettings(clientProtocol: string, ca: KeyAndCertificate | undefined, hosts: readonly string[]): Texts {
   const protocol = ca === undefined ? 'SASL_PLAINTEXT' : 'SSL'
@@ -147,7 +147,7 @@ function nodeSettings(clientProtocol: string, ca: KeyAndCertificate | undefined,
 
 const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`
 
-/** Returns the hosts of all addresses of a node, each given as NAME://host:port or id@host:port. */
+/** Returns the host part of every listener, advertised listener and controller quorum address in the configuration. */
 function hostsIn(config: BrokerConfig): string[] {
   const quorum = [...config['controller.quorum.voters'], ...config['controller.quorum.bootstrap.servers']]
   const addresses = [...config.listeners, ...(config['advertised.listeners'] ?? []), ...quorum]
@@ -155,8 +155,8 @@ function hostsIn(config: BrokerConfig): string[] {
 }
 
 /**
- * Returns the names and addresses that a certificate for these hosts needs. A listener on all interfaces is reached by
- * the name of the machine, and by each of its addresses.
+ * Returns the host names and IP addresses that a certificate must list to be valid for these hosts. For a listener on
+ * all interfaces, these are the machine's name and all its addresses.
  */
 function namesOf(hosts: readonly string[]): string[] {
   const ofMachine = () => [

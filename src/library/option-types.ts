@@ -32,7 +32,10 @@ export interface SaslOptions {
   users?: Readonly<Record<string, string>>
   /** The SASL mechanisms with which `users` can log in. The default is SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN. */
   mechanisms?: readonly string[]
-  /** Validates the tokens of OAUTHBEARER, which may be any text, such as the signed URL of a managed Kafka. */
+  /**
+   * A function that validates OAUTHBEARER tokens. A token may be any text, such as the signed URL that a managed Kafka
+   * service uses.
+   */
   oauthbearer?: TokenValidator
 }
 
@@ -47,8 +50,8 @@ export interface SchemaOptions {
    */
   schemaType?: 'AVRO' | 'PROTOBUF' | 'JSON'
   /**
-   * The other schemas that this schema refers to. The default is those that come earlier in `schemas` and whose names
-   * this schema uses.
+   * The other schemas that this schema refers to. By default, the earlier entries of `schemas` are searched for the
+   * names that this schema uses.
    */
   references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[]
 }

@@ -1,6 +1,9 @@
 import type { Disk } from '../base/disk.ts'
 
-/** Syncs directories that many logs share. All calls made during a sync are served together by the next sync. */
+/**
+ * Combines fsync calls on directories that many logs share. All requests that arrive during one fsync are served
+ * together by the next.
+ */
 export class DirSyncs {
   readonly #disk: Disk
   readonly #running = new Map<string, Promise<void>>()

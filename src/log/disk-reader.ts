@@ -11,8 +11,9 @@ export interface ReadStep {
 }
 
 /**
- * Reads a file independently of sync or async I/O: the generator yields a request and receives the bytes. `runSync` is
- * for start-up, `runAsync` for a running broker, where a read outside the page cache would block the event loop.
+ * A generator that describes how to read a file without doing the I/O itself: it yields each read request and receives
+ * the bytes. `runSync` executes it synchronously, for startup. `runAsync` executes it in a running broker, where a
+ * synchronous read could block the event loop.
  */
 export type Reading<T> = Generator<ReadStep, T, Buffer>
 
@@ -37,8 +38,8 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
 }
 
 /**
- * Like runAsync, but reads into pooled buffers, which are reused afterwards. The result may refer only to bytes that it
- * has explicitly retained (base/slabs.ts).
+ * Executes a generator of read requests asynchronously, using pooled buffers that are reused afterwards. If the
+ * generator's result refers to one of these buffers, the generator must retain it (see base/slabs.ts).
  *
  * @param readAhead returns the bytes of a step in a slab, if their read has been started before
  */
@@ -60,7 +61,8 @@ export async function runLending<T>(
     taken.push(bytes)
     step = reading.next(bytes)
   }
-  // After a failure a read may still be running; the garbage collector frees its buffer.
+  // Return the buffers to the pool only on success. After a failure a read may still be writing into its buffer, so the
+  // buffers are left to the garbage collector.
   taken.forEach(release)
   return step.value
 }
@@ -72,8 +74,8 @@ export async function runLending<T>(
 const MAX_CACHED_READS = 4
 
 /**
- * Like runLending, for a search of batch headers. Cached headers are read at once, which costs much less than passing
- * the read to a thread.
+ * Executes the reads of a search through batch headers, using pooled buffers. Headers that are in the page cache are
+ * read synchronously, which costs much less than passing the read to the thread pool.
  */
 export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
   let reads = 0

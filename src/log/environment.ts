@@ -31,7 +31,7 @@ export interface LogEnvironment {
   readonly dirSyncs: DirSyncs
   /** The queue of tasks that fsync the directory entries of newly created logs. */
   readonly newLogs: TaskQueue
-  /** Queue of the searches by timestamp whose batch takes several turns of the event loop to decompress. */
+  /** Queues the timestamp searches that must decompress a large batch, so that only one of them runs at a time. */
   readonly largeSearches: TaskQueue
 }
 

@@ -5,8 +5,8 @@ import type { Segment } from './segment.ts'
 import type { Segments } from './segments.ts'
 
 /**
- * Returns whether the flushed range of the log, which recovery does not read, has records older than the first known
- * leader epoch. A power failure can have destroyed the epoch checkpoint, which then lists only later epochs.
+ * Returns whether the log has flushed records that are older than the first known leader epoch. This happens if a power
+ * failure destroyed the epoch checkpoint: recovery skips flushed records, so it finds only the later epochs.
  */
 export function lacksEpochs(
   epochs: LeaderEpochs,

@@ -44,7 +44,10 @@ export function partitionDirName({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`
 }
 
-/** Returns `topic-partition.<32 hex>-future`; check `canMove` first, the name may be too long. */
+/**
+ * Returns the directory name for a replica that is being moved to another log directory: `topic-partition.<32
+ * hex>-future`. Call `canMove` first, because the name may be too long for the file system.
+ */
 export const futureDirName = (of: TopicPartition, hex: string): string =>
   `${partitionDirName(of)}.${hex}${FUTURE_SUFFIX}`
 
@@ -61,7 +64,7 @@ export function suffixedDirName({ topic, partition }: TopicPartition, hex: strin
 
 export type DirKind = 'log' | 'delete' | 'stray' | 'future'
 
-/** Parses the name of a partition directory; undefined if it is none. */
+/** Parses the name of a partition directory. Returns undefined if the name does not have that form. */
 export function parseDirName(name: string): (TopicPartition & { kind: DirKind }) | undefined {
   const marked = /^(.+)\.[0-9a-f]{32}-(delete|stray|future)$/.exec(name)
   const plain = marked?.[1] ?? name

@@ -126,7 +126,10 @@ function problemOfContent(disk: Disk, file: string): string | undefined {
   }
 }
 
-/** Returns the first problem of a file that holds only batches. */
+/**
+ * Checks a file that consists of record batches. Returns a description of the first problem, or undefined if the file
+ * is intact.
+ */
 function problemOfBatches(disk: Disk, path: string): string | undefined {
   const file = disk.open(path, { readOnly: true })
   try {

@@ -65,9 +65,9 @@ export class Flusher {
   }
 
   /**
-   * Registers segments whose indexes recovery has rebuilt. The indexes must be flushed, because the next start does not
-   * rebuild them below the recovery point or after a clean shutdown. Closed segments are flushed in the background,
-   * since compaction waits for that.
+   * Schedules a flush of the segment indexes that recovery has rebuilt. The next start may trust these indexes without
+   * rebuilding them, so they must reach the disk. Closed segments are flushed in the background, because compaction
+   * cannot process them until then.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return

@@ -23,7 +23,7 @@ export abstract class IndexFile implements Releasable {
   #count: number | undefined
   #persisted = 0
   #unsynced = false
-  /** Whether reading the file would give the entries that are in memory. */
+  /** True if the index file holds exactly the entries that are in memory. */
   #isStored = false
 
   /** Creates the index object. With `fresh`, the index starts empty and any existing file content is ignored. */
@@ -42,7 +42,10 @@ export abstract class IndexFile implements Releasable {
   protected abstract reserve(count: number): void
   protected abstract encode(entry: number, into: Buffer, at: number): void
   protected abstract decode(entry: number, from: Buffer, at: number): void
-  /** Returns false for the zeros after the last entry of a preallocated file. */
+  /**
+   * Returns whether the slot at position `entry` holds a real index entry, as opposed to the zero padding of a
+   * preallocated file.
+   */
   protected abstract isEntry(entry: number): boolean
 
   /** Number of entries. The first call reads the file. */
@@ -54,7 +57,7 @@ export abstract class IndexFile implements Releasable {
     return this.#maxBytes / this.#entryBytes
   }
 
-  /** Size of the file of a closed segment. Does not read it. */
+  /** The size in bytes of a closed segment's index file. Getting the size does not load the entries. */
   get sizeBytes(): number {
     if (this.#count === undefined) return this.disk.stat(this.path)?.size ?? 0
     return this.#count * this.#entryBytes
@@ -183,7 +186,10 @@ export abstract class IndexFile implements Releasable {
     return count
   }
 
-  /** Decodes the file block by block, and stops at the zeros of a preallocated file. Returns the slots decoded. */
+  /**
+   * Reads the index entries from the file, block by block, and stops at the zero padding of a preallocated file.
+   * Returns the number of slots that were decoded.
+   */
   #readEntries(): number {
     const size = this.disk.stat(this.path)?.size ?? 0
     const slots = Math.floor(size / this.#entryBytes)

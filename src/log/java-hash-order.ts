@@ -1,12 +1,15 @@
 /**
- * Returns keys in the iteration order of a java.util.HashMap<Long, V>: by bucket, then by insertion. Apache Kafka
- * writes producer snapshots in that order; this class tracks the capacity of such a map to write the same bytes.
- * Buckets of more than eight entries, which Java turns into trees, are not modelled.
+ * Reproduces the iteration order of a java.util.HashMap<Long, V>: by bucket, then by insertion. Apache Kafka writes the
+ * entries of producer snapshots in that order, so it is needed to write identical files. Buckets of more than eight
+ * entries, which Java turns into trees, are not modelled.
  */
 export class JavaHashOrder {
   #capacity = 16
 
-  /** Updates the capacity, which never shrinks, as in Java. Must be called after each insertion. */
+  /**
+   * Grows the modelled Java HashMap's capacity to fit `size` entries. As in Java, the capacity never shrinks. Call this
+   * after each insertion.
+   */
   grewTo(size: number): void {
     while (size > this.#capacity * 0.75) this.#capacity *= 2
   }

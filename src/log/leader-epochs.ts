@@ -18,13 +18,14 @@ const NO_EPOCH = -1
 const UNKNOWN: EpochEnd = { epoch: NO_EPOCH, endOffset: -1 }
 
 /**
- * Start offset of each leader epoch (KIP-101), kept in `leader-epoch-checkpoint`.
+ * Tracks the start offset of each leader epoch (KIP-101), and stores these offsets in `leader-epoch-checkpoint`.
  *
  * Invariant: epochs and start offsets both increase from entry to entry.
  *
- * The file holds the epochs below the recovery point, whose records a restart does not read: `save` runs before that
- * point advances, `saveNow` when the log is truncated below it. Recovery finds later epochs in the batches, so a new
- * epoch costs no write. Every version of the file is synced before it replaces the last one.
+ * The file must list the epochs below the recovery point, because a restart does not read those records. So `save` runs
+ * before the recovery point advances, and `saveNow` runs when the log is truncated below it. Recovery finds later
+ * epochs in the batches, so starting a new epoch needs no write. Every version of the file is synced before it replaces
+ * the previous version.
  */
 export class LeaderEpochs {
   readonly #disk: Disk
@@ -114,9 +115,9 @@ export class LeaderEpochs {
   }
 
   /**
-   * Returns where `epoch` ended, as OffsetForLeaderEpoch answers it. The latest epoch ends at the log end. An earlier
-   * one ends at the start of the next known epoch, and the answer names the largest epoch not above the requested one.
-   * An epoch below all known ones ends where the first of them begins.
+   * Returns the end offset of a leader epoch, for an OffsetForLeaderEpoch response. The latest epoch ends at the log
+   * end. An earlier epoch ends where the next known epoch begins, and the result then names the largest known epoch
+   * that is not above the requested epoch. An epoch below all known epochs ends where the first known epoch begins.
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
     const entries = this.#entries
@@ -138,7 +139,7 @@ export class LeaderEpochs {
     return this.#entries.findLast((entry) => entry.epoch < epoch)?.epoch
   }
 
-  /** Returns whether `save` would write. */
+  /** Returns whether the checkpoint file is out of date for the leader epochs that begin below `endOffset`. */
   isUnsaved(endOffset: number): boolean {
     return this.#textBelow(endOffset) !== undefined
   }

@@ -34,7 +34,7 @@ export interface LoadOptions {
   config: TopicConfig
   /** True after a clean shutdown, in which case the files are not checked. */
   clean: boolean
-  /** The recovery point from the log directory's checkpoint file, or 0 if that lacks the partition. */
+  /** The recovery point from the log directory's checkpoint file, or 0 if the file has no entry for the partition. */
   recoveryPoint: number
   logStartOffset: number
   compactedTo: number
@@ -59,8 +59,8 @@ export interface LoadedLog {
 }
 
 /**
- * Loads the log in a directory, or creates an empty log if the directory is empty or missing. Yields reads of segments
- * that must be recovered, so that several logs can be loaded side by side.
+ * Loads the log in a directory, or creates an empty log if the directory is empty or missing. This generator yields the
+ * file reads that recovery needs instead of performing them, so that the caller can load several logs concurrently.
  */
 export function loadLog(options: LoadOptions): FilesReading<LoadedLog> {
   return new Loader(options).load()
@@ -216,7 +216,10 @@ class Loader {
     return true
   }
 
-  /** Returns the end of the last whole batch of a segment file, and whether nothing follows it. */
+  /**
+   * Returns the end offset of the last complete batch in a segment file. `isWhole` is true if the file has no bytes
+   * after that batch.
+   */
   #contentOf(name: string, base: number): { endOffset: number; isWhole: boolean } {
     const { disk } = this.#environment
     const file = disk.open(fileIn(this.#dir, name))
@@ -377,11 +380,15 @@ class Loader {
     }
   }
 
-  /** Rebuilds the indexes of a segment below the recovery point, with producer state from snapshots. */
+  /**
+   * Rebuilds the indexes of a single segment below the recovery point. The producer state that this needs is restored
+   * from snapshots, separately from the log's own producer state.
+   */
   *#recoverAlone(segment: Segment): FilesReading<void> {
     const { logger } = this.#environment
     logger.warn('rebuilding the indexes of a segment', { file: segment.path })
-    // If the process ends before all indexes are written, the missing file makes the next start rebuild them again.
+    // Delete the offset index file first. If the process dies before all indexes are written, the next start notices
+    // the missing file and repeats the rebuild.
     segment.offsetIndex.discard()
     const producers = new ProducerState({ snapshots: this.#snapshots, logger, expirationMs: Number.POSITIVE_INFINITY })
     yield* this.#replayInto(producers, this.#options.logStartOffset, segment.baseOffset)
@@ -478,8 +485,9 @@ class Loader {
   }
 
   /**
-   * Writes empty snapshots instead of reading the whole log, as Apache Kafka does after a clean shutdown without
-   * snapshots: the version that wrote the log had no producer state.
+   * Writes empty producer snapshots instead of reading the whole log to rebuild the producer state. Apache Kafka does
+   * the same if it finds no snapshots after a clean shutdown, because the log must then come from a version that had no
+   * producer state.
    */
   #assumeNoProducers(endOffset: number): void {
     const bases = this.#segments.all.slice(-2).map((segment) => segment.baseOffset)

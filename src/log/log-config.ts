@@ -17,7 +17,10 @@ const DAY_MS = 24 * 60 * MINUTE_MS
 const notZero = (value: number) => (value === 0 ? 'expected at least 1, or -1 for no limit' : undefined)
 const atLeast = (least: number) => (value: number) => (value < least ? `expected at least ${least}` : undefined)
 
-/** Returns the broker key that supplies the default of a topic key, with the same type, default and bounds. */
+/**
+ * Returns the definition of a broker config that supplies the default for a topic config. It has the same type, default
+ * value and bounds as the topic config.
+ */
 function defaultOf<Name extends keyof typeof topicConfig>(
   name: Name,
   changes: Partial<Pick<ConfigKey, 'inert' | 'doc'>> = {},

@@ -28,8 +28,8 @@ export type Checkpoint = keyof typeof CHECKPOINTS
 export type CheckpointEntry = TopicPartition & { offset: number }
 
 /**
- * One directory of `log.dirs`: lock, meta.properties, checkpoints and clean shutdown marker. Locked from construction
- * until `release`.
+ * Manages one directory of `log.dirs`: its lock file, meta.properties, checkpoint files and clean shutdown marker. The
+ * directory is locked from construction until `release` is called.
  */
 export class LogDir {
   readonly path: string
@@ -46,7 +46,7 @@ export class LogDir {
    */
   #inFlight: { readonly checkpoint: Checkpoint; readonly offsets: ReadonlyMap<string, number> } | undefined
   #writing: Promise<void> = Promise.resolve()
-  /** Writes of checkpoints that have not begun. */
+  /** The checkpoint writes that are queued but have not started, at most one for each checkpoint file. */
   readonly #waiting = new Map<Checkpoint, Promise<void>>()
   #isReleased = false
   meta: MetaProperties | undefined
@@ -114,7 +114,10 @@ export class LogDir {
     }
   }
 
-  /** Writes meta.properties. A new file is durable only after `syncMeta`, which a start need not wait for. */
+  /**
+   * Writes meta.properties. A newly created file is durable only after `syncMeta` has finished, but broker startup does
+   * not have to wait for that.
+   */
   writeMeta(meta: MetaProperties, nowMs: number): void {
     const file = fileIn(this.path, META_FILE)
     const text = encodeMetaProperties(meta, nowMs)
@@ -125,8 +128,8 @@ export class LogDir {
 
   /**
    * Removes the clean shutdown marker, and resolves when the removal is durable. If a power failure restored the
-   * marker, the next start would trust records that were never flushed. Do not call this while the start can still be
-   * refused.
+   * marker, the next start would trust records that were never flushed. Call this only after all checks that could
+   * abort startup have passed.
    */
   async removeCleanShutdownMarker(): Promise<void> {
     this.#disk.remove(fileIn(this.path, CLEAN_SHUTDOWN_FILE))
@@ -174,8 +177,8 @@ export class LogDir {
   }
 
   /**
-   * Replaces a checkpoint file if its content changes, and syncs file and directory. All calls that wait for a write in
-   * progress are served by a single write, which gets the entries when it begins.
+   * Replaces a checkpoint file if its content has changed, and syncs the file and its directory. Calls that arrive
+   * while a write is in progress are combined into one further write, which calls `entries` when it starts.
    */
   writeCheckpoint(checkpoint: Checkpoint, entries: () => readonly CheckpointEntry[]): Promise<void> {
     const waiting = this.#waiting.get(checkpoint)

@@ -10,7 +10,7 @@ import { LogDir } from './log-dir.ts'
 
 export interface Identity {
   readonly nodeId: number
-  /** Cluster id that the directories must have, if given. */
+  /** The expected cluster id. If it is set, a log directory that stores a different id is refused. */
   readonly clusterId?: string | undefined
   /** The cluster id that a node without data takes if `clusterId` is not given. By default it takes a random id. */
   readonly freshClusterId?: string | undefined
@@ -167,7 +167,8 @@ export class LogDirs {
   }
 
   /**
-   * Checks that all directories belong to this node and cluster, and gives each an id if it has none.
+   * Checks that all log directories belong to this node and cluster, and assigns a directory id to each directory that
+   * has none.
    *
    * @param failed called if a sync fails that the start does not wait for
    */

@@ -58,9 +58,9 @@ const MAX_REQUESTED_DIRS = 100_000
 const MAX_NAMED = 10
 
 /**
- * All logs of a node, in one or several directories. Loads, creates and deletes them, writes checkpoints periodically,
- * and shuts down in the order that spares the next start a recovery. A directory whose disk fails goes offline with its
- * logs; the others stay online (KIP-112).
+ * Manages all logs of a node, in one or several log directories. It loads, creates and deletes logs, and writes
+ * checkpoints periodically. After an orderly shutdown, the next start needs no log recovery. If a disk fails, only that
+ * directory and its logs go offline (KIP-112).
  */
 export class LogManager {
   readonly environment: LogEnvironment
@@ -82,7 +82,7 @@ export class LogManager {
   readonly #retired: RetiredLogs
   readonly checkpoints: Checkpoints
   readonly cleaner: LogCleaner
-  /** Number of logs by directory path; undefined after a log was deleted or moved. */
+  /** Caches the number of logs in each log directory, by path. The cache is cleared when a log is deleted or moved. */
   #counts: Map<string, number> | undefined
   #defaults: TopicConfig | undefined
   #flushed: number | undefined
@@ -137,7 +137,10 @@ export class LogManager {
     })
   }
 
-  /** Cluster id from meta.properties, or a new one; undefined without `identity`. */
+  /**
+   * The cluster id, which is read from meta.properties or newly assigned. It is undefined if the `identity` option was
+   * not given.
+   */
   get clusterId(): string | undefined {
     return this.#dirs.clusterId
   }
@@ -161,8 +164,9 @@ export class LogManager {
   }
 
   /**
-   * Broker epoch of the last run, if all directories recorded the same one in a clean shutdown and no log has lost
-   * records since. Without it the controller does not keep this broker as an eligible leader replica (KIP-966).
+   * The broker epoch of the previous run. It is undefined unless a clean shutdown stored the same epoch in all log
+   * directories and no log has lost records since. If it is undefined, the controller drops this broker from the
+   * eligible leader replicas (KIP-966).
    */
   get lastBrokerEpoch(): bigint | undefined {
     return this.#hasLostRecords ? undefined : this.#dirs.lastBrokerEpoch
@@ -379,12 +383,12 @@ export class LogManager {
   }
 
   /**
-   * Replaces the current log with the future log, which has the same records. The current log is renamed first, so that
-   * a crash between the two renames does not leave two indistinguishable copies. The replaced log can be read until its
-   * directory is removed. If the new directory fails, the current log stays.
+   * Completes a move between log directories: replaces the current log with its caught-up copy, the future log. The
+   * current log is renamed first, so that a crash between the two renames does not leave two indistinguishable copies.
+   * The replaced log can be read until its directory is removed. If the new directory fails, the current log stays.
    *
-   * @throws DiskError, after which it may be called again if `isBusy`; ProtocolError KAFKA_STORAGE_ERROR if either
-   *   directory has failed
+   * @throws DiskError if a disk operation fails. If `isBusy` is true for the error, the call may be retried.
+   * @throws ProtocolError KAFKA_STORAGE_ERROR if either directory is offline
    */
   replaceWithFuture(topic: string, partition: number): Log {
     const name = partitionDirName({ topic, partition })
@@ -411,8 +415,9 @@ export class LogManager {
   }
 
   /**
-   * After a start, completes a `replaceWithFuture` that a crash interrupted: a future log without a current one becomes
-   * the log of its partition, if `isAssignedDirectory` confirms that the cluster has the replica in that directory.
+   * Completes, at startup, the moves between log directories that a crash interrupted. If a partition has only its
+   * future log (the copy in the destination directory), that copy becomes the partition's log. `isAssignedDirectory`
+   * must confirm that the cluster metadata places the replica in that directory.
    */
   async promoteFutures(isAssignedDirectory: (future: Log, dirId: string | undefined) => boolean): Promise<void> {
     for (const [name, future] of [...this.#futures]) {
@@ -608,7 +613,10 @@ const twoLogs = (one: Log, other: Log) =>
     `partition ${one.topic}-${one.partition} has two logs: ${one.dir} and ${other.dir}; move one of them away`,
   )
 
-/** Number of logs closed in parallel; keeps the thread pool busy and lets the file system combine writes. */
+/**
+ * The number of logs that are closed in parallel at shutdown. Closing several at once keeps the thread pool busy and
+ * lets the file system combine writes.
+ */
 const CLOSING_AT_A_TIME = 16
 /** The interval between the progress messages that are logged during a slow shutdown. */
 const STILL_FLUSHING_MS = 5000

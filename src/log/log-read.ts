@@ -48,7 +48,10 @@ export interface SegmentSlice<Piece = Buffer> {
   segment: Segment
   position: number
   firstBatchBytes: number
-  /** Offset and position after the last whole batch of a read from disk: the reader continues there. */
+  /**
+   * The offset and file position just after the last complete batch that was read from disk. The next sequential read
+   * starts there.
+   */
   next?: OffsetPosition
 }
 
@@ -73,7 +76,8 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
   if (wanted <= 0) return slice
   let bytes = yield { position, length: Math.min(Math.max(wanted, MIN_READ_BYTES), end - position) }
   slice.firstBatchBytes = headerAt(bytes, 0)?.sizeInBytes ?? 0
-  // The segment was cut short outside of this process. Its readers continue with the next segment.
+  // Detect a segment file that something outside this process has truncated. The read then continues with the next
+  // segment.
   const isCutShort = slice.firstBatchBytes === 0 && end - position < BATCH_OVERHEAD
   if (isCutShort || slice.firstBatchBytes > end - position) return undefined
   const limit = minOneBatch ? Math.max(maxBytes, slice.firstBatchBytes) : maxBytes
@@ -160,7 +164,8 @@ export function* findMaxTimestamp(segment: Segment, isAlone: boolean): Search {
   if (first === undefined) return undefined
   let latest = first
   if (typeof first.batch.exactMaxTimestamp === 'bigint') {
-    // A later batch may have a larger timestamp that is rounded to the same number.
+    // Scan the remaining batches too. Timestamps above 2^53 lose precision as JavaScript numbers, so a later batch may
+    // have a larger timestamp that looked equal.
     yield* findBatch(first.position, segment.writtenBytes, (batch, position) => {
       if (batch.exactMaxTimestamp > latest.batch.exactMaxTimestamp) latest = { batch, position }
       return false
@@ -185,7 +190,8 @@ function* firstRecord(located: LocatedBatch, isAlone: boolean, matches: (record:
   let bytes = 0
   for (const stepBytes of steps) {
     bytes += stepBytes
-    // An empty read lets the event loop serve other clients while a large batch is decompressed.
+    // Request a zero-length read only to yield to the event loop, so that other clients are served while a large batch
+    // is decompressed.
     if (isAlone) yield { position, length: 0 }
     else if (bytes > SEARCHED_AT_ONCE_BYTES) return 'large batch'
   }
@@ -193,9 +199,9 @@ function* firstRecord(located: LocatedBatch, isAlone: boolean, matches: (record:
 }
 
 /**
- * Returns the aborted transactions that overlap a read, which a read_committed client must skip. Searches the segment
- * and later ones until an entry shows that no later one can overlap. The list may contain transactions outside the
- * range.
+ * Returns the aborted transactions that overlap a fetched range, so that a read_committed client can skip their
+ * records. It searches the transaction indexes from the fetched segment onward, and stops once no later transaction can
+ * overlap. The list may also contain transactions outside the range.
  */
 export function abortedTransactions(
   segments: Segments,

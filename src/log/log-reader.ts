@@ -55,7 +55,8 @@ export class LogReader {
       const slice = await (acceptsRange
         ? this.#readRange(segment, options, acceptsRange)
         : this.#readBatches(segment, options))
-      // The log was truncated meanwhile; the bytes read may no longer be valid.
+      // Repeat the read if the segment was truncated or removed while it was being read, because the bytes may no
+      // longer be valid.
       if (segment.truncations !== truncations || segment.isRemoved) {
         if (slice !== undefined) giveBack(slice.records)
         return this.read(options, acceptsRange)
@@ -115,8 +116,8 @@ export class LogReader {
   }
 
   /**
-   * Searches a segment by timestamp. A decompressor can hold 128 MiB, so only one search at a time may keep it across
-   * turns of the event loop.
+   * Searches a segment by timestamp. Searches that must decompress a large batch run one at a time, because each
+   * decompressor can hold 128 MiB of memory.
    */
   async #search(segment: Segment, search: (isAlone: boolean) => Search): Promise<FoundRecord | undefined> {
     const found = await this.#readSegment(segment, search(false))
@@ -187,7 +188,10 @@ export class LogReader {
     }
   }
 
-  /** Adds some batches that end at or above `from` to `found`. Returns the file position where it stopped. */
+  /**
+   * Reads a limited amount of a segment from file position `start`, and appends to `found` the batches that end at or
+   * above offset `from`. Returns the file position where it stopped.
+   */
   #collect(segment: Segment, start: number, from: number, found: Buffer[]): number {
     let bytes = 0
     const reading = eachBatch(start, segment.writtenBytes, (batch) => {
@@ -208,7 +212,8 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // Above 2^53 a segment's largest timestamp is rounded, so the segment may have no matching record after all.
+      // If nothing was found for a timestamp above 2^53, try the next segment. At that size a segment's largest
+      // timestamp is rounded, so this segment may have been chosen wrongly.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

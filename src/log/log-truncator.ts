@@ -96,7 +96,10 @@ export class LogTruncator {
     log.highWatermark = Math.min(log.highWatermark, end)
   }
 
-  /** Removes the last segments of the log, from the newest to the oldest: a crash in between leaves no hole. */
+  /**
+   * Removes the last segments of the log. The newest is removed first, so that a crash partway through leaves no gap in
+   * the log.
+   */
   #remove(segments: readonly Segment[]): void {
     const log = this.#log
     const newestFirst = segments.toReversed()
@@ -162,7 +165,8 @@ export class LogTruncator {
   }
 
   /**
-   * Deletes the files of retired segments in time slices, since the delays of thousands of segments can end at once.
+   * Deletes the files of segments that were removed from the log and whose `file.delete.delay.ms` has passed. It yields
+   * to the event loop regularly, because thousands of segments can become due at once.
    */
   async #removeInSlices(): Promise<void> {
     const slices = new Slices(this.#log.environment)

@@ -51,7 +51,7 @@ export interface LogOptions {
   hasTopicConfig?: boolean
   /** True after a clean shutdown. A new directory counts as clean. */
   clean?: boolean
-  /** The recovery point from the checkpoint file, or 0 if that lacks the partition. */
+  /** The recovery point from the checkpoint file, or 0 if the file has no entry for the partition. */
   recoveryPoint?: number
   logStartOffset?: number
   highWatermark?: number
@@ -69,7 +69,8 @@ export interface LogOptions {
    */
   onTruncation?: (log: Log) => void
   /**
-   * Called before a segment roll, to lower checkpointed offsets that a truncation has outdated. May throw a DiskError.
+   * Called before a new segment is rolled. The callback must lower any checkpointed offsets that are too high because
+   * the log was truncated. It may throw a DiskError.
    */
   beforeRoll?: (log: Log) => void
   /** Called once, when the disk fails under this log. Every later operation fails with KAFKA_STORAGE_ERROR. */
@@ -77,16 +78,16 @@ export interface LogOptions {
 }
 
 /**
- * One partition's log.
+ * Stores the records of one partition.
  *
- * Appending has two steps: `appendAs...` checks the batches, assigns offsets, updates all state and keeps the bytes;
- * `write` writes everything kept to the file at once. Records may be acknowledged or read only below
- * `writtenEndOffset`.
+ * Appending has two steps. First an `appendAs...` method validates the batches, assigns offsets, updates all state and
+ * queues the bytes in memory. Then `write` writes all queued bytes to the file at once. Records may be acknowledged or
+ * read only below `writtenEndOffset`.
  *
- * Segments cover [first base offset, logEndOffset) without overlap; `LogState` has the invariants of the offsets.
+ * Segments cover [first base offset, logEndOffset) without overlap. `LogState` lists the invariants of the offsets.
  *
- * The operation during which the disk fails throws the DiskError, every later one KAFKA_STORAGE_ERROR. Nothing is
- * changed on disk after that, so that recovery finds all acknowledged records.
+ * If the disk fails, the current operation throws the DiskError, and every later operation fails with
+ * KAFKA_STORAGE_ERROR. Nothing is changed on disk after that, so that recovery finds all acknowledged records.
  */
 export class Log {
   readonly topic: string
@@ -277,7 +278,10 @@ export class Log {
     return this.#state.segments.all
   }
 
-  /** Returns whether `offset` is in an earlier segment than `bound`; a read from it cannot reach `bound` then. */
+  /**
+   * Returns whether `offset` lies in an earlier segment than the offset `bound`. If so, a single read from `offset`
+   * cannot reach `bound`, because a read never crosses a segment boundary.
+   */
   isInOlderSegment(offset: number, bound: number): boolean {
     const { segments } = this.#state
     return (segments.holding(offset)?.baseOffset ?? -1) < (segments.holding(bound)?.baseOffset ?? -1)
@@ -359,11 +363,12 @@ export class Log {
   }
 
   /**
-   * Appends batches fetched from the leader; their offsets and epochs stay. An incomplete last batch is ignored. They
-   * may exceed the segment size: compaction can enlarge batches, and `segment.bytes` may have been larger.
+   * Appends batches fetched from the leader, keeping their offsets and leader epochs. An incomplete last batch is
+   * ignored. Batches larger than the segment size are accepted, because compaction can enlarge batches and
+   * `segment.bytes` may have been larger before.
    *
-   * @param isFilling true if a leader fills a new log. Gaps then hide no deletion from its followers, which never had
-   *   the missing records, so they need not copy the log anew (ADR 14).
+   * @param isFilling true if a leader is restoring stored batches into a new log. Offset gaps then do not force its
+   *   followers to copy the log again, because the followers never had the missing records (ADR 14).
    * @throws ProtocolError CORRUPT_MESSAGE and others
    */
   appendAsFollower(
@@ -451,8 +456,8 @@ export class Log {
   }
 
   /**
-   * Syncs all records below `upTo` with their indexes, epochs and directory entries, and advances the recovery point.
-   * Calls during a flush share the next one.
+   * Syncs all records below `upTo` to disk, with their indexes, leader epochs and directory entries, and advances the
+   * recovery point. Calls that arrive while a flush is running are combined into the next flush.
    */
   flush(upTo = Number.POSITIVE_INFINITY): Promise<void> {
     return this.#flusher.flush(upTo)
@@ -527,7 +532,10 @@ export class Log {
     this.#state.guard(() => this.#state.epochs.assign(epoch, startOffset))
   }
 
-  /** Returns where `epoch` ended, as OffsetForLeaderEpoch answers it; epoch and offset are -1 if unknown. */
+  /**
+   * Returns the end offset of a leader epoch, for an OffsetForLeaderEpoch response. Both fields of the result are -1 if
+   * the epoch is unknown.
+   */
   endOffsetForEpoch(epoch: number): EpochEnd {
     return this.#state.epochs.endOffsetFor(epoch, this.#state.logEndOffset)
   }
@@ -581,7 +589,8 @@ export class Log {
   // The following methods move the log to another directory.
 
   /**
-   * Renames the directory. If the log is open, it stays so, and readers continue.
+   * Renames the log's directory. An open log stays open, and reads in progress continue. Throws a DiskError on failure;
+   * if `isBusy` is true for that error, the log is unchanged.
    *
    * @throws DiskError, which leaves the log as it was if `isBusy`
    */

@@ -4,7 +4,10 @@ import { countWhile, grownCapacity, IndexFile } from './index-file.ts'
 
 const ENTRY_BYTES = 8
 
-/** Last offset of a batch, and file position where the batch begins. */
+/**
+ * An entry of the offset index. It maps the last offset of a batch to the position in the segment file where that batch
+ * begins.
+ */
 export interface OffsetPosition {
   offset: number
   position: number
@@ -55,7 +58,10 @@ export class OffsetIndex extends IndexFile {
     return found < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(found)
   }
 
-  /** Returns the first entry at or after `position` in the file. */
+  /**
+   * Returns the first index entry that points at or after `position` in the segment file, or undefined if there is
+   * none.
+   */
   firstAtPosition(position: number): OffsetPosition | undefined {
     const { count } = this
     const found = countWhile(count, (entry) => this.#entries[2 * entry + 1]! < position)
@@ -94,8 +100,8 @@ export class OffsetIndex extends IndexFile {
   }
 
   /**
-   * Tells an entry from preallocated zeros. No real entry has position 0, since a segment's first batch is never
-   * indexed.
+   * Returns whether a slot holds a real entry, as opposed to the zero padding of a preallocated file. No real entry has
+   * position 0, since a segment's first batch is never indexed.
    */
   protected isEntry(entry: number): boolean {
     return this.#entries[2 * entry + 1]! > 0

@@ -11,7 +11,7 @@ interface OpenFile {
   users: number
   /** True if the file was renamed, removed or replaced. It is then closed when its last user is done. */
   dropped: boolean
-  /** The number of users that have a lease on the file. */
+  /** The number of `lease` calls that are holding this file open and have not been released yet. */
   leases: number
 }
 
@@ -24,7 +24,7 @@ export class OpenFiles {
   readonly #limit: number
   /** The open files by path, least recently used first. */
   readonly #files = new Map<string, OpenFile>()
-  /** The number of files with a lease, dropped files included. */
+  /** The number of files that `lease` is holding open, including files that have since been renamed or removed. */
   #leasedFiles = 0
 
   constructor(disk: Disk, limit = Math.min(MAX_OPEN_FILES, disk.maxOpenFiles ?? MAX_OPEN_FILES)) {
@@ -36,7 +36,7 @@ export class OpenFiles {
     return this.#files.size
   }
 
-  /** The number of files that responses hold open. */
+  /** The number of segment files that are held open because Fetch responses are being sent from them. */
   get leasedFiles(): number {
     return this.#leasedFiles
   }

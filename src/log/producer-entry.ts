@@ -24,8 +24,8 @@ function firstSequence(batch: ProducerBatch): number {
 export const firstOffset = (batch: ProducerBatch): number => batch.lastOffset - batch.offsetDelta
 
 /**
- * State of one producer in a partition (KIP-98). `batches` are all of the current epoch, oldest first. A new epoch
- * clears them, and its first sequence must be 0.
+ * Holds the state of one idempotent or transactional producer in a partition (KIP-98). `batches` lists the producer's
+ * recent batches in its current epoch, oldest first. A new epoch clears the list, and must start at sequence number 0.
  */
 export class ProducerEntry {
   readonly producerId: number
@@ -63,7 +63,10 @@ export class ProducerEntry {
     this.lastTimestamp = batch.timestamp
   }
 
-  /** Returns the remembered batch with exactly these sequence numbers. */
+  /**
+   * Looks for a duplicate among the producer's recent batches. Returns the batch with this epoch and these first and
+   * last sequence numbers, or undefined if there is none.
+   */
   findDuplicate(epoch: number, first: number, last: number): ProducerBatch | undefined {
     if (epoch !== this.epoch) return undefined
     return this.batches.find((batch) => batch.lastSequence === last && firstSequence(batch) === first)

@@ -60,7 +60,10 @@ export class SnapshotFiles {
     this.#add(offset)
   }
 
-  /** Like `write`, in several steps. The snapshot is listed in `offsets` only after the last step. */
+  /**
+   * Writes a snapshot file in several steps, so that the caller can yield to the event loop in between. The snapshot is
+   * listed in `offsets` only after the last step.
+   */
   *writeInSteps(offset: number, bytes: Buffer): Steps<void> {
     for (let at = 0; at < bytes.length; at += STEP_BYTES) {
       yield STEP_BYTES

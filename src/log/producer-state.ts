@@ -40,8 +40,8 @@ export interface ProducerStateOptions {
 }
 
 /**
- * Producer state of one partition: recent sequence numbers, epochs and open transactions. `endOffset` is the log end
- * offset that this state covers. Open transactions are kept in the order of their first offsets.
+ * Tracks the producers of one partition: their recent sequence numbers, epochs and open transactions. The state
+ * reflects all batches below `endOffset`. Open transactions are kept in the order of their first offsets.
  */
 export class ProducerState {
   readonly snapshots: SnapshotFiles
@@ -51,7 +51,7 @@ export class ProducerState {
   expirationMs: number
   #producers = new Map<number, ProducerEntry>()
   readonly #hashOrder = new JavaHashOrder()
-  /** First offset of each open transaction, with its producer id. */
+  /** Maps the first offset of each open transaction to the id of its producer. */
   readonly #ongoing = new Map<number, number>()
   /**
    * Maps the first offset of each completed transaction to the offset of its transaction marker, until the high
@@ -86,7 +86,10 @@ export class ProducerState {
       ?.findDuplicate(batch.producerEpoch, batch.baseSequence, batch.lastSequence)
   }
 
-  /** Throws if the batch may not follow the producer's earlier ones in this log. Changes nothing. */
+  /**
+   * Validates a batch against the earlier batches of its producer in this log, and throws if it must be refused. The
+   * producer state is not changed.
+   */
   check(batch: BatchView, origin: AppendOrigin): void {
     const entry = this.#producers.get(batch.producerId)
     if (origin === 'client') this.#checkPending(entry, batch)
@@ -102,7 +105,10 @@ export class ProducerState {
     }
   }
 
-  /** While the coordinator verifies a transaction, only the batch with the lowest sequence number may begin it. */
+  /**
+   * Throws OUT_OF_ORDER_SEQUENCE_NUMBER if a batch would overtake an earlier batch of its producer that is still
+   * waiting for the coordinator to verify the transaction.
+   */
   #checkPending(entry: ProducerEntry | undefined, batch: BatchView): void {
     const pending = this.verifications.get(batch.producerId)
     if (pending === undefined) return
@@ -229,7 +235,7 @@ export class ProducerState {
     return entry
   }
 
-  /** Sets the log end that this state covers. */
+  /** Records that the producer state now reflects all batches below `endOffset`. */
   advanceTo(endOffset: number): void {
     this.#endOffset = endOffset
   }

@@ -1,9 +1,9 @@
 import type { BatchView } from '../../protocol/records/batch.ts'
 
 /**
- * Records that compaction may have removed tombstones and transaction markers below the offset `to`. A log gets a new
- * object each time compaction removes any. By comparing the objects, a leader can tell whether that has happened since
- * a follower began to copy the log (ADR 14).
+ * Marks the offset `to` below which compaction may have removed tombstones and transaction markers. The log replaces
+ * this object after every such removal. A leader compares object identity to detect a removal that happened after a
+ * follower began to copy the log (ADR 14).
  */
 export interface Purge {
   readonly to: number

@@ -14,8 +14,8 @@ export interface Extent {
 }
 
 /**
- * Returns whether a read can be answered with a file range instead of buffers. It consults only the offset index, so
- * that a read which needs buffers does not search the file for its first batch twice.
+ * Estimates whether a read can be sent straight from the segment file with sendfile, instead of being copied into
+ * buffers. The estimate uses only the offset index, so it needs no search of the segment file.
  */
 export function mayBeRange(log: LogState, segment: Segment, options: ReadOptions, acceptsRange: AcceptsRange): boolean {
   if (segment.isUnreadable) return false
@@ -39,7 +39,8 @@ export function* findExtent(segment: Segment, options: ReadOptions): Reading<Ext
 
 /**
  * Returns whether all batches that begin before the file position `end` are known to be below both `upTo` and the high
- * watermark. Only such batches are sent as a range, since truncating them would cost a copy of the segment.
+ * watermark. Only such batches are sent with sendfile. Uncommitted batches may be truncated, and truncating bytes that
+ * a socket still refers to requires copying the segment.
  */
 export function isCommitted(log: LogState, segment: Segment, end: number, upTo: number): boolean {
   const bound = Math.min(upTo, log.highWatermark)

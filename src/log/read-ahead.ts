@@ -5,8 +5,8 @@ import type { ReadStep } from './disk-reader.ts'
 import type { Segment } from './segment.ts'
 
 /**
- * The most bytes that all logs of a node may have read ahead. Above it no new read starts, since evicting unused bytes
- * would mean reading them twice.
+ * The memory limit for data that has been prefetched for consumers, across all logs of a node. At the limit no new
+ * prefetch starts. Older data is not evicted to make room, because it would then have to be read twice.
  */
 export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
 /**
@@ -27,9 +27,9 @@ interface Ahead extends ReadStep {
 }
 
 /**
- * Reads the next bytes for a sequential consumer while it still receives its previous response. A consumer has one
- * Fetch in flight, so it would otherwise wait for each read. The operating system's read-ahead only fills the page
- * cache.
+ * Prefetches the next bytes of a segment while a sequential consumer is still receiving its previous response. A
+ * consumer has only one Fetch in flight, so it would otherwise wait for every disk read. The operating system's
+ * read-ahead is not enough, because it only fills the page cache.
  */
 export class ReadAhead {
   readonly #slabs: SlabPool
@@ -50,11 +50,14 @@ export class ReadAhead {
     return this.#bytes
   }
 
-  /** Starts a read, if all of its bytes are written and it is within the limits. */
+  /**
+   * Starts to prefetch a byte range of a segment, provided that the whole range is already in the file and the prefetch
+   * limits allow it.
+   */
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
     if (length < MIN_AHEAD_BYTES || length > MAX_SLAB_BYTES || position + length > segment.writtenBytes) return
-    // Do not read ahead while disk reads are being paced, since that would use the CPU time that pacing frees for other
-    // clients.
+    // Skip the prefetch if it would exceed the memory limit, or if disk reads are being throttled. Prefetching would
+    // use up the CPU time that the throttling frees for other clients.
     if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
     const into = this.#slabs.take(length)
     const bytes = segment.readInto(position, into).then(
@@ -83,7 +86,9 @@ export class ReadAhead {
     return undefined
   }
 
-  /** Releases the bytes of reads that were started before `beforeMs`: their readers have not returned. */
+  /**
+   * Frees the prefetched data of reads that were started before `beforeMs`, because no consumer has fetched it since.
+   */
   evictIdle(beforeMs: number): void {
     for (const ahead of this.#waiting) {
       if (ahead.startedMs >= beforeMs) return

@@ -174,7 +174,10 @@ function timestampBounds(config: TopicConfig, nowMs: number): [earliest: number,
   return [nowMs - config['message.timestamp.before.max.ms'], nowMs + config['message.timestamp.after.max.ms']]
 }
 
-/** Returns the codec to store: the topic's compression.type, or the producer's codec. */
+/**
+ * Returns the compression codec with which a batch is stored. This is the topic's compression.type, or the codec that
+ * the producer used if that config is `producer`.
+ */
 function targetCodec(sent: number, config: TopicConfig): Codec {
   const type = config['compression.type']
   return type === 'producer' ? (sent as Codec) : codecOf(type)

@@ -9,8 +9,8 @@ import type { Checkpoints } from './checkpoints.ts'
 const PAUSE_MS = 1000
 
 /**
- * Removes deleted logs from the checkpoints in the background, so that a new log of the same name seldom has to wait
- * for that (`Checkpoints.ensureNotListed`).
+ * Removes the entries of deleted logs from the checkpoint files in the background. Otherwise, creating a new log with
+ * the same name would have to rewrite those files synchronously (see `Checkpoints.ensureNotListed`).
  */
 export class RemovalCheckpoints {
   readonly #checkpoints: Checkpoints

@@ -23,9 +23,9 @@ export interface RetiredLogsOptions {
 }
 
 /**
- * Runs `rename`, and retries it for a limited time while it fails because the directory is in use.
+ * Calls `rename`, and retries it for a limited time while it fails because the directory is in use.
  *
- * @throws what `rename` throws, also that it is in use if it stays so
+ * @throws the error of `rename`, if it has another cause or the directory is still in use at the time limit
  */
 export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
@@ -45,7 +45,10 @@ export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void
 export class RetiredLogs {
   readonly #options: RetiredLogsOptions
   readonly #renaming = new Set<Promise<void>>()
-  /** Directories renamed for deletion but not yet removed, with the log if it may still be read. */
+  /**
+   * The directories that were renamed for deletion but are not yet removed. Each maps to its log if that log is still
+   * open for readers.
+   */
   readonly #deleting = new Map<string, Log | undefined>()
   /** The directories of deleted logs whose `log.segment.delete.delay.ms` has passed. */
   readonly #removable: string[] = []
@@ -62,7 +65,10 @@ export class RetiredLogs {
     return this.#renaming.size === 0 ? undefined : Promise.all(this.#renaming)
   }
 
-  /** Returns a new name for the directory of a log. */
+  /**
+   * Returns the path to which a deleted or stray log's directory is renamed. It contains a random id and ends in
+   * `-delete` or `-stray`.
+   */
   pathFor(log: Log, kind: 'delete' | 'stray'): string {
     const hex = this.#options.environment.random.bytes(16).toString('hex')
     return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind))

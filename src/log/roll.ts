@@ -115,7 +115,8 @@ export class Roller {
     if (producers.producers.size <= MAX_PRODUCERS_AT_ONCE) producers.takeSnapshot()
     else void this.#snapshotInSlices()
     this.addSegment(baseOffset)
-    // Compaction on the leader has removed the records between the log end and the new segment.
+    // If the new segment starts past the log end, record the offset gap as expected. Compaction on the leader has
+    // removed those records, so they are not lost.
     if (baseOffset > logEndOffset) gaps.allow({ from: logEndOffset, to: baseOffset })
     this.#flusher.flush(baseOffset).catch(() => {
       // The error can be ignored here: the failed flush has taken the log offline, and later calls report that.

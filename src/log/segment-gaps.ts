@@ -35,7 +35,10 @@ export class SegmentGaps {
     this.#path = fileIn(dir, SEGMENT_GAP_FILE)
   }
 
-  /** Reads the file, which must exist. A damaged file counts as empty. */
+  /**
+   * Loads the offset gaps listed in `segment-gap-checkpoint`, which must exist. A damaged file is treated as an empty
+   * list.
+   */
   load(): void {
     this.#hasFile = true
     try {

@@ -27,7 +27,10 @@ import type { ReadAhead } from './read-ahead.ts'
 import { TimeIndex, type TimestampOffset } from './time-index.ts'
 import { TxnIndex } from './txn-index.ts'
 
-/** Largest offset relative to the base; index entries have 31 bits for it. */
+/**
+ * The largest allowed difference between an offset and its segment's base offset. Index entries store that difference
+ * in 31 bits.
+ */
 const MAX_RELATIVE_OFFSET = 2 ** 31 - 1
 
 export interface SegmentOptions {
@@ -53,10 +56,9 @@ const MAX_READ_MARKS = 16
 const COPY_BYTES = 1024 * 1024
 
 /**
- * One segment of a log: its file and indexes. Tracks sizes and positions and applies the index rules. `Log` decides
- * what may be appended, when to write and when to roll.
- *
- * Invariants: writtenBytes <= sizeBytes; bytes below writtenBytes are in the file; everything is whole batches.
+ * Represents one segment of a log: its data file and its indexes. It tracks sizes and positions, and adds index
+ * entries. `Log` decides what may be appended, when to write and when to roll. Invariants: `writtenBytes` never exceeds
+ * `sizeBytes`, all bytes below `writtenBytes` are in the file, and the segment holds only complete batches.
  */
 export class Segment {
   readonly baseOffset: number
@@ -83,7 +85,9 @@ export class Segment {
   #firstTimestamp: number | undefined
   #bytesSinceIndexEntry = 0
   readonly #readMarks = new Map<number, number>()
-  /** Number of truncations; a read during which it changes must be repeated. */
+  /**
+   * Counts how often the segment has been truncated. If the count changes during a read, that read must be repeated.
+   */
   truncations = 0
   /** True once the segment has left the log; its files are being deleted. */
   isRemoved = false
@@ -173,7 +177,10 @@ export class Segment {
     return this.#disk.stat(this.path)?.modifiedMs ?? this.createdMs
   }
 
-  /** Time from which retention counts: the largest timestamp, or the last write if there is none. */
+  /**
+   * The time from which retention measures the segment's age. It is the largest record timestamp, or the time of the
+   * last write if no record has a timestamp.
+   */
   get largestTimestampMs(): number {
     const { timestamp } = this.maxTimestamp
     return timestamp >= 0 ? timestamp : this.modifiedMs
@@ -258,7 +265,7 @@ export class Segment {
   }
 
   /**
-   * Ends appends: adds the closing time index entry and trims the indexes to their entries.
+   * Closes the segment for appends. It adds the final time index entry, and cuts the unused space off the index files.
    *
    * @returns false if nothing was appended since the last call
    */
@@ -269,7 +276,7 @@ export class Segment {
     this.timeIndex.maybeAppend(this.maxTimestamp, true)
     this.timeIndex.trim()
     this.txnIndex.persist()
-    // The offset index comes last: as long as its file is missing, each start rebuilds all three indexes.
+    // Write the offset index last. If its file is missing after a crash, the next start rebuilds all three indexes.
     this.offsetIndex.trim()
     this.#indexesTrimmed = true
     return true
@@ -382,9 +389,9 @@ export class Segment {
   }
 
   /**
-   * Returns whether the last index entries match the log file, and whole batches follow up to its end. After a clean
-   * shutdown nothing else is checked. A wrong last entry would give a wrong log end offset, so that records would be
-   * overwritten. Records appended after invalid bytes could not be found.
+   * True if the last index entries match the segment file, and only complete batches follow them up to the end of the
+   * file. This is the only check after a clean shutdown. It matters because a wrong last entry would give a wrong log
+   * end offset, and because records appended after invalid bytes could not be found again.
    */
   get indexesFit(): boolean {
     if (this.writtenBytes === 0) return true
@@ -474,9 +481,9 @@ export class Segment {
   }
 
   /**
-   * Truncates the file and syncs it. If bytes above `size` were sent as a range, a socket may still refer to their pages,
-   * which a truncation in place would fill with zeros and then with other records. So the file is replaced by a copy,
-   * unless the disk has no room for that copy (ADR 21).
+   * Truncates the segment file and syncs it. If bytes above `size` were passed to sendfile, a socket may still refer to
+   * their pages in the page cache. Truncating in place would then corrupt the data being sent. In that case the file is
+   * replaced by a shorter copy, unless the disk has no room for it (ADR 21).
    */
   #truncateFile(size: number): void {
     if (size < this.#sharedBytes) {
@@ -515,7 +522,10 @@ export class Segment {
     this.#sharedBytes = 0
   }
 
-  /** Returns the file position after the last whole batch. A closed segment may have been cut short since. */
+  /**
+   * Returns the file position after the last complete batch. This can differ from the file size if the file was damaged
+   * after the segment was closed.
+   */
   #endOfBatches(): number {
     if (this.indexesFit) return this.sizeBytes
     let end = 0

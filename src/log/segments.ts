@@ -4,7 +4,10 @@ import type { Segment } from './segment.ts'
 
 const hasAborts = (segment: Segment): boolean => segment.txnIndex.entries().length > 0
 
-/** Segments of a log in order; never empty once the log is open. The last one is active: it takes the appends. */
+/**
+ * Holds the segments of a log in offset order. An open log always has at least one segment. The last segment is the
+ * active segment, which receives the appends.
+ */
 export class Segments {
   readonly #segments: Segment[] = []
   /**

@@ -24,7 +24,10 @@ export class SlicedSnapshot {
     this.#writer = new ProducerSnapshotWriter(producers.size)
   }
 
-  /** Must be called before a producer is added or changed. */
+  /**
+   * Saves a producer's current state, so that the snapshot being written is not affected by a later change. Call it
+   * before a producer is added or changed.
+   */
   beforeChange(producerId: number): void {
     if (this.#before.has(producerId)) return
     const entry = this.#producers.get(producerId)

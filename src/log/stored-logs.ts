@@ -7,7 +7,10 @@ import { Log, type LogOptions } from './log.ts'
 import type { LogDir } from './log-dir.ts'
 import { LogDirError } from './log-dirs.ts'
 
-/** Directories that hold no partition log. The metadata log belongs to the quorum. */
+/**
+ * The names of the subdirectories that are skipped when partition logs are loaded. The metadata log is among them,
+ * because the Raft layer loads it.
+ */
 const FOREIGN_DIRS = new Set(['__cluster_metadata-0', 'remote-log-index-cache', 'lost+found'])
 /** The interval between the progress messages that are logged while loading the logs takes long. */
 const STILL_LOADING_MS = 1000
@@ -16,7 +19,10 @@ export interface StoredLogsOptions {
   readonly environment: LogEnvironment
   /** The setting `num.recovery.threads.per.data.dir`, which limits how many logs are loaded at the same time. */
   readonly logsAtATime: number
-  /** Returns the options of a log that do not depend on what is stored. */
+  /**
+   * Returns the options for opening a log, except those that are read from its directory: the topic, the partition and
+   * the topic id.
+   */
   optionsOf(dir: string, topic: string): Omit<LogOptions, 'topic' | 'partition' | 'topicId'>
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, but its directory is missing now. */

@@ -57,8 +57,9 @@ export interface Chunk {
 }
 
 /**
- * Limits the memory for the recent batches of all logs of a node. A batch keeps its whole pooled buffer in memory, and
- * each such buffer counts once. Above the limit, the oldest chunk of any log is released.
+ * Limits the memory that all logs of a node use to cache their recent batches. A cached batch pins the whole pooled
+ * buffer that holds it, so the full size of each such buffer is counted, once. Above the limit, the oldest cached data
+ * is evicted, whichever log it belongs to.
  */
 export class TailMemory {
   readonly nowMs: () => number
@@ -124,7 +125,8 @@ export class TailMemory {
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // Older chunks of the same log have been idle for at least as long, so this chunk is now the oldest of its log.
+      // Evicting the log's oldest chunk evicts this idle chunk. Any older chunks of that log were idle at least as
+      // long, so this loop has already evicted them.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -132,7 +134,7 @@ export class TailMemory {
   }
 }
 
-/** Location of an appended batch in memory, until it is written. */
+/** Identifies the bytes in memory that hold an appended batch until it is written to the segment file. */
 export interface KeptBytes {
   chunk: Chunk
   start: number
@@ -236,7 +238,10 @@ export class Tail {
     while (this.#chunks.length > 0) this.evictOldest()
   }
 
-  /** Marks a chunk and all later ones as used, since a reader continues there. */
+  /**
+   * Updates the last-used time of a cached chunk and of all later chunks, because a sequential reader will need those
+   * next.
+   */
   #touchFrom(index: number): void {
     const nowMs = this.#memory.nowMs()
     // If this chunk was marked as used recently, so were all later chunks, and nothing needs updating. This is the

@@ -96,8 +96,8 @@ export class TimeIndex extends IndexFile {
   }
 
   /**
-   * Tells an entry from the zeros at the end of a preallocated file. A real entry of all zeros carries no information,
-   * and is dropped too.
+   * Returns whether a slot holds a real entry, as opposed to the zero padding of a preallocated file. A real entry of
+   * all zeros carries no information, so it is treated as padding.
    */
   protected isEntry(entry: number): boolean {
     return this.#timestamps[entry]! > 0 || this.#offsets[entry]! > 0

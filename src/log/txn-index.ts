@@ -17,8 +17,8 @@ export interface AbortedTxn {
 }
 
 /**
- * The `.txnindex` of a segment: aborted transactions whose markers lie in it. The file is created with the first entry
- * and written when the segment is closed, like the other indexes.
+ * Manages a segment's `.txnindex` file, which lists the aborted transactions whose abort markers are in that segment.
+ * The file is created when the first entry is added. Like the other indexes, it is written when the segment is closed.
  */
 export class TxnIndex {
   path: string

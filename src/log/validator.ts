@@ -9,8 +9,9 @@ import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-che
 import type { TopicConfig } from './topic-config.ts'
 
 /**
- * A function that runs the validation of records, which may take long if they are compressed. The function may throw to
- * postpone the append. It then finishes the validation later, and returns the result when the append is repeated.
+ * A callback that runs record validation, which can be slow for compressed records. It may throw to postpone the
+ * append. In that case it finishes validating in the background, and returns the stored result when the append is
+ * retried.
  */
 export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
 
@@ -36,8 +37,9 @@ const ZSTD_VERSION = 7
 const runAtOnce: CheckRunner = (start) => runSteps(start())
 
 /**
- * Validates a leader's append and converts it to what is stored: assigns offsets and leader epoch in place, sets
- * timestamps, and converts other codecs and older formats. The bytes of `records` change.
+ * Validates records that are appended on the leader, and prepares them for storage. It assigns offsets and the leader
+ * epoch, sets timestamps, and converts the compression codec or message format if necessary. It modifies `records` in
+ * place.
  *
  * @returns the batches to store, whole and in order; none if an old producer sent no whole message
  * @throws ProtocolError, RecordValidationError
@@ -66,7 +68,7 @@ export function validateForLeader(records: Buffer, context: ValidationContext): 
   return [batch]
 }
 
-/** Makes all checks that need only the batches, and not the records in them. */
+/** Splits the bytes into batches, and runs the checks that do not require decoding individual records. */
 function scan(records: Buffer, { config, version }: ValidationContext): BatchView[] {
   const sent: BatchView[] = []
   for (const batch of batches(records)) {
@@ -119,8 +121,8 @@ function stamp(batch: BatchView, maxTimestamp: Int64, { config, nowMs }: Validat
 }
 
 /**
- * Assigns offsets and epoch to batches that this node built or that the quorum accepted; their records are not checked.
- * A coordinator's batches still obey the size limit and timestamp type of the topic.
+ * Assigns offsets and the leader epoch to batches from a coordinator or the Raft layer, without validating their
+ * records. The topic's size limit and timestamp type still apply to a coordinator's batches.
  */
 function assignTrusted(records: Buffer, context: ValidationContext): BatchView[] {
   const { config, origin, leaderEpoch } = context

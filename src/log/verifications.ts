@@ -36,7 +36,10 @@ export class Verifications {
     return pending
   }
 
-  /** Removes the verification: its transaction has begun in the log or has ended. */
+  /**
+   * Forgets a producer's pending transaction verification. It is called once that transaction has begun in the log or
+   * has ended.
+   */
   finish(producerId: number): void {
     this.#pending.delete(producerId)
   }

@@ -12,7 +12,10 @@ interface Queued {
   lastOffset: number
 }
 
-/** Bytes waiting for the next write of a log, in order and without gaps. Keeps references, not copies. */
+/**
+ * Queues the appended bytes of a log until they are written to the segment files. The bytes are contiguous and in
+ * order. The queue holds references to the caller's buffers instead of copies.
+ */
 export class WriteQueue {
   #queued: Queued[] = []
 

@@ -21,7 +21,7 @@ export class AclsByName {
   }
 
   /**
-   * Returns the candidates for entries that equal `acl`. The list is short, and includes every entry with the same
+   * Returns a short list of ACLs in which to search for duplicates of `acl`. It includes every entry with the same
    * resource name, principal and host.
    */
   similarTo(acl: Acl): readonly AclEntry[] {

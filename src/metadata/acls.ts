@@ -94,7 +94,7 @@ export function problemOfAclFilter(filter: AclFilter): string | undefined {
 export const aclsOf = ({ security }: MetadataImage): Iterable<AclEntry> =>
   security.acls.values() as MapIterator<unknown> as Iterable<AclEntry>
 
-/** Returns a key that is equal for equal entries. */
+/** Returns a string that identifies an ACL by its content, so that two equal ACLs get the same string. */
 export const aclKey = (acl: Acl): string =>
   JSON.stringify([
     acl.resourceType,
@@ -106,7 +106,10 @@ export const aclKey = (acl: Acl): string =>
     acl.permissionType,
   ])
 
-/** Returns the entries with the filter's resource name; undefined if entries with other names can match too. */
+/**
+ * Uses the name index to find the ACLs that have the filter's resource name. Returns undefined if the filter can also
+ * match other names, in which case the index is of no use.
+ */
 export const aclsNamedBy = ({ security }: MetadataImage, filter: AclFilter): AclEntry[] | undefined =>
   filter.resourceName === null || filter.patternType === PATTERN_TYPE.MATCH
     ? undefined

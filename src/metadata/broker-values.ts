@@ -26,8 +26,8 @@ const SAME_AS_RETENTION = -2
 export const CORDONED_LOG_DIRS = 'cordoned.log.dirs'
 
 /**
- * Prefix of the keys that configure one listener. Only its TLS keys can change at runtime. The other keys take effect
- * at startup, so a credential that is set as a dynamic config would be stored without effect.
+ * The prefix of the config keys that apply to a single listener. Of these, only the TLS keys may be changed at runtime.
+ * The others are read only at startup, so setting them dynamically would have no effect.
  */
 const LISTENER_PREFIX = 'listener.name.'
 
@@ -94,7 +94,10 @@ function problemOfThreadCount(wanted: number, current: number): string | undefin
   return undefined
 }
 
-/** Checks keys whose values depend on each other. */
+/**
+ * Validates the broker configs that constrain each other, such as local and total retention. Returns an error message,
+ * or undefined if they are consistent.
+ */
 function problemOfCombination(values: Readonly<Record<string, unknown>>): string | undefined {
   const value = (name: string) => Number(values[name])
   const retentionMinutes = values['log.retention.minutes'] ?? value('log.retention.hours') * 60

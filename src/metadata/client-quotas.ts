@@ -21,7 +21,7 @@ export const quotaEntityOf = (parts: readonly EntityPart[]): QuotaEntity =>
 /** Returns the key of an entity in the metadata image. */
 export const quotaKey = (entity: QuotaEntity): string => JSON.stringify([...entity])
 
-/** Returns the entity that a key of `quotaKey` stands for. */
+/** Converts a string made by `quotaKey` back to the quota entity. */
 export const entityOfQuotaKey = (key: string): QuotaEntity => new Map(JSON.parse(key) as [string, string | null][])
 
 /** Converts a quota entity to the list of type and name pairs that requests and metadata records use. */

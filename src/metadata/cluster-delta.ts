@@ -15,7 +15,7 @@ export class ClusterDelta {
     this.#image = image
   }
 
-  /** Changed brokers in their new state; null for removed ones. */
+  /** Maps the id of each changed broker to its new state, or to null if the broker was removed. */
   get brokers(): ReadonlyMap<number, BrokerImage | null> {
     return this.#brokers
   }
@@ -56,7 +56,7 @@ export class ClusterDelta {
     })
   }
 
-  /** Replays FenceBroker and UnfenceBroker, which exist only below metadata.version 6. */
+  /** Applies a FenceBrokerRecord or an UnfenceBrokerRecord. These records are written only below metadata.version 6. */
   setFenced(brokerId: number, brokerEpoch: bigint, fenced: boolean): void {
     this.#brokers.set(brokerId, { ...this.#registered(brokerId, brokerEpoch), fenced })
   }
@@ -98,8 +98,8 @@ export class ClusterDelta {
 }
 
 /**
- * Returns the nodes with the changes applied, where null removes a node. The result is sorted by id, so that equal
- * metadata images iterate in the same order.
+ * Returns a copy of the map `nodes` with `changes` applied. A change of null removes that node. The result is sorted by
+ * id, so that equal metadata images iterate in the same order.
  */
 function changed<T>(nodes: ReadonlyMap<number, T>, changes: ReadonlyMap<number, T | null>): ReadonlyMap<number, T> {
   if (changes.size === 0) return nodes

@@ -17,9 +17,9 @@ import { SecurityDelta } from './security-delta.ts'
 import { TopicsDelta } from './topics-delta.ts'
 
 /**
- * Collects the changes since a metadata image, and is the only way to build the next image. A record that does not fit,
- * such as a record for an unknown topic, fails an assertion: this node's image would differ from the images of the
- * other nodes.
+ * Collects the changes made to a metadata image, and builds the next image from them. There is no other way to build an
+ * image. An inconsistent record, such as one for an unknown topic, fails an assertion, because skipping it would make
+ * this node's image differ from those of the other nodes.
  */
 export class MetadataDelta {
   readonly image: MetadataImage
@@ -28,7 +28,7 @@ export class MetadataDelta {
   readonly security: SecurityDelta
   /** The resources with changed configs, by `resourceKey`. The new values are in the metadata image from `apply`. */
   readonly configs: ReadonlySet<string>
-  /** Features with a changed level; 0 if the feature is now off. */
+  /** Maps each feature whose level has changed to its new level. The level 0 means that the feature is now disabled. */
   readonly features: ReadonlyMap<string, number>
   readonly #configs = new Map<string, Map<string, string>>()
   readonly #changedConfigs = new Set<string>()

@@ -69,7 +69,10 @@ interface Overrides {
 export class EffectiveConfig {
   readonly #static: StaticConfig
   readonly #nodeId: number
-  /** Values of topics without configs of their own. The object is reused until a dynamic broker config changes. */
+  /**
+   * Caches the config values shared by all topics that have no overrides. The cached object is reused until a dynamic
+   * broker config changes.
+   */
   readonly #topicDefaults = new WeakMap<ConfigTable, { overrides: Overrides; values: object }>()
   #broker: { overrides: Overrides; values: Readonly<Record<string, unknown>> } | undefined
   #known: ConfigTable | undefined
@@ -223,7 +226,10 @@ export class EffectiveConfig {
     })
   }
 
-  /** Describes dynamic configs with unknown keys, without their values: these may be secrets. */
+  /**
+   * Builds the DescribeConfigs entries for dynamic configs that this broker does not know. Their values are omitted,
+   * because they may be secrets.
+   */
   #unknown(names: Iterable<string>, source: ConfigSourceId): ConfigEntry[] {
     return [...names]
       .filter((name) => !Object.hasOwn(this.#allKeys(), name))
@@ -234,8 +240,8 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns a config's synonyms for DescribeConfigs: all values that the broker keys `keys` have, in order of
-   * precedence. Values that rank above the first value of the key `primary` are left out.
+   * Returns the synonyms that DescribeConfigs reports for a config. These are the values set for the broker configs
+   * named in `keys`, highest precedence first. The list starts at the first value of the config `primary`.
    */
   #synonyms(image: MetadataImage, primary: string, keys: readonly string[]): ConfigSynonym[] {
     const keysByName = this.#allKeys()
@@ -289,7 +295,10 @@ function apply(
   }
 }
 
-/** Applies the defaults of all brokers, then the configs of this broker, each only where the key allows it. */
+/**
+ * Writes the dynamic broker configs into `values`: first the cluster-wide defaults, then this broker's own overrides. A
+ * value is skipped if its key cannot be updated at that level.
+ */
 function applyOverrides(table: ConfigTable, { own, defaults }: Overrides, values: Record<string, unknown>): void {
   apply(table, defaults, values, ({ update, needsRestart }) => update === 'cluster-wide' && !needsRestart)
   apply(table, own, values, ({ update, needsRestart }) => update !== 'read-only' && !needsRestart)

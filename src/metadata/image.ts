@@ -3,8 +3,8 @@ import { AclsByName } from './acls-by-name.ts'
 import { PersistentMap } from './persistent-map.ts'
 
 /**
- * State of the cluster at one offset of the metadata log. Immutable. Built from metadata records only, by
- * `MetadataDelta`, so that all nodes have the same image at the same offset.
+ * An immutable view of the cluster metadata at one offset of the metadata log. `MetadataDelta` builds it from metadata
+ * records alone, so all nodes have the same image at the same offset.
  */
 export interface MetadataImage {
   /** The offset of the last record in this metadata image, or -1 if the image is empty. */
@@ -70,8 +70,9 @@ export interface TopicsImage {
   readonly byName: ReadonlyMap<string, TopicImage>
   readonly byId: ReadonlyMap<string, TopicImage>
   /**
-   * An index for finding topics whose names collide: metric names do not tell `.` from `_`, and some disks ignore case.
-   * It lists the topic names that contain `.`, `_` or a capital letter, under the key from `collidingName`.
+   * An index for finding topic names that would collide. Metric names treat `.` and `_` alike, and some file systems
+   * ignore case. The index maps a normalized name (see `collidingName`) to the topic names that have this form and
+   * contain `.`, `_` or a capital letter.
    */
   readonly byCollidingName: ReadonlyMap<string, readonly string[]>
 }
@@ -102,7 +103,10 @@ export interface PartitionImage {
   /** Directory ids, in the order of `replicas`. */
   readonly directories: readonly string[]
   readonly isr: readonly number[]
-  /** Eligible leader replicas: outside the ISR, but with every committed record (KIP-966). */
+  /**
+   * The broker ids of the eligible leader replicas (KIP-966). These replicas are outside the ISR, but have every
+   * committed record.
+   */
   readonly elr: readonly number[]
   /** While the partition has no leader, this list holds the broker id of its last leader (KIP-966). */
   readonly lastKnownElr: readonly number[]
@@ -164,7 +168,7 @@ export interface SecurityImage {
 
 export const resourceKey = (type: number, name: string): string => `${type}:${name}`
 
-/** Returns the resource that a key of `resourceKey` stands for. */
+/** Converts a string made by `resourceKey` back to the type and name of the config resource. */
 export function resourceOf(key: string): ConfigResource {
   const colon = key.indexOf(':')
   return { type: Number(key.slice(0, colon)), name: key.slice(colon + 1) }

@@ -73,7 +73,8 @@ export class MetadataLoader {
     switch (record.type) {
       case 'BeginTransactionRecord':
         assert(!this.#inTransaction, 'BeginTransactionRecord inside a metadata transaction')
-        // Records before BeginTransactionRecord in the same batch do not belong to the transaction.
+        // First publish the records that precede BeginTransactionRecord in this batch, since they are not part of the
+        // metadata transaction.
         if (before > this.#published.offset) this.#publish(before, epoch)
         this.#settle()
         this.#inTransaction = true

@@ -1,6 +1,9 @@
 import { PersistentMap } from './persistent-map.ts'
 
-/** An index over the entries of a map. A changed entry is first removed and then added. */
+/**
+ * A secondary index that is notified of changes to a map. When an entry changes, `remove` is called with the old value
+ * and then `add` with the new value.
+ */
 export interface MapIndex<V> {
   add(value: V, key: string): void
   remove(value: V, key: string): void
@@ -15,7 +18,10 @@ export class MapFollower<V, Index extends MapIndex<V>> {
     this.#index = emptyIndex
   }
 
-  /** Returns the index for this version of the map. The next call changes the same object. */
+  /**
+   * Updates the index to match `map`, and returns it. The index is modified in place, so the result is valid only until
+   * the next call.
+   */
   indexOf(map: ReadonlyMap<string, V>): Index {
     if (map === this.#indexed) return this.#index
     const next = map as PersistentMap<V>

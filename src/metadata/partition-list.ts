@@ -22,7 +22,10 @@ export class PartitionList implements ReadonlyMap<number, PartitionImage> {
     return this.#partitions[index] !== undefined
   }
 
-  /** Returns a list with these partitions changed or added. Fails if the partition numbers had a gap. */
+  /**
+   * Returns a copy of this list with the given partitions replaced or added. An assertion fails if that would leave a
+   * gap in the partition numbers.
+   */
   with(changes: ReadonlyMap<number, PartitionImage>): PartitionList {
     if (changes.size === 0) return this
     const partitions = [...this.#partitions]

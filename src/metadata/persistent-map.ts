@@ -1,8 +1,7 @@
 /**
- * An immutable hash map. A changed copy shares all nodes except the path to the changed entry, so that its cost does
- * not depend on the number of topics. The iteration order depends only on the keys, not on the history of the map.
- *
- * Implemented as a hash array mapped trie with 32 children for each node; entries with equal hashes form a chain.
+ * An immutable hash map, implemented as a hash array mapped trie with 32 children for each node. Entries with equal
+ * hashes form a chain. An update copies only the path to the changed entry and shares all other nodes, so it stays
+ * cheap in a large map. The iteration order depends only on the keys, not on the order of the updates.
  */
 export class PersistentMap<V> implements ReadonlyMap<string, V> {
   readonly size: number
@@ -156,7 +155,7 @@ function remove<V>(node: Node<V>, key: string, hash: number, shift: number): Nod
   const index = indexOf(node.bitmap, bit)
   const child = remove(node.slots[index]!, key, hash, shift + BITS)
   if (child) {
-    // Replaces a branch that has a single entry by that entry: the shape then depends only on the keys.
+    // Collapse a branch with a single entry into that entry, so that the shape of the trie depends only on its keys.
     if (node.slots.length === 1 && !('slots' in child)) return child
     return { bitmap: node.bitmap, slots: node.slots.with(index, child) }
   }

@@ -58,8 +58,8 @@ type WrittenType = keyof typeof WRITTEN
 export type RecordValue<Type extends MetadataRecord['type']> = Extract<MetadataRecord, { type: Type }>['value']
 
 /**
- * Returns a metadata record with defaults for the omitted fields. It equals the record as read back from the log, so
- * that replaying either has the same effect.
+ * Creates a metadata record, and fills omitted fields with their defaults. The result equals what decoding the record
+ * from the log would give, so replaying it has the same effect on every node.
  */
 export function record<Type extends WrittenType>(
   type: Type,

@@ -45,7 +45,10 @@ export const clientKey = (mechanism: ScramMechanism, salted: Uint8Array): Buffer
 export const serverKey = (mechanism: ScramMechanism, salted: Uint8Array): Buffer =>
   keyed(mechanism, salted, 'Server Key')
 
-/** Derives the stored keys. The salted password itself is not stored. */
+/**
+ * Derives the SCRAM credential that the broker stores (StoredKey and ServerKey in RFC 5802) from a salted password. The
+ * salted password itself is not kept.
+ */
 export const credentialOf = (
   mechanism: ScramMechanism,
   salted: Uint8Array,

@@ -15,7 +15,7 @@ export interface TopicDelta {
   readonly name: string
   /** True if the topic did not exist before. */
   readonly created: boolean
-  /** The topic before the changes; without partitions if it was created. */
+  /** The state of the topic before the changes. For a newly created topic, it has no partitions. */
   readonly before: TopicImage
   /** New and changed partitions, in their new state. */
   readonly partitions: ReadonlyMap<number, PartitionImage>
@@ -35,7 +35,7 @@ export interface LocalChanges {
   readonly leaders: readonly LocalPartition[]
   /** The partitions that this broker leads and whose leader epoch has increased. */
   readonly electedLeaders: readonly LocalPartition[]
-  /** Changed partitions with a replica here that another broker leads, or that have no leader. */
+  /** The changed partitions of which this broker is a follower. They are led by another broker, or have no leader. */
   readonly followers: readonly LocalPartition[]
 }
 
@@ -249,7 +249,10 @@ export function changedPartition(old: PartitionImage, record: RecordValue<'Parti
   }
 }
 
-/** Returns the directory id of each replica. Records below metadata.version 17 have none, so they get MIGRATING. */
+/**
+ * Returns the log directory id of each replica. Records below metadata.version 17 carry no directory ids, so their
+ * replicas get the placeholder id `DIRECTORY.MIGRATING`.
+ */
 const directoriesOf = (given: readonly string[], replicas: number): readonly string[] =>
   given.length === replicas ? given : new Array<string>(replicas).fill(DIRECTORY.MIGRATING)
 

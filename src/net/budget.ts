@@ -6,7 +6,9 @@ import type { Timer, Timers } from '../base/time.ts'
  */
 const PROGRESS = { part: 0.1, periodMs: 2000 }
 
-/** The members of a connection that the request budget uses. */
+/**
+ * The interface through which the shared memory budget for requests inspects, resumes and closes a client connection.
+ */
 export interface BudgetWaiter {
   /** Received bytes of the incomplete request. */
   readonly arrivedBytes: number
@@ -20,10 +22,10 @@ export interface BudgetWaiter {
 
 /**
  * Limits the memory for the requests of all connections (queued.max.request.bytes, KIP-72). As in Apache Kafka, a
- * request gets its memory if any is left, so the sum can exceed the limit by one request.
- * Unlike in Apache Kafka, an incomplete request is charged only for the memory allocated so far, and blocks only other
- * incomplete requests. So a client that announces a request and sends nothing delays no other client. A client that
- * stops in the middle of a request loses its connection when other clients need the memory.
+ * request is admitted if any memory is left, so the total can exceed the limit by one request. Unlike in Apache Kafka,
+ * a partly received request is charged only for the memory allocated so far, and can block only other partly received
+ * requests. A client that announces a request and sends nothing therefore delays no other client. A client that stalls
+ * in the middle of a request is disconnected when other clients need the memory.
  */
 export class RequestBudget {
   readonly #limitBytes: number
@@ -59,7 +61,8 @@ export class RequestBudget {
   reserve(bytes: number, waiter: BudgetWaiter): boolean {
     const reserved = this.#arriving.get(waiter) ?? 0
     if (bytes <= reserved || this.#limitBytes === Number.POSITIVE_INFINITY) return true
-    // The oldest incomplete request ignores the memory of the other incomplete requests, which prevents a deadlock.
+    // When the oldest partly received request asks for memory, do not count what the other partly received requests
+    // hold. Otherwise they could all wait for each other forever.
     const isOldest = this.#arriving.keys().next().value === waiter
     if (this.#wholeBytes + (isOldest ? 0 : this.#arrivingBytes - reserved) >= this.#limitBytes)
       return this.#wait(waiter)
@@ -78,7 +81,10 @@ export class RequestBudget {
     }
   }
 
-  /** Forgets a connection and its incomplete request. Call `release` afterwards. */
+  /**
+   * Removes a connection from the budget, and frees the memory reserved for its partly received request. Call `release`
+   * afterwards, which wakes the connections that are waiting for memory.
+   */
   forget(waiter: BudgetWaiter): void {
     this.#waiting.delete(waiter)
     this.#dropReservation(waiter)

@@ -14,7 +14,9 @@ import { Outbox } from './outbox.ts'
 export const MAX_REQUESTS_IN_FLIGHT = 64
 /** No further request starts once the requests in flight have this many bytes. A single request can be larger. */
 export const MAX_BYTES_IN_FLIGHT = 8 * 1024 * 1024
-/** Limit for the bytes that are read ahead while the next request cannot start. */
+/**
+ * The maximum number of bytes that a connection reads from its socket in advance while its next request has to wait.
+ */
 export const MAX_BYTES_READ_AHEAD = 64 * 1024
 /** Unsent response bytes above which no further request starts. */
 export const MAX_BYTES_UNSENT = 256 * 1024
@@ -232,7 +234,8 @@ export class Connection implements ClientConnection {
    * connection's limits for requests in flight and buffered bytes.
    */
   advance(): void {
-    // A handler that responds synchronously calls this method again; the loop below handles its response.
+    // Ignore a re-entrant call, which happens when a request handler responds synchronously. The loop of the outer call
+    // sends that response.
     if (this.#advancing) return
     this.#advancing = true
     let step: Step = 'blocked'
@@ -254,7 +257,7 @@ export class Connection implements ClientConnection {
     this.#countedUnsent = bytes
   }
 
-  /** Moves responses to the outbox, in the order of the requests. */
+  /** Queues the finished responses for writing to the socket, in the order of their requests. */
   #sendReady(): void {
     while (this.#inFlight.length > 0 && this.#inFlight[0]!.reply !== undefined) {
       const { reply, frameBytes } = this.#inFlight.shift()!
@@ -282,7 +285,8 @@ export class Connection implements ClientConnection {
       this.#scheduleTurn()
       return 'blocked'
     }
-    // Nothing can start after a request that is not pipelined, so the next frame is not assembled either.
+    // While a request that cannot be pipelined is in flight, no other request may start. So do not read the next
+    // request yet.
     if (this.#inFlight.at(-1)?.pipelined === false) return 'blocked'
     if (this.#inFlight.length >= MAX_REQUESTS_IN_FLIGHT || this.#bytesInFlight >= MAX_BYTES_IN_FLIGHT) return 'blocked'
     if (this.#outbox.bytes > MAX_BYTES_UNSENT) {
@@ -426,7 +430,10 @@ export class Connection implements ClientConnection {
     })
   }
 
-  /** Pauses reading if the next request cannot start and enough is read ahead. */
+  /**
+   * Pauses or resumes reading from the socket. Reading pauses if the next request has to wait and enough bytes are
+   * already buffered, or if the connection is throttled or closing.
+   */
   #readOrPause(step: Step): void {
     if (this.#state === 'closed') return
     const isFull = step === 'blocked' && this.#frames.bufferedBytes >= MAX_BYTES_READ_AHEAD

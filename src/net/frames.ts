@@ -20,11 +20,12 @@ export class FrameError extends Error {
 }
 
 /**
- * Splits a byte stream into frames: an int32 size, then as many bytes.
+ * Splits a byte stream into frames. Each frame is an int32 size followed by that many bytes.
  *
- * A frame that spans several chunks gets one buffer of its size, and the rest is read directly into it (`space`). The
- * buffer is allocated when a quarter of the frame has arrived, so that announcing a size costs no memory, or earlier if
- * a free slab fits. Frames within one chunk are slices of one copy of it.
+ * A frame that spans several socket reads gets a buffer of its own, and the socket reads the rest directly into that
+ * buffer (see `space`). The buffer is allocated only when a quarter of the frame has arrived, so that merely announcing
+ * a size costs no memory. A free pooled buffer that fits is used earlier. Frames that arrive in the same socket read
+ * share one copy of the received bytes.
  */
 export class FrameReader {
   #maxBytes: number
@@ -85,7 +86,9 @@ export class FrameReader {
     if (this.#size >= 0 && this.#frame === undefined) this.#allocateFrame()
   }
 
-  /** Fills the current frame; returns the number of bytes that belong to it. */
+  /**
+   * Adds received bytes to the buffer of the incomplete frame. Returns how many bytes of `chunk` belong to that frame.
+   */
   #fill(frame: Buffer, chunk: Buffer): number {
     const isThere = chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.#filled
     const bytes = isThere ? chunk.length : chunk.copy(frame, this.#filled)
@@ -110,7 +113,10 @@ export class FrameReader {
     return true
   }
 
-  /** Returns the size of the next frame, or undefined. @throws FrameError if it is negative or above the limit */
+  /**
+   * Returns the size of the next frame, or undefined if its size field has not fully arrived. Throws a FrameError if
+   * the size is negative or above the limit.
+   */
   nextSize(): number | undefined {
     if (this.#size >= 0) return this.#size
     if (this.#waitingBytes < SIZE_BYTES) return undefined

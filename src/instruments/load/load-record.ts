@@ -11,9 +11,9 @@ interface LoadNote {
 }
 
 /**
- * Records in a data directory how far the load of a dump has come. A file is written before the first topic changes,
- * and renamed when the load is complete, so that a kill at any moment leaves one of three states: not begun, unfinished
- * or finished.
+ * Tracks the progress of loading a dump, using a marker file in the data directory. The file is written before the
+ * first topic changes, and renamed when the load is complete. After a crash, the next start can thus tell whether the
+ * load never began, was interrupted or has finished.
  */
 export class LoadRecord {
   readonly unfinishedFile: string

@@ -1,4 +1,5 @@
-// A load deletes the existing topics of its dump before it creates them. These checks keep it from deleting records.
+// Checks whether existing topics hold records that did not come from the dump. Loading a dump deletes and recreates its
+// topics, and must not destroy such records.
 
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
@@ -12,7 +13,10 @@ import type { Dump } from '../../dump/reader.ts'
 import type { ClusterView } from '../cluster-view.ts'
 
 const LED_WITHIN_MS = 60_000
-/** After a restart, a leader refuses to name its end offset until its followers have fetched all its records. */
+/**
+ * The ListOffsets errors that are retried. They mean that the leader has changed, or that a restarted leader cannot
+ * report its end offset until its followers have caught up.
+ */
 const NOT_READY: ReadonlySet<number | undefined> = new Set([...LEADER_CHANGED, ErrorCode.OFFSET_NOT_AVAILABLE])
 
 export interface UsedPartition extends LedPartition {

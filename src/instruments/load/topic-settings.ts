@@ -35,7 +35,10 @@ export function topicSettings(topic: DumpedTopic, existing: TopicToCreate | unde
   }
 }
 
-/** Returns the retention configs with which a topic would lose records of the dump right after the load. */
+/**
+ * Returns the names of the retention configs that are set so low that the topic would lose records right after the dump
+ * is loaded.
+ */
 export function retentionToLift(config: TopicConfig, { oldestMs, partitionBytes }: TopicFacts, nowMs: number) {
   const needed = { 'retention.ms': nowMs + EXPIRES_SOON_MS - oldestMs, 'retention.bytes': partitionBytes }
   const keys = isDeleted(config) ? (['retention.ms', 'retention.bytes'] as const) : []

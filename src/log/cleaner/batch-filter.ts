@@ -22,17 +22,20 @@ export interface FilterOptions {
   readonly nowMs: number
   /** How long tombstones and transaction markers are kept (`delete.retention.ms`). */
   readonly deleteRetentionMs: number
-  /** False while tombstones and transaction markers must be kept although their retention time has passed. */
+  /**
+   * Whether compaction may remove expired tombstones and transaction markers. If false, they are kept even after their
+   * retention time.
+   */
   readonly mayPurge: boolean
   /** Called with the end offset of each batch from which a tombstone or transaction marker is removed. */
   onPurged(offset: number): void
 }
 
 /**
- * Returns what compaction keeps of a batch; undefined for nothing. Tombstones, and the markers of transactions that
- * have no records left, are removed in two steps (KIP-534), so that slow consumers see them: the first compaction
- * stores a delete horizon in their batch, and a compaction after that time removes them. Messages of an old format
- * become a v2 batch (KIP-724), since only that format can store the delete horizon.
+ * Returns the bytes that compaction keeps of a batch, or undefined if the whole batch is dropped. Tombstones and the
+ * markers of emptied transactions are removed in two steps (KIP-534), so that slow consumers still see them. The first
+ * compaction stores a delete horizon (an expiry time) in their batch, and a compaction after that time removes them.
+ * Messages of an old format become a v2 batch (KIP-724), since only that format can store the delete horizon.
  */
 export function* filterBatch(batch: BatchView, options: FilterOptions): Steps<Buffer | undefined> {
   const canDiscard = options.transactions.canDiscard(batch)

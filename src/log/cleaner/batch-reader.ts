@@ -20,8 +20,8 @@ export interface Pace {
 }
 
 /**
- * The number of bytes per read while the cleaner has no backlog. With a backlog the reads are larger, because the
- * cleaner then works longer between pauses, and each additional read would wait for a turn of the event loop.
+ * The number of bytes per read while the cleaner has no backlog of data to compact. With a backlog it uses larger
+ * reads, because every read has to wait for an iteration of the event loop.
  */
 const READ_BYTES = 128 * 1024
 const MAX_READ_BYTES = 8 * 1024 * 1024
@@ -122,7 +122,10 @@ export class BatchReader {
   }
 }
 
-/** Reads `length` bytes, or the first batch if that is larger. The caller must release the result. */
+/**
+ * Reads `length` bytes from `position`, or more if that is needed to hold the whole first batch. The caller must
+ * release the returned buffer to its pool.
+ */
 function* readWindow(position: number, end: number, length: number): Reading<Buffer> {
   let window = yield { position, length: Math.min(length, end - position) }
   const size = headerAt(window, 0)?.sizeInBytes ?? 0

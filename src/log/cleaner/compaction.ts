@@ -31,7 +31,10 @@ export interface CompactionPlan {
 }
 
 export interface CompactionResources extends Pace {
-  /** The memory for the table of keys. Once it is full, the rest of the log waits for the next compaction. */
+  /**
+   * The size limit, in bytes, of the table that maps keys to their newest offsets. Once the table is full, the rest of
+   * the log is left for the next compaction.
+   */
   readonly maxKeyBytes: number
   readonly loadFactor: number
 }
@@ -67,9 +70,9 @@ export class Compaction {
     const dirty = segments.from(from).slice(0, -1)
     const minLagMs = config['min.compaction.lag.ms']
     const recent = dirty.find((segment) => minLagMs > 0 && age(segment.largestTimestampMs) < minLagMs)
-    // Compaction stays below unflushed records, since a power failure could lose a record after the older value of its
-    // key was removed. It also stays below a range of lost records, which could not be detected after merging the
-    // segments around it.
+    // End the compacted range before the first unflushed record. Otherwise a power failure could lose a key's new value
+    // after its old value was removed. Also end it before any gap left by lost records, because merging the segments
+    // around the gap would hide the loss.
     const { holeOffset = logEndOffset } = this.#log.gaps
     const safe = Math.min(this.#log.lastStableOffset(), this.#flusher.recoveryPoint, holeOffset)
     const bound = Math.min(safe, segments.active.baseOffset, recent?.baseOffset ?? logEndOffset)

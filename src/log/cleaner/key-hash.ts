@@ -3,9 +3,9 @@ const ROUNDS = 12
 const NO_SUBKEY = new Int32Array(4)
 
 /**
- * Hashes record keys with Chaskey-12 (ISO/IEC 29192-6), a keyed 128-bit hash that needs only 32-bit arithmetic. Without
- * the secret, nobody can find two record keys with the same hash. MD5 from node:crypto would take ten times as long for
- * a short key.
+ * Hashes record keys with Chaskey-12 (ISO/IEC 29192-6), a keyed 128-bit hash that needs only 32-bit arithmetic. A
+ * client cannot construct two record keys with the same hash without knowing the secret. MD5 from node:crypto would
+ * take ten times as long for a short key.
  */
 export class KeyHash {
   /** The result of the last `compute`. */

@@ -60,7 +60,8 @@ export class KeyOffsets {
   }
 
   /**
-   * Sets the offset of the key in [start, end). Returns false if the table is full, even if the key is in the table.
+   * Stores `offset` as the newest offset of the key held in `bytes` from `start` to `end`. Returns false if the table
+   * is full, even if it already contains the key.
    */
   set(offset: number, bytes: Buffer, start = 0, end = bytes.length): boolean {
     if (this.#count >= this.#maxKeys) return false
@@ -78,9 +79,9 @@ export class KeyOffsets {
   }
 
   /**
-   * Returns whether a record with an offset in [first, last] may be the newest record of its key. If not, the batch
-   * need not be read again. The result is valid only if `set` was called for all records of that range, or for no
-   * earlier record.
+   * Returns false if every record with an offset in [first, last] has been superseded by a newer record with the same
+   * key, so that the batch need not be read again. Precondition: `set` was called for every record in the range, or the
+   * range starts before the first offset passed to `set`.
    */
   mayHaveNewest(first: number, last: number): boolean {
     if (this.#firstOffset < 0 || first < this.#firstOffset) return true

@@ -13,8 +13,8 @@ import { CompactionCancelled } from './batch-reader.ts'
 import type { CompactionPlan } from './compaction.ts'
 
 /**
- * Length of a time slice while the cleaner has no backlog. It is short, because a compaction can take minutes, and
- * during that time each request may have to wait for one slice.
+ * How long the cleaner works before it yields to the event loop, when it has no backlog. The time is short, because a
+ * compaction can run for minutes and may delay every request by this much.
  */
 const SLICE_MS = 0.25
 /** The number of segments that retention removes without a pause. Each removal takes about half a millisecond. */
@@ -42,8 +42,8 @@ export interface LogCleanerOptions {
   /** Returns all logs, including the copies that are being moved to another log directory. */
   logs(): Iterable<Log>
   /**
-   * Returns whether the log is being copied to another directory, or is that copy. It is not compacted then: the copy
-   * could get a record, but not the tombstone that deletes it.
+   * Returns whether the log is the source or the destination of a move to another log directory. Such a log is not
+   * compacted, because the destination could otherwise receive a record but miss the tombstone that deletes it.
    */
   isMoving(log: Log): boolean
   /** Writes the checkpoint that says up to which offset each log is compacted. */
@@ -51,8 +51,8 @@ export interface LogCleanerOptions {
 }
 
 /**
- * Removes old segments from all logs, and compacts the logs whose cleanup.policy has `compact`, one at a time. While a
- * starting broker waits for the controllers, it does not know its topic configs, and leaves the logs as they are.
+ * Applies retention to all logs, and compacts, one at a time, the logs whose cleanup.policy includes `compact`. It does
+ * nothing until a starting broker has received its topic configs from the controllers.
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
@@ -89,7 +89,8 @@ export class LogCleaner {
 
   /**
    * Compacts the log with the highest dirty ratio, if that ratio is high enough. If that log cannot be compacted, tries
-   * the next log. Then applies retention to all compacted logs, which must not lose segments during a compaction.
+   * the next log. Afterwards it applies retention to the compacted logs; this is done here so that it never deletes
+   * segments during a compaction.
    *
    * @returns whether a log was compacted
    */

@@ -11,7 +11,10 @@ export class TransactionTracker {
   /** The aborted transactions that begin after the last batch seen so far, sorted by their first offset. */
   readonly #later: AbortedTxn[]
   #next = 0
-  /** Aborted transactions that have begun, by producer id, and whether a batch of them was found. */
+  /**
+   * Maps a producer id to its aborted transaction that is open at the offset which compaction has reached. `hasBatches`
+   * is true once a data batch of that transaction has been seen.
+   */
   readonly #aborted = new Map<number, { readonly transaction: AbortedTxn; hasBatches: boolean }>()
   /** The ids of the producers that have batches in a transaction whose commit marker has not been reached yet. */
   readonly #committed = new Set<number>()
