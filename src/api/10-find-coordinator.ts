@@ -2,10 +2,11 @@
  * FindCoordinator: v0-6
  *
  * Behavior
- * - Key type 0, group: returns the leader of the group's `__consumer_offsets` partition. The first request creates this
- *   topic.
- * - Type 1, transaction: the same with `__transaction_state` for a transactional id.
- * - Type 2, share partition: the same with `__share_group_state` for a key `group:topicId:partition`.
+ * - For a group (key type 0), returns the leader of the group's `__consumer_offsets` partition. The first request
+ *   creates this topic.
+ * - For a transactional id (key type 1), does the same with the topic `__transaction_state`.
+ * - For a share partition (key type 2), does the same with the topic `__share_group_state`. The key has the form
+ *   `group:topicId:partition`.
  * - Requires DESCRIBE on the group or transactional id, or CLUSTER_ACTION for a share partition (only brokers request
  *   these).
  * - Returns INVALID_REQUEST for an unknown key type and for a malformed share partition key.
@@ -28,7 +29,7 @@ import { brokerEndpoint } from './topics.ts'
 type Found = ReturnType<typeof notFound>
 
 const SHARE_GROUPS_SINCE = 6
-/** Key of a share partition: `group:topicId:partition`. */
+/** Matches the coordinator key of a share partition, which has the form `group:topicId:partition`. */
 const SHARE_KEY = /^.+:[\w-]{22}:\d+$/s
 
 export const findCoordinator = (services: Services) =>
@@ -78,7 +79,10 @@ interface Coordinator {
   readonly leadership: Leadership
 }
 
-/** Returns the leader of the key's partition. Creates the topic if it is missing. */
+/**
+ * Returns the coordinator of `key`: the broker that leads the partition of the internal topic to which the key maps.
+ * Creates that topic if it is missing.
+ */
 async function leaderOf(
   services: Services,
   topic: string,

@@ -2,7 +2,8 @@
  * SyncGroup: v0-5
  *
  * Behavior
- * - The group's leader sends the assignments of all members. Each member gets its own when they are stored.
+ * - The group's leader sends the assignments of all members. Once the coordinator has stored them, it responds to each
+ *   member with that member's assignment.
  *
  * Version notes
  * - v3 adds static members (KIP-345). v5 requires the protocol type and name (KIP-559).

@@ -6,7 +6,7 @@
  *   levels.
  * - The APIs of client telemetry are listed only while a subscription exists, so that clients do not poll them.
  *   Apache Kafka lists them only if a plugin receives the metrics.
- * - With `odradek.as.version`, clients get only what that release of Apache Kafka has.
+ * - If `odradek.as.version` names a release of Apache Kafka, the response lists only what that release supports.
  * - For an unknown version the dispatcher responds with UNSUPPORTED_VERSION in the v0 format, with the range of this
  *   API only, so that the client can retry. The body of such a request cannot be decoded.
  * - v3 and later carry the client's software name and version; a malformed one is INVALID_REQUEST.

@@ -4,13 +4,14 @@
  * Behavior
  * - Requires CLUSTER_ACTION, which transaction coordinators have, or ALTER on the cluster: administrators can abort a
  *   transaction that no coordinator ends (KIP-664).
- * - Writes the marker that ends a transaction to partitions that this broker leads. Each partition succeeds or fails by
- *   itself, when its in-sync replicas have the marker. The coordinator retries failed partitions.
+ * - Writes the marker that ends a transaction to partitions that this broker leads. Each partition has its own result,
+ *   and succeeds once its in-sync replicas have the marker. The coordinator retries failed partitions.
  * - Markers for `__consumer_offsets` go through the group coordinator, which applies or drops the offsets of the
  *   transaction before the response.
  *
  * Version notes
- * - v2 carries the transaction version (KIP-1228): from version 2 on, a marker must increase the producer epoch.
+ * - v2 carries the transaction version (KIP-1228): from transaction version 2 on, a marker must increase the producer
+ *   epoch.
  */
 import { WriteTxnMarkersRequest, WriteTxnMarkersResponse } from '../../protocol/api/27-write-txn-markers.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -80,7 +81,7 @@ async function write({ replicas, groups, clock }: Services, marker: Marker): Pro
     origin: 'coordinator',
     apiVersion: 0,
     transactionVersion,
-    // The log writes offsets into the buffer that it gets, so each partition needs its own buffer.
+    // A separate marker batch is built for each partition, because appending a batch writes offsets into its buffer.
     entries: partitions
       .filter((partition) => !isOfGroups(partition))
       .map((entry) => ({ ...entry, topicId: ZERO_UUID, records: buildMarker({ ...end, timestamp: clock.wallMs() }) })),

@@ -5,7 +5,7 @@
  * - Replaces the whole configuration of a topic, a broker or, with the name '', all brokers: keys missing from the
  *   request are reset. Each resource succeeds or fails separately.
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
- * - The broker rejects invalid resources first (alter-configs.ts); the controller decides the others.
+ * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
  *
  * Version notes
  * - v2 uses the flexible encoding. IncrementalAlterConfigs supersedes this API (KIP-339).

@@ -55,7 +55,7 @@ type Log = LogDirUsage['logs'][number]
 
 const keyOf = ({ topic, partition }: Log): string => `${topic}-${partition}`
 
-/** Returns log end offsets of current replicas, by topic and partition. */
+/** Returns the log end offset of each replica, keyed by topic and partition. Future replicas are left out. */
 function currentEnds(dirs: readonly LogDirUsage[]): ReadonlyMap<string, number> {
   const current = dirs.flatMap(({ logs }) => logs.filter(({ isFuture }) => !isFuture))
   return new Map(current.map((log) => [keyOf(log), log.logEndOffset]))

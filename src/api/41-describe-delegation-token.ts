@@ -3,8 +3,8 @@
  *
  * Behavior
  * - Refuses anonymous clients, and clients that have logged in with a token.
- * - Returns, with their HMACs, the tokens whose owner, requester or renewer the client is, and those for which it has
- *   DESCRIBE on the token or DESCRIBE_TOKENS on the owner.
+ * - Returns tokens with their HMACs. A client sees a token if it is the token's owner, requester or renewer, or if it
+ *   has DESCRIBE on the token or DESCRIBE_TOKENS on the owner.
  * - `owners` narrows the result to the tokens that these principals own, have requested or may renew.
  *
  * Version notes

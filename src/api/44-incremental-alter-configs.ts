@@ -6,7 +6,7 @@
  *   broker or, with the name '', all brokers. Each resource succeeds or fails separately. A request for one broker must
  *   be sent to that broker.
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
- * - The broker rejects invalid resources first (alter-configs.ts); the controller decides the others.
+ * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
  * - The broker changes its own log levels (resource type 8, KIP-412); they last until it stops.
  *
  * Version notes

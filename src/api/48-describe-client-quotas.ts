@@ -2,8 +2,8 @@
  * DescribeClientQuotas: v0-1
  *
  * Behavior
- * - Returns quotas from the metadata image whose entities match all components; with `strict`, entities without further
- *   components (KIP-546).
+ * - Returns the quotas of the entities that match every component of the request's filter (KIP-546). With `strict`, an
+ *   entity matches only if it has no entity types besides those in the filter.
  * - Returns INVALID_REQUEST for an empty or repeated entity type, a match value that does not fit the match type, and
  *   ip combined with other types; UNSUPPORTED_VERSION for an unknown entity type.
  *

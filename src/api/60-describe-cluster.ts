@@ -2,11 +2,12 @@
  * DescribeCluster: v0-2
  *
  * Behavior
- * - Returns the nodes of the listener's kind from the metadata image, with the addresses of the request's listener:
- *   brokers (endpoint type 1) or controllers (type 2). A request for the other kind is MISMATCHED_ENDPOINT_TYPE, and
- *   one for an unknown type UNSUPPORTED_ENDPOINT_TYPE.
+ * - A broker listener returns the brokers (endpoint type 1), and a controller listener returns the controllers (type
+ *   2). Each node is listed with its address for the listener that received the request.
+ * - Returns MISMATCHED_ENDPOINT_TYPE if the request asks for the other type, and UNSUPPORTED_ENDPOINT_TYPE if it asks
+ *   for an unknown type.
  * - On a broker, authorized operations require DESCRIBE on the cluster, and the rest of the response requires nothing.
- * - A controller requires ALTER on the cluster, and a metadata.version with which controllers register.
+ * - A controller requires ALTER on the cluster, and a metadata.version that supports controller registration.
  *
  * Version notes
  * - v1 adds the endpoint type (KIP-919). v2 can include fenced brokers (KIP-1073).
@@ -62,7 +63,10 @@ export const describeCluster = (services: Services, kind: ListenerKind) =>
     }),
   })
 
-/** Returns the error for a wrong endpoint type. Clients of v0 do not know the two specific error codes. */
+/**
+ * Returns the error for a request with the wrong endpoint type. A v0 request gets INVALID_REQUEST, because
+ * MISMATCHED_ENDPOINT_TYPE and UNSUPPORTED_ENDPOINT_TYPE were introduced with v1.
+ */
 function errorOfType(endpointType: number, apiVersion: number): ErrorCode {
   if (apiVersion === 0) return ErrorCode.INVALID_REQUEST
   const isKnown = Object.values<number>(ENDPOINT_TYPE).includes(endpointType)

@@ -3,7 +3,7 @@
  *
  * Behavior
  * - Returns the transactional ids that this broker coordinates and the client may describe. All filters must match.
- * - Unknown states in the filter are returned; they match nothing.
+ * - An unknown state name in the filter matches nothing, and the response lists it as unknown.
  *
  * Version notes
  * - v1 filters by how long a transaction has been open (KIP-994). v2 filters by a regular expression for the whole id

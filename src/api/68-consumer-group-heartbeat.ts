@@ -2,8 +2,9 @@
  * ConsumerGroupHeartbeat: v0-1
  *
  * Behavior
- * - Joins a consumer group (epoch 0), keeps the session and exchanges partitions, or leaves (epoch -1, or -2 for a static
- *   member that will return). The coordinator assigns the partitions (KIP-848).
+ * - A member sends this request to join a consumer group (epoch 0), or to leave it (epoch -1, or -2 for a static member
+ *   that will return). In between, the request renews the member's session, reports the partitions that it owns and
+ *   fetches its assignment. The coordinator assigns the partitions (KIP-848).
  * - Requires READ on the group and DESCRIBE on each topic that is subscribed by name. A regular expression matches only
  *   topics that the client may describe.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.

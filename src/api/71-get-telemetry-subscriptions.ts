@@ -2,8 +2,8 @@
  * GetTelemetrySubscriptions: v0
  *
  * Behavior
- * - Returns the metrics that the client metrics subscriptions ask of this client, and their shortest interval
- *   (KIP-714). A client without an instance id is assigned an id.
+ * - Tells a client which metrics to report and how often (KIP-714). If several client metrics subscriptions match the
+ *   client, the shortest of their intervals applies. A client without an instance id is assigned an id.
  * - A second request within the interval gets THROTTLING_QUOTA_EXCEEDED, unless the subscriptions have changed or the
  *   error of the last report has told the client to ask again.
  * - ApiVersions lists this API and PushTelemetry only while a subscription exists.

@@ -2,8 +2,9 @@
  * ShareGroupHeartbeat: v1
  *
  * Behavior
- * - Joins a share group (epoch 0), keeps the session and gets partitions, or leaves (epoch -1) (KIP-932).
- * - A partition is assigned once the share coordinator has state for it, so the first response has none.
+ * - A member sends this request to join a share group (epoch 0), to renew its session and fetch its assignment, or to
+ *   leave (epoch -1). See KIP-932.
+ * - A partition is assigned once the share coordinator has state for it, so the first response assigns no partitions.
  * - Requires READ on the group and DESCRIBE on each subscribed topic.
  * - Returns UNSUPPORTED_VERSION while share.version is 0.
  */

@@ -4,8 +4,8 @@
  * Behavior
  * - Locks records for a member of a share group and returns their batches, with the acquired offset ranges. Waits
  *   up to max_wait_ms for records. Also takes acknowledgements, as ShareAcknowledge does (KIP-932).
- * - Epoch 0 opens a share session, which remembers the partitions; -1 closes it. The end of a session, also by the loss
- *   of its connection, releases the records that the member has acquired.
+ * - Epoch 0 opens a share session, which remembers the partitions; -1 closes it. When a session ends or loses its
+ *   connection, the broker releases the records that the member has acquired.
  * - A session that exceeds a limit for its partitions is closed, with SHARE_SESSION_LIMIT_REACHED (docs/limits.md).
  * - Requires READ on the group and on each topic.
  * - A consumer above its quota gets no records, and a throttle time. Unlike in Apache Kafka the records are not locked

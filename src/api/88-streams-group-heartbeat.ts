@@ -2,15 +2,16 @@
  * StreamsGroupHeartbeat: v0-1
  *
  * Behavior
- * - Joins a streams group with a topology (epoch 0), keeps the session and exchanges tasks, or leaves (epoch -1, or -2
- *   for a static member that will return). The coordinator assigns the tasks (KIP-1071).
+ * - A member sends this request to join a streams group with its topology (epoch 0), or to leave it (epoch -1, or -2
+ *   for a static member that will return). In between, the request renews the member's session, reports the tasks that
+ *   it owns and fetches its assignment. The coordinator assigns the tasks (KIP-1071).
  * - Creates the missing repartition and changelog topics. Until all topics exist, a status says what is missing.
  * - Requires READ on the group, DESCRIBE on each topic of the topology, and CREATE for the topics that are missing.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
  *
  * Version notes
- * - v1 has the acceptable recovery lag as an int64, and a status for missing client tags. It never asks for a
- *   description of the topology (KIP-1331).
+ * - v1 has the acceptable recovery lag as an int64, and a status for missing client tags. This broker never asks
+ *   clients for a description of the topology (KIP-1331).
  */
 import {
   StreamsGroupHeartbeatRequest,
@@ -26,7 +27,10 @@ import { StreamsTopics, topicsOfTopology } from './streams-topics.ts'
 import { isLegalTopicName } from './topics.ts'
 
 const MISSING_INTERNAL_TOPICS = 3
-/** The detail of a status is cut to this length: it may name any number of topics, but must fit a protocol string. */
+/**
+ * The maximum length of the detail text of a status in the response. The text may list any number of topics, so it is
+ * truncated to fit into a protocol string.
+ */
 const MAX_DETAIL_CHARACTERS = 8000
 
 export const streamsGroupHeartbeat = (services: Services) => {

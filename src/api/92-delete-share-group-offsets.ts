@@ -2,8 +2,8 @@
  * DeleteShareGroupOffsets: v0
  *
  * Behavior
- * - Deletes the state of a share group in topics, so that it starts there as a new group does (KIP-932). Returns
- *   NON_EMPTY_GROUP while the group has members.
+ * - Deletes a share group's state for the given topics (KIP-932). The group then consumes these topics as if it were
+ *   new. Returns NON_EMPTY_GROUP while the group has members.
  * - Requires DELETE on the group and READ on each topic.
  */
 import {

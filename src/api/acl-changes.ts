@@ -9,7 +9,10 @@ interface AclChangeApi<Request, Response> {
   refuse(request: Request, errorCode: ErrorCode, message: string | null): Response
 }
 
-/** Creates the handler of an API that changes ACLs. It fails without an authorizer, as ACLs would have no effect. */
+/**
+ * Creates the handler of CreateAcls or DeleteAcls. If no authorizer is configured, the handler responds with
+ * SECURITY_DISABLED, because ACLs would have no effect.
+ */
 export const aclChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
   services: Services,
   request: Q,

@@ -42,9 +42,9 @@ interface Response {
 type Outcome = Pick<Result, 'errorCode' | 'errorMessage'>
 
 /**
- * Handles the resources that this broker can decide, and leaves all other resources to the controller. Rejects a
- * repeated resource or key, a missing value, the configuration of another broker, and values that need a restart.
- * Changes this broker's log levels.
+ * Splits a config change into the resources that this broker answers itself and those that it forwards to the
+ * controller. The broker applies changes of its own log levels. It rejects a repeated resource or key, a missing value,
+ * the configuration of another broker, and values that need a restart.
  */
 export function checkedByBroker<R extends Resource>(
   services: Services,
@@ -119,8 +119,8 @@ function problemOf(services: Services, resource: Resource): string | undefined {
 }
 
 /**
- * Returns why the TLS stores that a config change names cannot be used. The files are read only for a client that may
- * alter the broker; the controller refuses the change of any other client.
+ * Checks the key stores and trust stores named in a config change, and returns an error message if they are unusable.
+ * The files are read only if the client may alter the broker. The controller refuses the change of any other client.
  */
 function problemOfTls(services: Services, context: RequestContext, resource: Resource, replacesAll: boolean) {
   const { resourceType, resourceName, configs } = resource

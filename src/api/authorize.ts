@@ -28,8 +28,8 @@ type Guarded = keyof typeof REFUSED
 export const EVERYTHING: Right = () => true
 
 /**
- * Returns the authorizer for a request. It is undefined if none is configured or the request comes from this process,
- * and everything is then allowed.
+ * Returns the authorizer for a request, or undefined if everything is allowed. That is the case if no authorizer is
+ * configured, or if the request comes from this process.
  */
 const authorizerFor = ({ authorizer }: Authorizing, { connection }: RequestContext) =>
   authorizer === undefined || connection === IN_PROCESS ? undefined : authorizer

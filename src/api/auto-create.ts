@@ -37,9 +37,9 @@ export async function createMissingTopics(
 }
 
 /**
- * Creates a missing topic that a client requested, with the broker's defaults. Returns NONE when its leaders are ready,
- * also if another request has created it meanwhile. Failures become UNKNOWN_TOPIC_OR_PARTITION, as in Apache Kafka, or
- * INVALID_TOPIC_EXCEPTION for a name that collides with another topic.
+ * Auto-creates a topic with the broker's defaults. Returns NONE once the topic's leaders are ready, or if another
+ * request has created the topic in the meantime. Returns INVALID_TOPIC_EXCEPTION if the name collides with another
+ * topic. Any other failure is reported as UNKNOWN_TOPIC_OR_PARTITION, as in Apache Kafka.
  */
 export async function createMissingTopic(services: Services, name: string): Promise<ErrorCode> {
   const errorCode = await create(services, name)

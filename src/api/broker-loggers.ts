@@ -2,7 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { LOG_THRESHOLDS, type LogLevels, type LogThreshold, ROOT } from '../base/log-levels.ts'
 import { CONFIG_SOURCE, type ConfigEntry } from '../metadata/effective-config.ts'
 
-/** Resource type of a broker's loggers. */
+/** The config resource type with which DescribeConfigs and IncrementalAlterConfigs address a broker's log levels. */
 export const BROKER_LOGGER = 8
 
 const { NONE, INVALID_CONFIG, INVALID_REQUEST } = ErrorCode

@@ -40,8 +40,8 @@ export class Dispatcher {
   readonly #forwarding: ForwardingToController | undefined
   readonly #limits: ReleaseLimits | undefined
   /**
-   * Handles a decoded request, and returns the response, null, or a CloseConnection. An error is returned in the
-   * response format of the API.
+   * Handles a decoded request. Returns the response, null if the request has no response, or a CloseConnection if the
+   * connection must be closed. Errors are returned as error responses of the request's API.
    */
   readonly #respond: Respond
 
@@ -65,7 +65,7 @@ export class Dispatcher {
 
   /** Returns whether the connection's next request can start before this one has its response. */
   readonly pipelined = (apiKey: number): boolean => this.#handlers.get(apiKey)?.pipelined ?? false
-  /** Returns whether the request buffer is reused after the response. */
+  /** Returns whether the buffer that holds a request of this API may be reused once the request has been answered. */
   readonly reusesRequestBuffer = (apiKey: number): boolean => this.#handlers.get(apiKey)?.reusesRequestBuffer ?? false
 
   /**
@@ -85,8 +85,8 @@ export class Dispatcher {
   }
 
   /**
-   * Returns whether a request must be decoded before it is forwarded to the controller: to charge a quota, to check the
-   * request limits, or to apply the test controls.
+   * Returns whether a request must be decoded before it is forwarded to the controller. Decoding is needed to charge a
+   * quota, to check the request limits, and for test features such as fault injection.
    */
   #needsDecoding({ body }: IncomingRequest, { usage }: RequestContext): boolean {
     const { requests, faults } = this.#services
@@ -155,8 +155,8 @@ export class Dispatcher {
   }
 
   #close(incoming: IncomingRequest, reason: string): Reply {
-    // The diagnostics get only a generic reason for the close. The real reason may name a topic that the reader of the
-    // diagnostics is not authorized to describe.
+    // Only a generic reason for closing the connection is recorded in the client diagnostics. The real reason may name
+    // a topic that a user who reads the diagnostics is not authorized to describe.
     this.#observer?.closed(incoming, "see the broker's log")
     return { kind: 'close', reason }
   }

@@ -3,7 +3,9 @@ import type { SessionPartition, SessionRequest } from '../replica/fetch-session/
 import { distinct } from './distinct.ts'
 import type { Services } from './services.ts'
 
-/** Returns the part of a Fetch request that its session needs: each partition once, with the name of its topic. */
+/**
+ * Converts a Fetch request into the input for its fetch session. Each partition is listed once, with its topic name.
+ */
 export function sessionRequest(
   services: Services,
   request: FetchRequest,

@@ -57,7 +57,8 @@ export class ForwardingToController {
       try {
         return await this.#run(handler, request, context)
       } catch (error) {
-        // This node has resigned as controller during the request, so its successor gets the request.
+        // NOT_CONTROLLER means that this node has resigned as controller while it handled the request. The error is
+        // ignored, and the request is forwarded to the new controller below.
         if (!(error instanceof ProtocolError) || error.code !== ErrorCode.NOT_CONTROLLER) throw error
       }
     }
@@ -99,8 +100,8 @@ export async function handleForwarded(
 }
 
 /**
- * Runs `decode`, and turns a decoding failure into UNSUPPORTED_VERSION. For this error the forwarding broker closes its
- * client's connection, as for any request that cannot be decoded.
+ * Runs `decode`, and turns a decoding failure into UNSUPPORTED_VERSION. When the forwarding broker receives this error,
+ * it closes its client's connection, as it does for any request that cannot be decoded.
  */
 function asUnsupported<T>(decode: () => T): T {
   try {
@@ -132,7 +133,7 @@ export function encodeResponse(handler: Handler, apiVersion: number, correlation
   return writer.finishWithExternal() as Chunk[]
 }
 
-/** The largest response of the controller that the broker decodes to see whether it has an error. */
+/** The broker decodes a response that it relays from the controller, to look for errors, only up to this size. */
 const MAX_OBSERVED_BYTES = 64 * 1024
 
 /** Decodes a response of the controller that is passed on to a client. Returns null if it is large or invalid. */

@@ -25,8 +25,9 @@ export type AnyMessage = Message<any>
 export type ListenerKind = 'broker' | 'controller'
 
 /**
- * Operation on the cluster that a request requires; without it the whole request fails with
- * CLUSTER_AUTHORIZATION_FAILED. With `per resource` the handler authorizes each resource in the request.
+ * The ACL operation on the cluster that an API requires. A client without that permission gets
+ * CLUSTER_AUTHORIZATION_FAILED for the whole request. The value `per resource` means that the handler itself authorizes
+ * each resource in the request.
  */
 export type ClusterAccess = Operation | 'per resource' | 'none'
 
@@ -75,7 +76,10 @@ interface TypedHandler<Request, Response> {
   readonly listeners?: readonly ListenerKind[]
   /** True if the active controller handles the request; brokers forward it in an Envelope (KIP-590). */
   readonly forwarded?: boolean
-  /** Handles what the broker can decide itself in a forwarded request, and returns what is left for the controller. */
+  /**
+   * Runs on the broker before a request is forwarded. Handles the items that do not need the controller, and returns
+   * the remaining request for the controller.
+   */
   splitRequest?(request: Request, context: RequestContext): SplitRequest<Request, Response>
   handle(request: Request, context: RequestContext): Answer<Response>
   refuse(request: Request, code: ErrorCode, context: RequestContext): Response | CloseConnection

@@ -9,8 +9,9 @@ import type { DecodedRequest, Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * Says how a request is divided into parts: the name of its array of independent elements, the name of the response's
- * array with their answers, and the number of elements in a part.
+ * Describes how a large request is split into smaller requests. `asked` names the request's array that is split,
+ * `answered` names the corresponding array of the response, and `elementsInPart` is the number of array elements in
+ * each smaller request.
  */
 type Division = readonly [asked: string, answered: string, elementsInPart: number]
 
@@ -34,9 +35,12 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
 
 /** A request with at most this many elements is never divided. */
 const MAX_UNDIVIDED = 8
-/** The answer to a repeated element is reused only from this size on. Smaller answers are cheaper to compute again. */
+/**
+ * If a request repeats an array element, the encoded answer to it is reused, provided that it has at least this many
+ * bytes. Smaller answers are cheaper to compute again.
+ */
 const MIN_REUSED_BYTES = 1024
-/** Small encoded answers are joined into chunks of this size. */
+/** When a response is encoded incrementally, its small buffers are concatenated into chunks of this size. */
 const CHUNK_BYTES = 64 * 1024
 
 type Struct = Record<string, unknown>
@@ -53,8 +57,9 @@ interface Building {
 }
 
 /**
- * Answers a request with many elements in parts, and serves other clients between the parts. The answer to each part is
- * encoded at once, so that only bytes stay in memory, and the size limit is checked before the response grows.
+ * Wraps `respond`, so that a request with a long array is handled as a series of smaller requests, and other clients
+ * are served in between. Each partial response is encoded immediately, so that only its bytes stay in memory. The size
+ * limit is checked before each partial response is added.
  */
 export function inParts(respond: Respond, services: Services): Respond {
   const building: Building = { bytes: 0 }
@@ -112,7 +117,8 @@ class DividedResponse {
     let response: Struct = {}
     try {
       for (let start = 0; start < asked.length; start += size) {
-        // The connection has closed. No partial response is sent, because it would look complete.
+        // Stops if the connection has closed. The entries built so far are discarded, because they would look like a
+        // complete response.
         if (context.connection.isOpen === false) throw new CloseConnection('the connection is closing')
         const elements = asked.slice(start, start + size)
         const key = size === 1 ? JSON.stringify(elements) : undefined

@@ -10,7 +10,9 @@ export const KEY_TYPE = { GROUP: 0, TRANSACTION: 1, SHARE: 2 } as const
 /** A topic in which a coordinator stores its state (Kafka's Topic.isInternal). */
 interface InternalTopic {
   readonly name: string
-  /** The key type of FindCoordinator whose coordinators are the partition leaders of this topic. */
+  /**
+   * The FindCoordinator key type that this topic serves. The topic's partition leaders coordinate keys of that type.
+   */
   readonly keyType: number
   readonly coordinator: 'groups' | 'transactions' | 'shareCoordinator'
   settings(config: Services['config']): {

@@ -7,9 +7,9 @@ import type { Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
 /**
- * Limits the total number of elements in all large requests that wait for their response. Also lets other clients be
- * served between the decoding, the handling and the encoding of a large request. Requests of other nodes have a
- * separate budget, so that waiting requests of clients cannot stop the replication of many partitions.
+ * Limits the total number of array elements in the large requests that are in progress. It also yields to the event
+ * loop between decoding, handling and encoding a large request, so that other clients are served. Requests from other
+ * nodes have a separate limit, so that pending client requests cannot block replication.
  */
 export function withElementBudget(
   respond: Respond,

@@ -1,7 +1,8 @@
 import type { RequestContext } from './handler.ts'
 
 /**
- * The controller refuses a request that creates more partitions than this, so such a topic is not charged to the quota.
+ * The most partitions that the controller creates for one request. A topic with more partitions is refused there, so it
+ * is not charged to the quota.
  */
 const MAX_PARTITIONS = 10_000
 

@@ -18,8 +18,8 @@ type Rights = Pick<Services, 'authorizer'>
 
 /**
  * Returns whether a request comes from another node of the cluster, judging only by its API and its connection. Nodes
- * identify themselves by their client software name, which any client can imitate if there is no authorizer. So that
- * name is trusted only for APIs that nodes use.
+ * are recognized by their client software name. Without an authorizer any client can imitate that name, so the name is
+ * trusted only for the APIs that nodes use.
  */
 export function isOfCluster(services: Rights, handler: Handler, context: RequestContext, kind: ListenerKind): boolean {
   const isForNodes =

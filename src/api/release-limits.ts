@@ -32,7 +32,8 @@ export class ReleaseLimits {
       apiKeys: apiKeys.flatMap(({ apiKey, minVersion, maxVersion }) => {
         const versions = this.versionsOf(apiKey, [minVersion, maxVersion])
         if (versions === undefined) return []
-        // Apache Kafka 4 lists Produce from v0 but refuses v0 to v2: librdkafka compresses only if v0 is listed.
+        // Produce is always advertised from v0 on, because librdkafka compresses only if v0 is listed. Apache Kafka 4
+        // does the same, although it refuses v0 to v2.
         return [{ apiKey, minVersion: apiKey === API_KEY.PRODUCE ? 0 : versions[0], maxVersion: versions[1] }]
       }),
       supportedFeatures: supportedFeatures
@@ -41,8 +42,8 @@ export class ReleaseLimits {
       finalizedFeatures: finalizedFeatures
         .map(({ name, maxVersionLevel }) => ({ name, level: highest(name, maxVersionLevel) }))
         .flatMap(({ name, level }) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : [])),
-      // If the imitated release has no features, the epoch is 0. Such a release runs with ZooKeeper, and reports the
-      // version of its empty ZooKeeper node for features.
+      // The epoch is 0 if the emulated Kafka release has no feature flags. Such a release runs with ZooKeeper, where
+      // the epoch is the version of the empty znode for features.
       finalizedFeaturesEpoch: this.#features.size === 0 ? 0n : finalizedFeaturesEpoch,
     }
   }

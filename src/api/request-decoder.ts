@@ -11,7 +11,10 @@ import { DIVISIONS, dividedArray } from './in-parts.ts'
 import { isOfCluster, isOfFollower } from './of-cluster.ts'
 import type { Services } from './services.ts'
 
-/** Returns whether a request has enough bytes to exceed `pieceElements`, the most elements that are decoded at once. */
+/**
+ * Returns whether a request is long enough that it might contain more array elements than may be decoded in one step.
+ * Each element takes at least one byte.
+ */
 export const mayExceedPiece = (body: Reader): boolean => body.remaining > REQUEST_LIMITS.pieceElements
 
 /**

@@ -66,7 +66,10 @@ export const hasTooManyPartitions = (topics: readonly AskedTopic[]): boolean =>
 
 const failed = (errorCode: ErrorCode): Failure => ({ errorCode, errorMessage: null })
 
-/** Returns a function that gives the error for a partition that the client cannot use, and otherwise undefined. */
+/**
+ * Returns a function that checks whether the client can use a partition. That function returns the error if it cannot,
+ * and undefined if it can.
+ */
 export function refusals(services: Services, context: RequestContext) {
   const mayRead = rightTo(services, context, 'READ', 'TOPIC')
   return ({ topicId, partition }: PartitionId, isAcknowledgement = false): Failure | undefined => {
@@ -99,8 +102,8 @@ export function acknowledgeAll(
 }
 
 /**
- * Returns the response fields for these partitions. If another broker leads a partition, the partition's entry names
- * that broker (KIP-951).
+ * Converts per-partition results into the fields of a ShareFetch or ShareAcknowledge response. If another broker leads
+ * a partition, the partition's entry names that broker (KIP-951).
  */
 export function withPartitions<Result extends PartitionId & { readonly errorCode: ErrorCode }>(
   services: Services,
@@ -136,7 +139,10 @@ export const sessionFailed = (errorCode: ErrorCode) => ({
   nodeEndpoints: [],
 })
 
-/** The response to a request that exceeds a limit of SESSION_LIMITS. Clients open a new session after this error. */
+/**
+ * The response to a request that would put too many partitions into share sessions. Clients open a new session after
+ * this error.
+ */
 export const PARTITION_LIMIT_REACHED = {
   ...sessionFailed(ErrorCode.SHARE_SESSION_LIMIT_REACHED),
   errorMessage: TOO_MANY_PARTITIONS,

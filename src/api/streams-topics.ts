@@ -10,8 +10,8 @@ import type { Services } from './services.ts'
 const CREATE_TOPICS_VERSION = 7
 const CREATION_TIMEOUT_MS = 30_000
 /**
- * How long a failure to create topics is remembered after its retry is due, so that the group's next heartbeat can
- * report the failure.
+ * How long a failed attempt to create topics is remembered beyond its retry time. It is kept so that the response to
+ * the group's next heartbeat can report the failure.
  */
 const KEEP_FAILURE_MS = 60_000
 const FRAME_SIZE_BYTES = 4

@@ -6,7 +6,10 @@ import { isOfCluster } from './of-cluster.ts'
 import type { DecodedRequest, Respond } from './respond.ts'
 import type { Services } from './services.ts'
 
-/** Returns the context of a request, with its `usage` if a quota applies to it. */
+/**
+ * Builds the context of a request. If a quota applies to the client, the context includes `usage`, which charges the
+ * request to that quota.
+ */
 export function contextOf(
   services: Services,
   handler: Handler,
@@ -38,7 +41,8 @@ async function charged(respond: Respond, decoded: DecodedRequest, usage: Request
   if (header.apiKey === API_KEY.PRODUCE) usage.produced(frame.length)
   const responding = respond(decoded)
   usage.waits()
-  // The connection is muted before the response is ready, because pipelined Produce requests would start meanwhile.
+  // Reading from the connection is paused now, without waiting for the response. Otherwise further pipelined Produce
+  // requests would start in the meantime.
   if (usage.throttleMs > 0) connection.mute?.(usage.throttleMs)
   const response = await responding
   if (response === null || response instanceof CloseConnection) return response

@@ -37,7 +37,8 @@ export function groupByTopic<R extends { topic: string; topicId?: string }>(
 type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
 
 /**
- * Returns the advertised host of a broker. A client in another container gets the address that it connected to instead.
+ * Returns the host to advertise to a client. If the broker's host is `localhost` and the client is in another
+ * container, returns the address to which the client has connected instead.
  */
 export const hostFor = ({ hostForPeer }: Client, host: string): string =>
   host === 'localhost' ? (hostForPeer ?? host) : host

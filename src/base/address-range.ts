@@ -7,7 +7,10 @@ export interface AddressRange {
   readonly prefixLength: number
 }
 
-/** Parses CIDR notation such as 10.0.0.0/8; bits after the prefix may be set. Returns undefined for anything else. */
+/**
+ * Parses CIDR notation such as 10.0.0.0/8, or returns undefined if the text is invalid. The host bits of the address
+ * need not be zero.
+ */
 export function parseAddressRange(text: string): AddressRange | undefined {
   const [, host = '', length] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? []
   const address = host.includes(':') ? ipv6Bytes(host) : ipv4Bytes(host)

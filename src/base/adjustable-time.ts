@@ -69,8 +69,9 @@ export class AdjustableTime implements Clock, Timers {
 
   ageMs(timestampMs: number): number {
     const realMs = this.#clock.wallMs()
-    // Finds how far the test clock was ahead when the record was created, because producers stamp records with the real
-    // time. A timestamp later than the real time must come from the test clock itself, and needs no correction.
+    // Looks up how far the test clock was ahead when the record was created. This correction is needed because
+    // producers stamp records with the real time. A timestamp later than the real time must come from the test clock
+    // itself, and needs no correction.
     const aheadMs = timestampMs > realMs ? 0 : this.#shift.aheadAt(timestampMs)
     return this.wallMs() - timestampMs - aheadMs
   }

@@ -4,14 +4,14 @@ export class AssertionFailure extends Error {
 }
 
 /**
- * Throws an AssertionFailure if an invariant does not hold. Stays on in production.
- * @param message a function where the text would otherwise be built for each request
+ * Throws an AssertionFailure if an invariant does not hold. The check also runs in production.
+ * @param message the error text; pass a function on hot paths, so that the text is built only on failure
  */
 export function assert(condition: unknown, message: string | (() => string)): asserts condition {
   if (!condition) throw new AssertionFailure(typeof message === 'string' ? message : message())
 }
 
-/** Marks a branch that the types exclude. */
+/** Asserts that a branch is unreachable, such as the default case of an exhaustive switch. Throws if it is reached. */
 export function unreachable(value: never): never {
   throw new AssertionFailure(`unreachable: ${String(value)}`)
 }

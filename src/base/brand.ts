@@ -1,6 +1,6 @@
 declare const brand: unique symbol
 
-/** A scalar type that cannot be confused with others of the same base type. */
+/** Tags a primitive type with a name, so that the compiler rejects mixing up, say, an offset and a leader epoch. */
 type Branded<Base, Name extends string> = Base & { readonly [brand]?: Name }
 
 /** Offset of a record in a partition's log. */

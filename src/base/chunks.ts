@@ -2,12 +2,18 @@ import type { ExternalBytes } from '../../protocol/wire/writer.ts'
 import { assert } from './assert.ts'
 import type { DiskFile } from './disk.ts'
 
-/** Bytes of a response that stay in a file until a socket sends them. They do not change before `release`. */
+/**
+ * A range of a file that is part of a response, and that is not read until the socket sends it. Its bytes do not change
+ * until `release` is called.
+ */
 export interface FileRange extends ExternalBytes {
   /** The file, which stays open until `release`, even if it is renamed or deleted. */
   readonly file: DiskFile
   readonly position: number
-  /** Reports that the bytes could not be read, so that the client's next request does not get a range again. */
+  /**
+   * Tells the log that sending this file range has failed with a read error. The log then serves the client's next
+   * request from buffers instead of a file range.
+   */
   onUnreadable(): void
   /** Ends the use of the file. Further calls have no effect. */
   release(): void

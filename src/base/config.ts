@@ -86,7 +86,7 @@ export interface ConfigKey<T = unknown> {
   readonly sensitive: boolean
   /** Describes the accepted values in error messages, for example "a whole number, at least 1". */
   readonly accepts: string
-  /** Accepted words, for an enumeration or a list of them. */
+  /** The allowed values if the key is an enumeration or a list of enumeration values; otherwise undefined. */
   readonly values: readonly string[] | undefined
   readonly min: number | undefined
   readonly max: number | undefined
@@ -106,8 +106,8 @@ export type ConfigOf<Table extends ConfigTable> = {
 }
 
 /**
- * The error for a value that a config key does not accept. Its message is the end of a sentence, and says which values
- * are accepted.
+ * The error for a value that a config key does not accept. Its message says which values are accepted, and is a
+ * sentence fragment that the caller embeds in the full error message.
  */
 class InvalidValueError extends Error {}
 

@@ -2,7 +2,7 @@ import path from 'node:path'
 import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } from './disk.ts'
 import type { Clock, Timers } from './time.ts'
 
-/** A new directory stays in memory for at most this long. */
+/** The longest time for which a new directory exists only in memory before it is created on the disk. */
 export const DEFER_MS = 2000
 /**
  * The size of the largest write that is kept in memory instead of going to the disk. The header of a record batch has
@@ -14,8 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether a new directory may stay in memory for a while. It is called again when that time has passed, and
-   * false then means that the parent directory has been removed.
+   * Returns whether a new directory may be kept in memory instead of being created on the disk at once. It is called a
+   * second time when the directory is due to be written. A result of false then means that the parent directory has
+   * been removed.
    */
   mayDefer(dir: string): boolean
 }
@@ -32,9 +33,10 @@ interface DeferredFile {
 type DeferredDir = Map<string, DeferredFile>
 
 /**
- * A `Disk` that keeps certain new directories in memory while their files are empty or tiny (ADR 20). It writes such a
- * directory to the underlying disk before the first operation that needs more, and at the latest after DEFER_MS. Syncs
- * of a directory in memory do nothing, so `mayDefer` must admit only directories that need not survive a crash.
+ * A `Disk` that delays creating certain new directories, and keeps them in memory while their files are empty or tiny
+ * (ADR 20). Such a directory is written to the underlying disk when an operation cannot be served from memory, or after
+ * DEFER_MS at the latest. Syncing it does nothing until then, so `mayDefer` must accept only directories that need not
+ * survive a crash.
  */
 export class DeferringDisk implements Disk {
   readonly #disk: Disk
@@ -142,7 +144,10 @@ export class DeferringDisk implements Disk {
     return this.#disk
   }
 
-  /** Works as `#diskFor`, and also writes the deferred directories below `root`. */
+  /**
+   * Returns the underlying disk, after writing to it every in-memory directory that is `root`, contains `root`, or lies
+   * below `root`.
+   */
   #diskForTree(root: string): Disk {
     const prefix = root + path.sep
     for (const dir of this.#dirs.keys()) if (dir.startsWith(prefix)) this.#store(dir)

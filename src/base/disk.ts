@@ -4,8 +4,8 @@ import { ExpectedError } from '../../protocol/expected-error.ts'
  * File system access. Paths are absolute, in the platform's notation. Every failure is a `DiskError`; the log that uses
  * the file decides on the consequences (KIP-112: its log directory goes offline).
  *
- * Writes are synchronous: they only reach the page cache, and one gathered write per turn of the event loop costs less
- * than the thread pool. Operations that can block for long (fsync, uncached reads) have an async form.
+ * Writes are synchronous, because they only reach the page cache. One writev call per iteration of the event loop costs
+ * less than using the thread pool. Operations that can block for long (fsync, uncached reads) have an async form.
  */
 export interface Disk {
   /** Number of segment files that may stay open; undefined if there is no known limit. */
@@ -43,7 +43,10 @@ export interface Disk {
 
 export interface DiskFile {
   readonly path: string
-  /** The file of the real or simulated disk beneath all wrappers. A socket of the same system sends ranges from it. */
+  /**
+   * The innermost file object, of the real or the simulated disk, without any wrappers. Sockets use it to send file
+   * ranges directly.
+   */
   readonly underlying: DiskFile
   size(): number
   /** Writes all buffers in sequence from `position` on, completely or with an error. */
@@ -73,8 +76,8 @@ export interface DirEntry {
 }
 
 /**
- * A failed disk operation. `code` is the operating system's (ENOSPC, EIO, ENOENT, ...), ELOCKED, or EDAMAGED for
- * invalid content.
+ * The error of a failed disk operation. `code` is an error code of the operating system (ENOSPC, EIO, ENOENT, ...),
+ * ELOCKED if a lock is already held, or EDAMAGED if a file's content is invalid.
  */
 export class DiskError extends ExpectedError {
   readonly code: string

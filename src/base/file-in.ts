@@ -1,13 +1,13 @@
 import path from 'node:path'
 
 let lastDir = '.'
-/** The normalized path of `lastDir`, up to where the name of a file begins. */
+/** The normalized form of the most recently used directory, to which a file name can be appended directly. */
 let prefix = ''
 
 /**
- * Returns the same as `path.join(dir, name)` for a file name, but normalizes `dir` only once for several calls in a
- * row. This saves 4 MiB in an idle broker: with `path.join` alone, the many calls at startup make V8 start its
- * optimizing compiler.
+ * Joins a directory and a file name like `path.join`, but caches the normalized form of the last directory. With plain
+ * `path.join`, the many calls at startup trigger V8's optimizing compiler, which adds 4 MiB to the memory use of an
+ * idle broker.
  */
 export function fileIn(dir: string, name: string): string {
   if (dir !== lastDir) {

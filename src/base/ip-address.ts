@@ -1,6 +1,6 @@
 /**
- * Returns the four or sixteen bytes of an address; 0.0.0.0 for anything else. As in Java, an IPv4-mapped IPv6 address
- * gives four bytes.
+ * Parses an IP address into its four or sixteen bytes. Returns the bytes of 0.0.0.0 if `host` is not an IP address. As
+ * in Java, an IPv4-mapped IPv6 address gives four bytes.
  */
 export function addressBytes(host: string): Buffer {
   if (/^\d+\.\d+\.\d+\.\d+$/.test(host)) return Buffer.from(host.split('.').map(Number))

@@ -25,8 +25,9 @@ export class JavaPattern {
   }
 
   /**
-   * Returns whether the whole text matches. RE2 runs the pattern if it can, so that no text of a client takes
-   * exponential time. A text that is too long for the limits of `compilePattern` does not match.
+   * Returns whether the whole text matches. The linear-time engine RE2 is used where it supports the pattern, so that
+   * input from a client cannot cause exponential backtracking. A text that exceeds the limits of `compilePattern` is
+   * treated as not matching.
    */
   matches(text: string): boolean {
     this.#test ??= this.#compile()

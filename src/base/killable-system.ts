@@ -5,9 +5,10 @@ import type { System } from './ports.ts'
 import type { Timer, Timers } from './time.ts'
 
 /**
- * Wraps the timers, network and disk of one node, so that the node can be killed at once, as `kill -9` does. Afterwards
- * no timer or socket calls back, no disk operation completes, listeners and files are closed, connections are reset and
- * locks are free. Written data stays. The underlying system keeps working for other nodes.
+ * Wraps the timers, network and disk of one node, so that the node can be killed at once, as with `kill -9`. After the
+ * kill, no timer or socket callback runs and no disk operation completes. The node's listeners and files are closed,
+ * its connections are reset, and its locks are released. Data that was already written is kept, and other nodes can
+ * keep using the underlying system.
  */
 export class KillableSystem implements System {
   readonly clock: System['clock']

@@ -1,6 +1,6 @@
 /**
- * A metric, created from plain counters when it is read. Names and labels are those that Prometheus exporters give to
- * Apache Kafka's metrics.
+ * The current values of one Prometheus metric. The object is built from plain counters each time the metrics are read.
+ * Its name and labels match those that Prometheus exporters use for Apache Kafka.
  */
 export interface Metric {
   readonly name: string

@@ -20,7 +20,10 @@ export function nearestName(
   return best
 }
 
-/** Returns the number of insertions, deletions, replacements and swaps of neighbours from `a` to `b`, up to `limit`. */
+/**
+ * Returns the edit distance between `a` and `b`, capped at `limit`. Inserting, deleting or replacing a character and
+ * swapping two adjacent characters each count as one edit.
+ */
 function editDistance(a: string, b: string, limit: number): number {
   let beforePrevious: number[] = []
   let previous = Array.from({ length: b.length + 1 }, (_, i) => i)
@@ -31,7 +34,8 @@ function editDistance(a: string, b: string, limit: number): number {
       const swapped = a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? beforePrevious[j - 2]! + 1 : limit
       row.push(Math.min(replaced, swapped, previous[j]! + 1, row[j - 1]! + 1))
     }
-    // Stops early only if both of the last two rows have reached the limit, because a swap uses the row before last.
+    // Stops early once the last two rows of the distance matrix have reached the limit. One row is not enough, because
+    // the cost of swapping two characters is computed from two rows back.
     if (Math.min(...row, ...previous) >= limit) return limit
     beforePrevious = previous
     previous = row

@@ -68,8 +68,8 @@ export interface TlsClient {
 }
 
 /**
- * The result of a server's handshake: the client's verified certificate in DER, if it has sent one, or the reason for
- * the failure.
+ * The result of a TLS handshake on the server. On success it holds the client's verified certificate in DER, if the
+ * client has sent one. On failure it holds the reason.
  */
 export type Handshake = { readonly certificate: Buffer | undefined } | { readonly problem: string }
 
@@ -89,8 +89,8 @@ export interface Socket {
   readonly remote: HostPort
   readonly local: HostPort
   /**
-   * The host that is advertised to this peer instead of `localhost`. It is set only if `localhost` would not lead the
-   * peer to this process.
+   * The host that is advertised to this peer instead of `localhost`. It is set only if the peer cannot reach this
+   * process at `localhost`, for example from another container.
    */
   readonly hostForPeer?: string | undefined
   handle(handlers: SocketHandlers): void
@@ -122,7 +122,10 @@ export interface Socket {
 }
 
 export interface SocketHandlers {
-  /** Receives incoming bytes. The chunk is valid only during the call, unless it is in the buffer from `space`. */
+  /**
+   * Receives incoming bytes. The chunk is valid only during the call, unless it lies in a buffer that the receiver has
+   * supplied through the `space` method.
+   */
   onData(chunk: Buffer): void
   /**
    * Lets the receiver offer a buffer into which the next bytes are read. Networks that support this call it before each

@@ -3,7 +3,7 @@
  * the number of waiting tasks.
  */
 export class OrderedTasks<Key> {
-  /** The last task of each key; resolves when it has ended. */
+  /** Maps each key to a promise that resolves when the task most recently queued for that key has finished. */
   readonly #last = new Map<Key, Promise<void>>()
 
   get isEmpty(): boolean {

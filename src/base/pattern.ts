@@ -48,7 +48,10 @@ export interface Search {
   isIn(text: string): boolean
 }
 
-/** Like `compilePattern`, for a pattern in JavaScript's syntax that may match anywhere in a text. */
+/**
+ * Compiles a pattern in JavaScript's syntax with the linear-time engine RE2. Unlike with `compilePattern`, the pattern
+ * may match anywhere in a text.
+ */
 export function compileSearch(pattern: string): Search {
   const { size, run } = compile(pattern, (text) => re2().RE2JS.translateRegExp(text))
   return { size, isIn: (text) => run((program) => program.test(text)) }

@@ -14,7 +14,7 @@ export class PeriodicTasks {
     return this.#isStopped
   }
 
-  /** Runs `task` every `intervalMs`; never if the interval is not positive. */
+  /** Runs `task` every `intervalMs`. Does nothing if the interval is zero or negative. */
   every(intervalMs: number, task: () => void): void {
     if (intervalMs <= 0) return
     this.after(intervalMs, () => {
@@ -24,7 +24,7 @@ export class PeriodicTasks {
   }
 
   /**
-   * Runs `task` every `intervalMs`, counted from the end of the last run; never if the interval is not positive.
+   * Runs `task` repeatedly, and waits `intervalMs` after each run. Does nothing if the interval is zero or negative.
    *
    * @param task resolves to true if it has more work, and then runs again at once; must not reject
    */

@@ -43,7 +43,7 @@ export function parseRecordFile(bytes: Uint8Array, source: string): PlacedRecord
  * begins with `place`.
  */
 export function parseRecordLine(line: string, place: string): PlacedRecord | undefined {
-  // `trim` also removes a byte-order mark, which concatenated files have in the middle.
+  // `trim` also removes a byte-order mark. One can appear at the start of any line if several files were concatenated.
   const text = line.trim()
   if (text === '') return undefined
   const hint = text === '{' || text === '[' ? '; write each record on one line, as jq -c does' : ''
@@ -51,20 +51,21 @@ export function parseRecordLine(line: string, place: string): PlacedRecord | und
 }
 
 /**
- * Parses a list of records, or an object with the field `records` or `record`. The result is that of JSON.parse, except
- * that the key or the value of a record may be replaced by its JSON text, with each number as it was written.
+ * Parses JSON text that holds an array of records, or an object with the field `records` or `record`. It works like
+ * JSON.parse, except that a record's key or value may be returned as JSON text. This preserves numbers exactly as they
+ * were written.
  */
 export const parseWithRecords = (text: string): unknown => parseRecords(text, 'the text')
 
 /**
  * Parses JSON text that contains records, without changing how the numbers in their keys and values are written.
- * `convert` finds the records in the parsed JSON and applies `withTexts` to them.
+ * `convert` finds the records in the parsed JSON, and replaces their keys and values with JSON text.
  */
 function parseRecords(text: string, place: string, hint = '', convert = withTextsInRecords): unknown {
   try {
     if (!NEEDS_EXACT_PARSER.test(text)) return JSON.parse(text)
   } catch {
-    // Invalid JSON is parsed again below, because that slower parser reports the line and column of the error.
+    // The error is ignored. The slower parser below fails on the same text, and reports the line and column.
   }
   const fail = (problem: string) => new RecordJsonError(`${place} ${problem}${hint}`)
   return withNumbers(convert(parseExactJson(text, { maxDepth: MAX_DEPTH, fail })), Number)

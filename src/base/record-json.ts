@@ -4,7 +4,8 @@ import type { DecodedRecord, RecordHeader } from '../../protocol/records/record.
 import { isObject } from './json/value.ts'
 import { nearestName } from './nearest-name.ts'
 
-// The JSON form of a record, for `consume --json`, `produce --json`, seed files and HTTP. It keeps every byte.
+// This file converts records to and from JSON without losing any bytes. The format is used by `consume --json`,
+// `produce --json`, the files that preload topics with records, and the HTTP API.
 
 /**
  * A record in JSON output. Bytes that are not valid UTF-8 are written as base64, and the matching `...Encoding` field
@@ -96,9 +97,10 @@ const MAX_PARTITION = 2 ** 31 - 1
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z|([+-]\d\d):?(\d\d))$/
 
 /**
- * Reads what `toRecordJson` writes, and the shorter forms that people write: only `value` is required, a key or value
- * that is not a string stands for its JSON text, `headers` may be an object, and `timestamp` an ISO 8601 time. `offset`
- * is ignored. Throws RecordJsonError, whose message names the field but not the place of the record.
+ * Converts parsed JSON into a record. It accepts the output of `toRecordJson`, and also shorter hand-written forms in
+ * which only `value` is required. A key or value that is not a string is stored as its JSON text. `headers` may be an
+ * object, `timestamp` may be an ISO 8601 time, and `offset` is ignored. Throws a RecordJsonError that names the invalid
+ * field, but not the record's location in the input.
  */
 export function fromRecordJson(json: unknown): NewRecord {
   if (!isObject(json)) throw new RecordJsonError('a record is an object such as {"key":"a","value":"b"}')

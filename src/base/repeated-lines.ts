@@ -1,7 +1,7 @@
 import type { LogFields, LogLevel } from './logger.ts'
 import type { Timers } from './time.ts'
 
-/** Time within which identical lines are counted instead of written. */
+/** For this long after a log line was written, identical lines are only counted instead of being written. */
 const PERIOD_MS = 10_000
 /** At most this many different lines are tracked. Repetitions of further lines are written in full. */
 const MAX_KEPT = 100
@@ -9,8 +9,8 @@ const MAX_KEPT = 100
 export type WriteLine = (level: LogLevel, message: string, fields: LogFields) => void
 
 /**
- * Writes a line once, and later how often it was repeated: a failure in a retry loop must not fill the log. Debug and
- * trace lines are always written.
+ * Wraps a log writer so that a repeated line is written only once, followed later by the number of repetitions. This
+ * keeps a failure in a retry loop from flooding the log. Debug and trace lines are always written.
  */
 export function withoutRepeats(timers: Timers, write: WriteLine): WriteLine {
   /** Number of repetitions since each line was written. */

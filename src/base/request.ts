@@ -26,14 +26,17 @@ export interface ClientConnection {
   readonly hostForPeer?: string | undefined
   /** The client's principal. The authenticator sets it; on listeners without authentication it is ANONYMOUS. */
   principal: Readonly<DefaultPrincipalData>
-  /** The name of the client library, which ApiVersions has from v3 on (KIP-511). */
+  /** The name of the client library, which the client reports in ApiVersions v3 and later (KIP-511). */
   softwareName?: string
   softwareVersion?: string
   /** Whether the connection is still open. It is undefined for requests without a connection of their own. */
   readonly isOpen?: boolean
   /** Throttles the connection: none of its further requests is handled for this time (KIP-219). */
   mute?(durationMs: number): void
-  /** Returns whether records of this size should be a file range in a response. See `Socket.acceptsRange`. */
+  /**
+   * Returns whether records of this size should be sent directly from their file instead of being read into memory. See
+   * `Socket.acceptsRange`.
+   */
   acceptsRange?(bytes: number): boolean
   /** Calls `task` when the connection has closed. */
   whenClosed?(task: () => void): void
@@ -53,7 +56,10 @@ export interface IncomingRequest {
   readonly connection: ClientConnection
 }
 
-/** Result of a request. `chunks` are the header and body of the response, without the size, and must not change. */
+/**
+ * Tells the connection what to do after a request: send a response, send nothing, or close. `chunks` hold the
+ * response's header and body without the size prefix, and must not be modified.
+ */
 export type Reply =
   | { readonly kind: 'reply'; readonly chunks: readonly Chunk[] }
   | { readonly kind: 'none' }

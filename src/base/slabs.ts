@@ -2,17 +2,17 @@ import { assert } from './assert.ts'
 import { type Chunk, isFileRange } from './chunks.ts'
 
 /**
- * Reusable buffers ("slabs") for large requests. Buffers that live as long as a request, or as long as the newest
- * batches are cached, reach the old generation of the garbage collector; collecting them took a third of the CPU time
- * of a busy broker. So slabs are reference-counted: code that needs the bytes after a call returns holds the slab, and
- * the last release makes it available to the next request.
+ * Reusable buffers ("slabs") for large requests. Ordinary buffers for requests and cached batches live long enough to
+ * reach the old generation of the garbage collector, where collecting them costs a busy broker a third of its CPU time.
+ * Slabs are reference-counted instead. Code that needs the bytes after a call has returned takes a reference. When the
+ * last reference is released, the slab becomes available to the next request.
  *
  * A missing release is harmless: the slab is not reused, and the garbage collector frees it like any buffer. An early
- * release corrupts data; hence two pairs of functions:
+ * release corrupts data. There are two pairs of functions for taking and releasing a reference:
  *
- * - hold, release: for code that can pair them; any part of the slab will do.
- * - lend, giveBack: for bytes that pass through other code, such as responses. Each lent part is given back once, by
- *   identity; other parts are ignored.
+ * - `hold` and `release` are for code that makes both calls itself. They accept any view of the slab.
+ * - `lend` and `giveBack` are for bytes that pass through other code, such as responses. `giveBack` releases only the
+ *   very objects that were passed to `lend`, each once, and ignores other buffers.
  *
  * All four ignore memory that is not a slab.
  */
@@ -43,7 +43,10 @@ export function hold(part: Uint8Array): void {
   slab.holders++
 }
 
-/** Ends a `hold`, or the use of a slab taken from its pool. */
+/**
+ * Drops one reference to the pooled buffer (slab) that contains these bytes. The reference comes from `hold`, or from
+ * taking the buffer out of the pool.
+ */
 export function release(part: Uint8Array): void {
   const slab = slabs.get(part.buffer)
   if (slab !== undefined) releaseSlab(slab)
@@ -58,7 +61,10 @@ export function lend(part: Uint8Array): void {
   lent.set(part, slab)
 }
 
-/** Releases each range of a file, and each buffer that was passed to `lend` before. Other buffers are ignored. */
+/**
+ * Releases the chunks of a response: each file range, and each pooled buffer that was protected from reuse with `lend`.
+ * Other buffers are ignored.
+ */
 export function giveBack(parts: readonly Chunk[]): void {
   for (const part of parts) {
     if (isFileRange(part)) {

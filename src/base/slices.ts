@@ -15,8 +15,8 @@ export class Slices {
   readonly #timers: Timers
   readonly #sliceMs: number
   /**
-   * Multiplies the length of each time slice, so that urgent work gets more CPU time. If it is above 1, `rest` also
-   * yields for only one turn of the event loop, and never sleeps.
+   * A factor for the length of each time slice, which gives urgent work more CPU time. If it is above 1, the `rest`
+   * method never sleeps, and only yields for one iteration of the event loop.
    */
   urgency = 1
   #startMs: number
@@ -44,7 +44,8 @@ export class Slices {
    * Yields to the event loop, and also sleeps briefly if the loop had other work recently. Then begins a time slice.
    */
   async rest(): Promise<void> {
-    // The first wait ends the current turn of the event loop, so that the second wait measures a whole turn.
+    // Yields twice. The first wait lets the current iteration of the event loop finish, so that the second wait can
+    // time a complete iteration.
     await this.#soon()
     if (this.urgency > 1) return this.begin()
     const restingMs = this.#clock.monotonicMs()

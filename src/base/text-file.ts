@@ -1,6 +1,9 @@
 import { isUtf8 } from 'node:buffer'
 
-/** How to decode bytes that are neither UTF-8 nor marked as UTF-16: their code page cannot be detected. */
+/**
+ * Says whether to reject a file that is neither valid UTF-8 nor UTF-16 with a byte-order mark, or to decode it as
+ * Latin-1. The real encoding of such a file cannot be detected.
+ */
 export type UnmarkedText = 'refuse' | 'latin1'
 
 const NEWLINE = 0x0a
@@ -37,7 +40,10 @@ export function decodeTextFile(bytes: Uint8Array, otherwise: UnmarkedText = 'ref
     .join('')
 }
 
-/** Splits text into lines with their line ends, so that one stray byte does not affect other lines. */
+/**
+ * Splits bytes into lines, keeping the line endings. Each line can then be decoded separately, so that a byte that is
+ * invalid in UTF-8 affects only its own line.
+ */
 function linesOf(text: Buffer): Buffer[] {
   const lines: Buffer[] = []
   for (let start = 0; start < text.length; ) {

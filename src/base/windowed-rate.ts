@@ -5,8 +5,8 @@ interface Window {
 }
 
 /**
- * Sums values over the last time windows, like Kafka's SampledStat. A window starts with its first value, and is dropped
- * when its last value is older than all windows together.
+ * Sums values over several recent time windows, like Kafka's SampledStat. A window starts when its first value is
+ * recorded. It is dropped once the age of its last value exceeds the combined length of all windows.
  */
 export class WindowedRate {
   readonly #windowMs: number

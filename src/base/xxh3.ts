@@ -1,4 +1,7 @@
-/** XXH3 with 64 bits and seed 0, after the specification of xxHash. It works on BigInt, so it is for small inputs. */
+/**
+ * This file implements the 64-bit XXH3 hash with seed 0, following the xxHash specification. It uses slow BigInt
+ * arithmetic, so it is suitable only for small inputs.
+ */
 
 const PRIME32 = [0x9e3779b1n, 0x85ebca77n, 0xc2b2ae3dn] as const
 const PRIME64 = [

@@ -4,11 +4,19 @@ import type { Judgement } from './verdicts/verdict.ts'
 // are published with the package, so the file must not import other parts of the broker.
 
 export interface ChaosOptions {
-  /** The number from which the failures are drawn. The same seed gives the same failures. Default: a random seed. */
+  /**
+   * The seed for the random choice of failures. The same seed gives the same failures. The default is a random seed.
+   */
   readonly seed?: number | undefined
-  /** About how long the failures go on, such as `60s`, or in milliseconds. Default: 20 seconds. */
+  /**
+   * The approximate time for which failures are injected, as a text such as `60s` or as a number of milliseconds. The
+   * default is 20 seconds.
+   */
   readonly duration?: string | number | undefined
-  /** Pairs of topics, such as `orders:invoices`. Each key of the first topic must reach the second topic. */
+  /**
+   * Pairs of an input topic and an output topic, such as `orders:invoices`. The run checks that every record key in the
+   * input topic also appears in the output topic.
+   */
   readonly expect?: readonly string[] | undefined
   /**
    * If true, the report counts it as a fault when a key reaches the output topic twice, or when a record is reported as
@@ -47,6 +55,9 @@ export interface ChaosControls {
    * running until this promise resolves.
    */
   verdict(): Promise<ChaosReport>
-  /** Reports input records whose effect is outside of Kafka, such as a row in a database. */
+  /**
+   * Tells the chaos run that the application has processed these input records. Use it if the result is stored outside
+   * Kafka, for example in a database, where the run cannot observe it.
+   */
   processed(records: readonly ProcessedRecord[]): Promise<void>
 }

@@ -13,11 +13,17 @@ import { VERSION } from '../node/version.ts'
 const LOOK_AGAIN_MS = 50
 /** The time limit for the cluster to elect a leader, or to have all replicas in sync again. */
 const RECOVERY_MS = 120_000
-/** The wait for the followers ends after this time, since a producer that keeps running is always ahead of them. */
+/**
+ * The longest time to wait for followers to catch up with their leaders. A limit is needed because they may never fully
+ * catch up while a producer keeps writing.
+ */
 const REPLICATION_MS = 2000
 const MIN_ISR = 'min.insync.replicas'
 
-/** A chaos run could not be carried out. This error says nothing about the application. */
+/**
+ * The error that is thrown if a chaos run cannot be carried out. It does not indicate a fault in the application under
+ * test.
+ */
 export class ChaosError extends ExpectedError {
   override name = 'ChaosError'
 }
@@ -40,7 +46,7 @@ export class DisruptedCluster {
   readonly faults: Faults
   readonly nodes: readonly RunningNode[]
   readonly #target: ChaosTarget
-  /** The functions that end the pauses that are under way. */
+  /** Holds a wake-up function for each sleep that is in progress, so that the sleeps can be ended early. */
   readonly #pauses = new Set<() => void>()
   #isClosed = false
 

@@ -52,7 +52,9 @@ export class RequestLog {
     if (entries.length === 2 * MAX_REQUESTS) entries.splice(0, MAX_REQUESTS)
   }
 
-  /** Returns the last requests, in the order of their responses. */
+  /**
+   * Returns the logged requests in the order in which they were answered, optionally only those of one client or API.
+   */
   list({ clientId, api }: { readonly clientId?: string; readonly api?: string } = {}): SeenRequest[] {
     const clients = clientId === undefined ? [...this.#clients.values()] : [this.#clients.get(clientId) ?? []]
     return clients

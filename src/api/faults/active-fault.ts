@@ -20,7 +20,10 @@ interface Waiting {
   reject(error: Error): void
 }
 
-/** Modulus of the random number generator behind `probability`. A seed must be above 0 and below the modulus. */
+/**
+ * The modulus of the random number generator that decides which requests a fault with a `probability` affects. A seed
+ * must be above 0 and below the modulus.
+ */
 export const MODULUS = 2_147_483_647
 
 /**

@@ -6,7 +6,7 @@ import { withFencing } from '../transactions.ts'
 /** Sends a request to this broker from within the process. */
 export type Call = (apiKey: number, request: unknown) => Promise<unknown>
 
-/** APIs of the transaction coordinator, each with the first version that knows PRODUCER_FENCED (KIP-588). */
+/** Maps the key of each transaction coordinator API to its first version that can return PRODUCER_FENCED (KIP-588). */
 const FENCED_SINCE: ReadonlyMap<number, number> = new Map([
   [API_KEY.INIT_PRODUCER_ID, 4],
   [API_KEY.ADD_PARTITIONS_TO_TXN, 2],

@@ -14,7 +14,7 @@ export interface FaultOptions {
   readonly clientId?: string
   /** The number of requests after which the fault ends. By default it does not end by itself. */
   readonly times?: number
-  /** Share of the requests that are affected, from 0 to 1. Default: 1. */
+  /** The probability, from 0 to 1, that the fault affects a matching request. The default is 1. */
   readonly probability?: number
   /** Seed of the random numbers for `probability`. The same seed affects the same requests in each run. Default: 1. */
   readonly seed?: number
@@ -49,7 +49,7 @@ export interface Faults {
   ): Fault
   /** Delays the requests of an API by `delayMs` before they are handled. */
   delay<Api extends string>(api: CheckedName<Api, ApiName>, delayMs: number, options?: FaultOptions): Fault
-  /** Closes the connection of a request instead of handling it. */
+  /** Makes the broker close the client's connection when a request of this API arrives, instead of answering it. */
   disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Fault
   /** Returns the faults that are in effect. */
   list(): readonly Fault[]

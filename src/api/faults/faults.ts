@@ -91,7 +91,8 @@ export class InjectedFaults implements Faults {
 
   /** Returns whether a fault with this error code was added since the last `clear`. It may have ended meanwhile. */
   hasInjected(code: number): boolean {
-    // An injected fencing error also fences the producer, whose later requests then get either code.
+    // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. Injecting one really fences the
+    // producer, so its later requests may get either code.
     return (FENCING.includes(code) ? FENCING : [code]).some((one) => this.#codes.has(one))
   }
 
@@ -120,7 +121,7 @@ export class InjectedFaults implements Faults {
   }
 }
 
-/** Passes a request through the given faults to the handler. */
+/** Applies the given faults to a request one after another, and then runs the handler unless a fault prevents that. */
 async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, at: Situation): Promise<unknown> {
   const { handler, context, ports } = at
   const [fault, ...others] = faults

@@ -59,7 +59,8 @@ function markMetadata(response: Metadata, { request, isMeant, nameOf, code }: Ma
     const meant = topic.partitions.filter(({ partitionIndex }) => isMeant(name, partitionIndex))
     if (meant.length === 0 && !isMeant(name, undefined)) return topic
     found = true
-    // These two errors are set on the matching partitions, not on the topic, because the topic itself is still known.
+    // LEADER_NOT_AVAILABLE and LISTENER_NOT_FOUND are set on the matching partitions, not on the topic, because the
+    // topic itself is still known.
     if (code === LEADER_NOT_AVAILABLE || code === LISTENER_NOT_FOUND) {
       const withoutLeader = { errorCode: code, leaderId: -1 }
       const partitions = topic.partitions.map((one) => (meant.includes(one) ? { ...one, ...withoutLeader } : one))

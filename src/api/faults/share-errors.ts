@@ -16,15 +16,16 @@ const PARTITION_ERRORS: readonly ErrorCode[] = [
 ]
 
 /**
- * Returns whether an injected error applies to single partitions of a share session. The handler applies such an error,
- * because the request must still advance its session, and may not list the session's partitions.
+ * Returns whether an injected error applies to individual partitions of a share session. Such an error is applied
+ * inside the API's handler, for two reasons: the request must still advance the session, and it might not list all of
+ * the session's partitions.
  */
 export const isSharePartitionError = ({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean =>
   (key === API_KEY.SHARE_FETCH || key === API_KEY.SHARE_ACKNOWLEDGE) && (isForTopic || PARTITION_ERRORS.includes(code))
 
 /**
- * Returns a request context whose `faultOf` gives the fault's error for matching partitions. A request counts as one
- * hit, however many partitions match.
+ * Returns a copy of the request context in which `faultOf` returns the injected error for each partition that the fault
+ * matches. The fault counts the request as affected only once, however many partitions match.
  */
 export function withShareError(
   fault: ActiveFault,

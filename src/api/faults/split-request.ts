@@ -72,7 +72,10 @@ function indexOf(partition: unknown): number | undefined {
   return index ?? own ?? partitionIndex
 }
 
-/** Merges the responses to both parts of a request. Lists are concatenated, and other fields are taken from `rest`. */
+/**
+ * Merges two responses: `refused` answers the partitions that a fault has failed, and `rest` answers the remainder of
+ * the request. Lists are concatenated, and other fields are taken from `rest`.
+ */
 export function mergeResponses(refused: unknown, rest: unknown): unknown {
   const merged: Record<string, unknown> = { ...(refused as Fields), ...(rest as Fields) }
   for (const [field, value] of Object.entries(refused as Fields)) {

@@ -4,19 +4,24 @@ import type { ClientConnection } from '../../base/request.ts'
 import type { Right } from '../authorize.ts'
 import { pushBounded } from './bounded.ts'
 
-/** The maximum number of topics that are remembered of one client, for its writes and for its reads. */
+/** The maximum number of topics that are tracked for one client. Written and read topics are counted separately. */
 const MAX_TOPICS = 100
-/** A client is reported if it opens a new connection for each of this many Produce requests within this time. */
+/**
+ * The threshold for diagnosing a client that creates a new producer for each send: `requests` consecutive Produce
+ * requests within `withinMs`, each on a new connection.
+ */
 const SINGLE_USE = { requests: 20, withinMs: 60_000 }
 /**
- * A record timestamp is assumed to be in seconds by mistake if it fits in 32 bits and is at least this number, which as
- * seconds is September 2001.
+ * The lower bound for detecting record timestamps that are mistakenly in seconds instead of milliseconds. A timestamp
+ * is suspect if it is at least this value and fits in 32 bits. As Unix time in seconds, the value is in September 2001.
  */
 const LEAST_SECONDS = 1e9
 
 interface Use {
   lastMs: number
-  /** The last timestamp that the client wrote which looks like seconds, and the time of that write. */
+  /**
+   * The client's last record timestamp that seems to be in seconds instead of milliseconds, and when it was written.
+   */
   inSeconds: { readonly timestamp: number; readonly atMs: number } | undefined
 }
 
@@ -42,11 +47,14 @@ export class ClientTopics {
   readonly #writes = new Map<string, Use>()
   readonly #reads = new Map<string, Use>()
   readonly #producing = new WeakSet<ClientConnection>()
-  /** The times of the last Produce requests, as long as each was the first Produce request of its connection. */
+  /** The arrival times of the most recent consecutive Produce requests that each came on a new connection. */
   readonly #firstRequests: number[] = []
   #singleUse: ClientEvidence['singleUse']
 
-  /** Notes whether a Produce request is the first of its connection, which reveals a new producer for each send. */
+  /**
+   * Tracks whether each Produce request comes on a new connection. That pattern reveals an application that creates a
+   * new producer for each send.
+   */
   produced(connection: ClientConnection, nowMs: number): void {
     const times = this.#firstRequests
     if (this.#producing.has(connection)) {

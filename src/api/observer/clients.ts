@@ -18,8 +18,8 @@ const MAX_CLIENTS = 1000
 const MAX_FAILURES = 20
 const MAX_UNKNOWN_TOPICS = 10
 /**
- * A client that asks for a leader or a coordinator this often within this time has probably failed to connect to it.
- * Health checks ask less often.
+ * The threshold for diagnosing a client that cannot connect to its leader or coordinator: it looks up the address
+ * `requests` times within `withinMs`. Health checks stay below this rate.
  */
 const SEARCH = { requests: 4, withinMs: 5000 }
 
@@ -74,7 +74,7 @@ export class ClientHistory {
     this.#principal = principal
   }
 
-  /** Counts a request, which has succeeded if there is no `failure`. */
+  /** Adds a request to the client's statistics. `failure` is undefined if the request succeeded. */
   count({ header, frame, connection }: IncomingRequest, failure: Failure | undefined, nowMs: number): void {
     const { apiKey, apiVersion: version } = header
     this.#lastMs = nowMs

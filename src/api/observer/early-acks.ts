@@ -17,7 +17,10 @@ interface EarlyAck {
 }
 
 const MAX_PARTITIONS = 10_000
-/** Beyond this many entries for a partition, further records are counted in the last entry, whatever their client is. */
+/**
+ * The maximum number of offset ranges that are tracked for a partition. At the limit, further records extend the last
+ * range, even if another client wrote them.
+ */
 const MAX_ENTRIES = 32
 
 /**
@@ -64,7 +67,8 @@ export class EarlyAcks {
     const last = acks.at(-1)
     const isSameEpoch = last?.leaderEpoch === leaderEpoch
     if (!isSameEpoch || last.to !== from || last.clientId !== clientId) {
-      // The entries of earlier leader epochs stay, since the replica that has those records may return much later.
+      // Drops the ranges of the current leader epoch that are replicated by now. Ranges of earlier epochs are kept,
+      // because the replica that holds those records may come back much later.
       const first = acks.findIndex((ack) => ack.leaderEpoch === leaderEpoch)
       while (acks[first]?.leaderEpoch === leaderEpoch && acks[first].to <= highWatermark) acks.splice(first, 1)
       if (acks.length === MAX_ENTRIES && acks[0]!.leaderEpoch !== leaderEpoch) acks.shift()
@@ -80,7 +84,7 @@ export class EarlyAcks {
     return this.#byPartition.get(key)?.at(-1)?.clientId
   }
 
-  /** Returns the acknowledged records that a replica has from an offset on. */
+  /** Returns the ranges of records acknowledged with acks=1 that this replica's log contains at or after `offset`. */
   inLog({ key, log }: Partition, offset: number): EarlyAck[] {
     return (this.#byPartition.get(key) ?? []).flatMap((ack) => {
       const from = Math.max(ack.from, offset)

@@ -75,7 +75,10 @@ function pathTo(value: unknown, code: number): Fields[] | undefined {
   return undefined
 }
 
-/** Describes a connection that the broker has closed, for this reason, before the client could send requests. */
+/**
+ * Builds the failure entry for a connection that the broker has closed before the client could send requests. `reason`
+ * says why it was closed.
+ */
 export function loginFailure(reason: string): Failure {
   const message = shortened(reason)
   if (reason.startsWith('TLS handshake failed')) return { error: LOGIN_ERROR.TLS, message }

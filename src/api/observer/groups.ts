@@ -11,7 +11,7 @@ const MAX_NEW_READERS = 10
 /** The maximum number of committed offsets that are tracked for diagnostics, over all groups together. */
 const MAX_OFFSETS = 20_000
 const MINUTE_MS = 60_000
-/** A group whose consumer has left and soon joined again this often counts as being in a crash loop. */
+/** A group is considered to be in a crash loop once a consumer has left and quickly rejoined this many times. */
 const CRASH_LOOP_RETURNS = 2
 /** Members that drop out of a group within this time, such as those of one crashed process, count as one incident. */
 const SAME_DROPOUT_MS = 5000
@@ -24,7 +24,7 @@ interface GroupHistory {
   /** Time of the last heartbeat, join or leave. */
   activeMs: number
   changedMs: number
-  /** The time at which a member left, until the next join. */
+  /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
   /** The number of joins that came soon after a member had left, since the group last had a long pause. */
   returns: number
@@ -37,11 +37,11 @@ interface GroupHistory {
 
 type OffsetHistory = GroupEvidence['stalled'][number] & { readonly group: GroupHistory }
 
-/** The recent history of the groups with members that this broker coordinates. */
+/** Keeps a recent history, for diagnostics, of each active group that this broker coordinates. */
 export class GroupHistories {
   readonly #groups = new BoundedMap<string, GroupHistory>(MAX_GROUPS)
   readonly #offsets = new BoundedMap<string, OffsetHistory>(MAX_OFFSETS)
-  /** For each connection, the group that its member has left, so that a later join on that connection is recognised. */
+  /** Maps a connection to the group that its client has left, in order to detect a rejoin on the same connection. */
   readonly #left = new WeakMap<ClientConnection, GroupHistory>()
 
   /** Notes a heartbeat, and returns the group's history; undefined if the group id is too long to keep. */
@@ -63,7 +63,8 @@ export class GroupHistories {
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    // Only a join can end a time without members. Any other event shows that the group has had a member until now.
+    // The pause since the last activity matters only for a join, because the group may have been empty before it. Any
+    // other event proves that the group has had a member until now.
     if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
@@ -81,8 +82,8 @@ export class GroupHistories {
   }
 
   /**
-   * Notes a join. A client that exceeds max.poll.interval.ms leaves its group, and joins again on the same connection
-   * at its next poll.
+   * Records a dropout if a client rejoins a group on the connection on which it has left that group. A consumer does
+   * this when it has exceeded max.poll.interval.ms and then polls again.
    */
   joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
     const group = this.#left.get(connection)
@@ -137,8 +138,9 @@ export class GroupHistories {
 }
 
 /**
- * Starts a new period with members if a join comes after a long pause. A consumer that keeps crashing and returning is
- * allowed one long pause, such as a back-off of its supervisor or a jump of the test clock.
+ * Updates a group's history for a join. After more than a minute of inactivity, the group counts as newly active and
+ * `activeSinceMs` is reset. A group in a crash loop is exempt from one such reset, because the pause may be a restart
+ * back-off or a jump of the test clock.
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {

@@ -37,8 +37,8 @@ export interface ObserverOptions {
   /** Returns whether a fault that a test has injected may be the cause of this error code. */
   isInjected(code: number): boolean
   /**
-   * A record of the writes acknowledged with acks=1, which all nodes of a test cluster share and which outlives a
-   * node's restart. By default the broker keeps its own record.
+   * Tracks the writes that were acknowledged with acks=1. A test cluster passes the same tracker to all its nodes, so
+   * that the data survives a node's restart. By default the broker creates its own tracker.
    */
   readonly earlyAcks?: EarlyAcks | undefined
 }
@@ -116,7 +116,7 @@ export class Observer {
 
   readonly #nameOf = (topicId: string): string | undefined => this.#options.image().topics.byId.get(topicId)?.name
 
-  /** Notes a request for which the broker closes the connection. */
+  /** Records that the broker is closing a connection because of this request. */
   closed(incoming: IncomingRequest, reason: string): void {
     const { header, connection } = incoming
     if (isFromNode(connection)) return
@@ -141,7 +141,7 @@ export class Observer {
       this.#autoCreated.set(topicId, { topic, clientId: shortened(clientId), atMs: clock.wallMs() })
   }
 
-  /** Notes that a follower is about to remove its records from an offset on, because its leader does not have them. */
+  /** Records that a follower is about to truncate its log to `offset`, because the leader lacks the later records. */
   diverged(follower: Partition, offset: number): void {
     const { clock, earlyAcks } = this.#options
     this.#truncations.add(follower, offset, this.#earlyAcks, earlyAcks !== undefined, clock.wallMs())
@@ -233,8 +233,8 @@ export class Observer {
     const { clock, timers } = this.#options
     const dueMs = clock.wallMs() + SAMPLE_MS
     this.#sampler = timers.after(SAMPLE_MS, () => {
-      // If a test has set the clock forward, the sample is dated to when it was due: nothing has changed in the skipped
-      // time.
+      // If a test has advanced the clock, the sample gets the time at which it was scheduled to run. Nothing can have
+      // changed during the skipped time.
       const atMs = Math.min(dueMs, clock.wallMs())
       const age = (timestampMs: number) => ageMs(clock, timestampMs)
       for (const partition of this.#led()) this.#partitions.sample(partition, atMs, age)

@@ -4,7 +4,10 @@ import { BoundedMap } from './bounded.ts'
 
 type Log = Partition['log']
 
-/** The maximum number of clients per partition whose end-offset queries, or fetches of deleted records, are kept. */
+/**
+ * The maximum number of clients that are tracked for a partition. The limit applies both to clients that queried the
+ * end offset and to clients that tried to fetch deleted records.
+ */
 const MAX_CLIENTS = 8
 
 class PartitionHistory {
@@ -15,11 +18,14 @@ class PartitionHistory {
   ends: Map<string, number> | undefined = undefined
   isFetched = false
   skip: PartitionEvidence['skip'] = undefined
-  /** The last fetch of each client id at an offset that was deleted already. */
+  /** Maps each client id to its last attempt to fetch from an offset that had already been deleted. */
   gaps: Map<string, { readonly from: number; readonly to: number; readonly atMs: number }> | undefined = undefined
   committedReader: string | undefined = undefined
   committedReadMs = 0
-  /** Samples of the partition's last stable offset, oldest first. At most the first sample is older than STALL_MS. */
+  /**
+   * Samples of the partition's last stable offset, oldest first. Of the samples that are too old to matter for
+   * detecting a stalled consumer (STALL_MS), only the newest is kept.
+   */
   readonly samples: { readonly atMs: number; readonly end: number }[] = []
   /**
    * The pending compaction, if any: the log has been due for compaction up to the offset `to` since the time `sinceMs`.
@@ -93,7 +99,10 @@ export class PartitionHistories {
     }
   }
 
-  /** Returns since when each lagging replica has been out of the ISR, or undefined if all replicas are in sync. */
+  /**
+   * Returns a map from each out-of-sync replica to the time at which it was first seen outside the ISR. Returns
+   * undefined if all replicas are in sync.
+   */
   outOfSync(partition: Partition, nowMs: number): ReadonlyMap<number, number> | undefined {
     const { replicas, isr, adding, log } = partition
     if (isr.length === replicas.length) {

@@ -92,7 +92,10 @@ function sawReads(responses: readonly FetchedTopic[], exchange: Exchange): void 
   }
 }
 
-/** Notes the heartbeat of a consumer, share or streams group, with which a member also joins and leaves. */
+/**
+ * Records a heartbeat from a member of a consumer, share or streams group. In these protocols, members also use the
+ * heartbeat request to join and to leave.
+ */
 function sawHeartbeat(request: { groupId: string | null; memberEpoch: number }, _: unknown, exchange: Exchange): void {
   const { groupId, memberEpoch } = request
   const { histories, connection, error, nowMs } = exchange
@@ -102,7 +105,10 @@ function sawHeartbeat(request: { groupId: string | null; memberEpoch: number }, 
   else if (memberEpoch === 0) histories.groups.joined(groupId, connection, histories.client.clientId, nowMs)
 }
 
-/** Functions that note the details of a request in the histories, by API key. Other requests are only counted. */
+/**
+ * Maps an API key to a function that extracts diagnostic details from a request and its response. Requests of other
+ * APIs are only counted.
+ */
 export const READERS = new Map<number, (request: never, response: never, exchange: Exchange) => void>([
   reader(API_KEY.METADATA, (request, { brokers, topics }, exchange) => {
     if (!request.topics?.length) return

@@ -3,7 +3,10 @@ import { BoundedMap } from './bounded.ts'
 import type { Failure } from './failure.ts'
 
 const MAX_REFUSALS = 20
-/** Matches the fencing errors. A success does not reset their count, since the rival producer may have the same client id. */
+/**
+ * Matches the names of the fencing errors. A successful request does not reset the count of these errors, because it
+ * may come from the competing producer, which may use the same client id.
+ */
 const FENCING = /FENCED$|^INVALID_PRODUCER_EPOCH$/
 
 /** Counts how often in a row the requests of one client have failed in the same way. */

@@ -1,14 +1,20 @@
 import { type OffsetTrend, TREND_STEP_MS, TREND_STEPS, type Trends } from '../../../protocol/observations.ts'
 import type { Clock, Timer, Timers } from '../../base/time.ts'
 
-/** A broker with more partitions and committed offsets than this keeps no samples, since sampling would delay clients. */
+/**
+ * The maximum number of offsets (high watermarks plus committed offsets) that are sampled. A broker with more takes no
+ * samples at all, because sampling would delay its clients.
+ */
 const MAX_OFFSETS = 2000
 
 type Owner = Omit<OffsetTrend, 'changes'>
 export type CurrentOffset = Owner & { readonly offset: number }
 
 export interface TrendOptions {
-  /** The real clock and timers. The plots of the console do not jump when a test sets the broker's clock forward. */
+  /**
+   * The real clock and timers. They are used so that the web console's charts do not jump when a test advances the
+   * broker's clock.
+   */
   readonly time: { readonly clock: Clock; readonly timers: Timers }
   /** Returns the high watermarks of the broker's replicas, and the committed offsets of the groups that it coordinates. */
   offsets(): Iterable<CurrentOffset>
@@ -16,7 +22,10 @@ export interface TrendOptions {
   isServing(): boolean
 }
 
-/** Samples the offsets of a broker every few seconds, so that the console can plot the minutes before it was opened. */
+/**
+ * Samples a broker's offsets every few seconds, so that the web console can chart the last minutes as soon as a user
+ * opens it.
+ */
 export class OffsetTrends {
   readonly #options: TrendOptions
   readonly #trends = new Map<string, Owner & { readonly changes: [number, number | null][] }>()

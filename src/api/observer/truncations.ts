@@ -10,8 +10,8 @@ export class Truncations {
   readonly #recent: TruncationEvidence[] = []
 
   /**
-   * Notes that a follower is about to remove its records from an offset on. `remembersRestarts` says whether `acks` also
-   * knows the records from before this broker started.
+   * Records that a follower is about to truncate its log to `offset`. `acks` tracks the writes that were acknowledged
+   * with acks=1, and `remembersRestarts` says whether it also covers writes from before this broker started.
    */
   add(follower: Partition, offset: number, acks: EarlyAcks, remembersRestarts: boolean, atMs: number): void {
     const { topic, index: partition, highWatermark, loadedEnd, log } = follower

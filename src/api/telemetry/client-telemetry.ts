@@ -17,8 +17,8 @@ import { metricsOf, type Series, seriesOf } from './series.ts'
 import { isWanted, Subscriptions, type Wanted } from './subscriptions.ts'
 
 /**
- * The most clients that are tracked, as in Apache Kafka. Above it, the client that has been silent for the longest time
- * is forgotten.
+ * The maximum number of clients that are tracked, as in Apache Kafka. At the limit, the client that has been silent for
+ * the longest time is evicted.
  */
 const MAX_CLIENTS = 16_384
 /** A silent client is forgotten after three of its push intervals, but no sooner than after this time. */
@@ -82,8 +82,8 @@ export class ClientTelemetry {
       acceptedCompressionTypes: CODECS,
       pushIntervalMs: client.wanted.intervalMs,
       telemetryMaxBytes: this.#options.config['telemetry.max.bytes'],
-      // Apache Kafka asks clients for deltas. Prometheus needs totals, and totals stay right when a client changes
-      // broker.
+      // Clients are asked for cumulative totals, whereas Apache Kafka asks for deltas. Prometheus needs totals, and
+      // totals stay correct when a client switches to another broker.
       deltaTemporality: false,
       requestedMetrics: [...client.wanted.metrics],
     }

@@ -6,10 +6,10 @@ import type { Metric, Sample } from '../../base/metrics.ts'
  * takes to format the metric for Prometheus.
  */
 const MAX_LABELS = 32
-/** Estimated memory of a series, not counting its strings. */
+/** The estimated memory use of one Prometheus time series in bytes, not counting its strings. */
 const SERIES_BYTES = 200
 
-/** A data point of a client, under a name and with labels that Prometheus accepts. */
+/** A metric value that a client has reported, with its name and labels converted to forms that Prometheus accepts. */
 export interface Series extends Required<Sample> {
   readonly name: string
   readonly type: Metric['type']

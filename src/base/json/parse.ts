@@ -8,7 +8,7 @@ const MAX_NUMBER_SIZE = 1000
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const EXPONENT = /e[+-]?(\d+)/i
 const LARGE_INTEGER = /^-?[1-9]\d{15,99}$/
-/** Matches the characters of a string up to its end, an escape or a control character. */
+/** Matches a run of ordinary characters in a JSON string. It stops at a quote, a backslash or a control character. */
 const PLAIN_CHARACTERS = /[ !#-[\]-\uffff]*/y
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y
 const LINE_COMMENT = /\/\/[^\r\n]*/y

@@ -1,6 +1,9 @@
 // JSON values that keep what JSON.parse loses: the spelling of numbers, and the order of keys such as "404".
 
-/** A number that a JavaScript number would print differently, such as `10.0` or `1234567890123456.78`. */
+/**
+ * Keeps the original text of a JSON number that would print differently after conversion to a JavaScript number, such
+ * as `10.0` or `1234567890123456.78`.
+ */
 export class SpelledNumber {
   readonly text: string
 

@@ -59,7 +59,10 @@ function allCharacters(): string {
   return units.toString('utf16le', 0, bytes)
 }
 
-/** Adds the upper and lower case of each member of `set` that is also in `letters`. */
+/**
+ * Returns `set` plus the upper-case and lower-case forms of its characters. Only the characters that are also in
+ * `letters` are expanded in this way.
+ */
 export function withBothCases(set: CodePoints, letters: CodePoints): CodePoints {
   const added: [number, number][] = []
   for (const [first, last] of intersection(set, letters)) {

@@ -6,7 +6,8 @@
 /** The extra cost of an optional or repeated element, which makes RE2 follow several instructions at the same time. */
 const BRANCH = 10
 /**
- * The cost of a Unicode class. Its hundreds of ranges are parsed once, and visited again for each copy of the class.
+ * The estimated cost of a Unicode class such as `\pL`, which has hundreds of ranges. `parse` is charged once, and
+ * `copy` is charged for each copy that a repetition such as `{3}` creates.
  */
 const UNICODE_CLASS = { parse: 200, copy: 20 }
 /** The cost of parsing a named class such as `\W` or `[:alpha:]`. */
@@ -102,14 +103,14 @@ class CostScanner {
   }
 
   /**
-   * Adds the cost of a repetition. RE2 writes out `most` copies of the last element, and each optional copy needs one
-   * more instruction.
+   * Adds the cost of a repetition such as `x{least,most}`. RE2 compiles it into `most` copies of `x`, with one extra
+   * instruction for each optional copy.
    */
   #repeat(least: number, most: number): void {
     const { last } = this.#group
     const cost = last * Math.max(most, 1) + (most - least) + (least === most && most > 0 ? 0 : BRANCH)
     this.#group.cost -= last
-    // The cap keeps the arithmetic finite however deep the repetitions are nested.
+    // The cost is capped, so that deeply nested repetitions cannot make it overflow to Infinity.
     this.#add(Math.min(cost, Number.MAX_SAFE_INTEGER), true)
   }
 

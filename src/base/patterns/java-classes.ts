@@ -1,6 +1,6 @@
 import { type CodePoints, codePointsOf, complement, LAST_CODE_POINT, unicodeProperty, union } from './code-points.ts'
 
-/** The predefined character classes of java.util.regex. */
+/** This file defines the predefined character classes of java.util.regex, such as `\s` and `\p{Alpha}`. */
 
 const SPACE = ' \t-\r'
 

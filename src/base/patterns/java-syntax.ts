@@ -26,8 +26,8 @@ export interface Translation {
 
 const MAX_DEPTH = 100
 /**
- * Limit for the work of translating a pattern. It counts the ranges of all classes, and the letters whose other case is
- * looked up.
+ * The maximum amount of work that translating one pattern may take. Each range in a character class counts as one unit,
+ * and so does each letter that is looked up for case-insensitive matching.
  */
 const MAX_WORK = 50_000
 /**
@@ -51,7 +51,7 @@ class Translator {
   readonly #groupNumbers = new Map<string, number>()
   readonly #classNames = new Set<string>()
   #at = 0
-  /** The letters of the inline flags that are switched on. */
+  /** The inline flags that are currently in effect, one letter each, such as `i` after `(?i)`. */
   #flags = ''
   #groupCount = 0
   #atomicCount = 0
@@ -69,7 +69,10 @@ class Translator {
     return { source, isRegular: this.#isRegular, groupCount: this.#groupCount, groupNumbers: this.#groupNumbers }
   }
 
-  /** Consumes a token if it comes next. The expression must be sticky. */
+  /**
+   * Consumes and returns the match of `token` at the current position, or returns null. `token` must have the sticky
+   * flag `y`.
+   */
   #take(token: RegExp): RegExpExecArray | null {
     token.lastIndex = this.#at
     const match = token.exec(this.#pattern)

@@ -15,7 +15,7 @@ interface Entry {
 
 let library: typeof Re2 | undefined
 
-/** Loads RE2 at its first use. */
+/** Returns the module of the regular expression engine RE2, which is loaded on the first call. */
 export function re2(): typeof Re2 {
   library ??= createRequire(import.meta.url)('re2js') as typeof Re2
   return library
@@ -40,7 +40,10 @@ export class Programs {
     return this.#bytes
   }
 
-  /** Calls `use` with the program of a pattern. Throws RE2's error if the pattern is invalid. */
+  /**
+   * Calls `use` with the compiled form of a pattern, and compiles the pattern first if it is not cached. Throws RE2's
+   * error if the pattern is invalid.
+   */
   run<T>(source: string, cost: number, use: (program: Re2.RE2JS) => T): T {
     const entry = this.#entries.get(source) ?? {
       program: re2().RE2JS.compile(source),

@@ -11,12 +11,12 @@ const CHECKED_BYTES = 1280 * 1024
 /** The result of a check is used for this long. Later the kernel may have evicted the pages. */
 const VALID_MS = 10
 /**
- * After a check has found a page missing, the whole file counts as not cached for this long. Reading the pages that the
- * kernel has just read ahead would start its next read-ahead, and that can block too.
+ * Once a page was found missing from the page cache, the whole file is treated as uncached for this long. Even pages
+ * that the kernel has just read ahead are unsafe: reading them starts the next read-ahead, which can block.
  */
 const COLD_MS = 1000
 
-/** The result of mincore, with a byte for each page that is checked. */
+/** The output buffer of mincore(2), which sets one byte per page to say whether the page is in the page cache. */
 let pageStates: Buffer | undefined
 
 /** Finds out with mincore(2) which bytes of an open file can be read without waiting for the disk. */

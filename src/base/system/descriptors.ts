@@ -8,8 +8,8 @@ import fs from 'node:fs'
 const SHARES = { connections: 5 / 8, segmentFiles: 1 / 8 }
 
 /**
- * The number of open files to assume if the limit is unknown. This is the limit of the C runtime on Windows, which does
- * not count sockets.
+ * The limit of open files that is assumed if the real limit is unknown. The value is the limit of the C runtime on
+ * Windows, which does not count sockets.
  */
 const ASSUMED_FILES = 8192
 
@@ -49,7 +49,8 @@ function limitOfShell(): number {
     })
     return Math.min(...(stdout?.match(/^\d+$/gm) ?? []).map(Number))
   } catch {
-    // The permission models of Node and Deno may forbid child processes.
+    // The limit is treated as unknown if the shell cannot be run, for example because the permission model of Node or
+    // Deno forbids child processes.
     return Number.POSITIVE_INFINITY
   }
 }
@@ -69,7 +70,7 @@ export function maxSegmentFiles(): number {
 const spares: number[] = []
 let refill: NodeJS.Timeout | undefined
 
-/** Opens the reserve descriptors, once per process. */
+/** Opens a few spare file descriptors, which can be closed later if the process runs out. Repeated calls do nothing. */
 export function keepSpareDescriptors(): void {
   if (refill !== undefined || process.platform === 'win32') return
   try {

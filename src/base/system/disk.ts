@@ -59,8 +59,8 @@ class SystemDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    // The rename of a directory is not retried. Reads of this process may hold the directory open, and they cannot
-    // finish while the retry blocks.
+    // A failed rename of a directory is not retried. The cause may be this process's own pending reads of files in the
+    // directory, and those cannot finish while a synchronous retry blocks the event loop.
     attempt('rename', from, () =>
       retryWhileShared(
         () => fs.renameSync(from, to),
@@ -159,7 +159,10 @@ export class SystemFile implements DiskFile {
   readonly underlying: DiskFile = this
   readonly #fd: number
   #closed = false
-  /** The number of operations on the thread pool that use the descriptor. `close` takes effect after the last. */
+  /**
+   * The number of thread pool operations that are using the file descriptor. `close` is deferred until all have
+   * finished.
+   */
   #running = 0
   #cachedPages: CachedPages | undefined
 

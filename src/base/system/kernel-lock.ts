@@ -7,7 +7,10 @@ interface Binding {
   tryLock(fd: number, offset: number, length: number, exclusive: boolean): void
 }
 
-/** `unavailable` means that there is no binary for this platform, or that the file system has no locks. */
+/**
+ * The result of an attempt to take an operating system lock on a file. `refused` means that the file is already locked.
+ * `unavailable` means that the native addon is missing for this platform, or that the file system has no locks.
+ */
 export type KernelLockResult = 'locked' | 'refused' | 'unavailable'
 
 const REFUSED = ['EAGAIN', 'EACCES', 'EBUSY']
@@ -40,8 +43,8 @@ export function tryKernelLock(fd: number): KernelLockResult {
  * on the package's layout, so package.json pins an exact version. Version 1.6.0 also crashes Node 20.
  */
 function loadBinding(): Binding | null {
-  // The binary needs Node's libuv, and glibc on Linux. Without them it still loads, but crashes the process at the
-  // first call.
+  // The native addon is skipped on Deno and Bun, because it needs Node's libuv (and glibc on Linux). Without them it
+  // would still load, but would crash the process at the first call.
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
     if (usesMusl()) return null

@@ -9,7 +9,7 @@ interface Binding {
   load(call: object): unknown
 }
 
-/** The types of arguments and results, with the numbers by which ffi-rs knows them. A `long` also holds an address. */
+/** Maps C types to the numeric type codes of the foreign function library ffi-rs. `long` is also used for pointers. */
 const TYPES = { int: 1, long: 8, buffer: 10 }
 const ARRAY_TAG = 997
 const LIBRARY = 'odradek-libc'
@@ -18,7 +18,10 @@ const LIBRARY = 'odradek-libc'
 export type Signature = readonly [name: string, result: 'int' | 'long', ...args: (keyof typeof TYPES)[]]
 type Argument = number | Buffer
 
-/** The binary of ffi-rs. It is undefined before the first use, and null if it is not available. */
+/**
+ * The native addon of the package ffi-rs, which calls C functions. It is undefined before the first use, and null if it
+ * is not available.
+ */
 let binding: Binding | undefined | null
 
 /** Returns whether this process can call the C library. The first call loads the binary. */
@@ -60,8 +63,9 @@ export const usesMusl = (): boolean =>
   process.platform === 'linux' && fs.readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')
 
 /**
- * Loads the binary for this platform directly, because the loader of ffi-rs calls `process.report`, which blocks while
- * it looks up the host name of each socket's peer. That relies on internals, so package.json pins exact versions.
+ * Loads the native addon of ffi-rs directly, bypassing the package's loader. That loader calls `process.report`, which
+ * blocks while it looks up the host name of each socket's peer. Loading it directly relies on the package's internals,
+ * so package.json pins exact versions.
  */
 function loadBinding(): Binding | null {
   // Worker threads must not load ffi-rs, because all threads would share its table of libraries without a lock.

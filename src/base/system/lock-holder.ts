@@ -40,7 +40,7 @@ export function thisProcess(): Holder {
  */
 export function parseHolder(content: string): Holder | undefined {
   try {
-    // Only the first line counts; the rest may be left from a longer, earlier text.
+    // Only the first line is parsed. Anything after it may be left over from longer content that was overwritten.
     const holder = JSON.parse(content.split('\n', 1)[0]!) as Partial<Holder> | null
     return typeof holder?.pid === 'number' ? { started: '', boot: '', host: '', ...holder, pid: holder.pid } : undefined
   } catch {
@@ -49,8 +49,8 @@ export function parseHolder(content: string): Holder | undefined {
 }
 
 /**
- * Returns whether the holder is still running; `unknown` if it cannot be checked, since it is on another machine or in
- * another container.
+ * Returns whether the process named in a lock file is still running. Returns `unknown` if that process is on another
+ * machine or in another container, where it cannot be checked.
  *
  * @param lockIsFree the kernel lock on the file could be acquired
  */

@@ -5,11 +5,12 @@ import { type KernelLockResult, tryKernelLock } from './kernel-lock.ts'
 import { describeHolder, fcntlHolder, parseHolder, stateOf, thisProcess } from './lock-holder.ts'
 
 /**
- * Locks a data directory, with the same file that Apache Kafka locks. Where a kernel lock is available, it excludes
- * other processes, containers and Apache Kafka on the same machine, and other machines if the file system shares locks.
- * The file also names the process that holds the lock, and that process refreshes the file's modification time. This is
- * the fallback for volumes that do not share locks, and for platforms without the native binary. Releasing the lock
- * empties the file but does not remove it, because a process that had already opened a removed file could lock it too.
+ * An exclusive lock on a data directory, taken on the same file that Apache Kafka locks. It uses two mechanisms. The
+ * first is a kernel lock, which excludes other processes, containers and Apache Kafka on the same machine, and also
+ * other machines if the file system shares locks. The second is a fallback for volumes and platforms without such
+ * locks: the owning process writes its identity into the file, and keeps refreshing the file's modification time.
+ * Releasing the lock empties the file but does not remove it, because a process that had already opened a removed file
+ * could lock it too.
  */
 export interface Lock {
   release(): void
@@ -29,7 +30,7 @@ export const HOLDER_GONE_AFTER_MS = 10_000
  */
 const MAX_CLOCK_DIFFERENCE_MS = 5 * 60_000
 
-/** How often taking the lock is tried while other processes are taking or clearing the same lock. */
+/** The maximum number of attempts to take the lock while other processes are racing to take or clear it. */
 const MAX_ATTEMPTS = 8
 
 /**
@@ -153,7 +154,8 @@ function replace(file: string, seen: string, text: string): boolean {
   fs.writeFileSync(mine, text)
   try {
     unlessMissing(() => fs.renameSync(file, aside))
-    // If the file that was moved aside has changed, another process has just taken the lock, so its file is put back.
+    // The old lock file was just renamed to `aside`. If its content is not what was read earlier, another process has
+    // taken the lock in the meantime, so the file is restored.
     if (fs.existsSync(aside) && fs.readFileSync(aside, 'utf8') !== seen) {
       link(aside, file)
       return false
@@ -165,8 +167,8 @@ function replace(file: string, seen: string, text: string): boolean {
 }
 
 /**
- * Gives a complete file its final name. Returns false if a file of that name exists, so that only one of several
- * processes succeeds.
+ * Hard-links the fully written file `from` to the name `to`. Returns false if `to` already exists, so that only one of
+ * several competing processes succeeds.
  */
 function link(from: string, to: string): boolean {
   try {

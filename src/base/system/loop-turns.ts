@@ -3,8 +3,9 @@ import { systemTimers } from './time.ts'
 const waiting: (() => void)[] = []
 
 /**
- * Resolves in a turn of the event loop in which no other caller resumes. Long work calls this before each of its steps.
- * However many such tasks the process has, the clients of a broker then wait for only one step at a time.
+ * Waits for a later iteration of the event loop, and resumes only one caller per iteration. Long-running tasks await
+ * this before each step. A client request is then delayed by only one step at a time, however many such tasks are
+ * running.
  */
 export function ownLoopTurn(): Promise<void> {
   return new Promise((resolve) => {

@@ -19,7 +19,8 @@ let connections = 0
 /** When a connection was last refused because descriptors were running out. */
 let refusedMs = Number.NEGATIVE_INFINITY
 /**
- * A connection that is refused for lack of file descriptors is not reported if another was refused within this time.
+ * Limits the error reports during a shortage of file descriptors. A refused connection is reported only if no other
+ * connection was refused within this time before it.
  */
 const SAME_SHORTAGE_MS = 60_000
 
@@ -34,8 +35,8 @@ export class SystemNetwork implements Network {
   #usesHandles = false
 
   /**
-   * `prove` is called once, before the first listener starts. It returns whether this runtime supports direct access to
-   * Node's private socket handles.
+   * Creates the network. `prove` is a self-test that runs once, before the first listener starts. It returns whether
+   * this runtime supports direct access to Node's private socket handles.
    */
   constructor(prove: () => Promise<boolean>) {
     this.#prove = prove

@@ -1,9 +1,9 @@
 const ignore = (): void => {}
 
 /**
- * Makes standard output or standard error ignore write errors: a closed reader or a full disk must not end the process,
- * and later lines are written again when that is possible. Removes other error listeners, such as those of commands
- * that exit when their reader closes.
+ * Makes standard output or standard error ignore write errors, so that a closed pipe or a full disk does not end the
+ * process. Output resumes once writing is possible again. Existing error listeners are removed, such as the one that
+ * makes a command exit when its pipe is closed.
  */
 export function ignoreWriteErrors(stream: NodeJS.WriteStream): NodeJS.WriteStream {
   if (stream.listeners('error').includes(ignore)) return stream

@@ -30,7 +30,8 @@ export async function sendRange(
     position += bytes
     onSent(bytes)
   }
-  // A closed socket releases the range's file, so `hasMore` is called before each use of either descriptor.
+  // `hasMore` must be checked before each use of the socket's or the file's descriptor, because closing the socket also
+  // releases the file.
   const hasMore = () => position < end && !socket.destroyed
   if (socket.writableLength > 0) await write(socket, NOTHING)
   try {
@@ -54,8 +55,8 @@ export async function sendRange(
 }
 
 /**
- * Sends bytes without a copy, and returns their number. Passing a call to a thread costs extra CPU time, so
- * cached bytes are sent on the event loop unless that could delay other clients.
+ * Sends a part of a file with sendfile(2), and returns the number of bytes sent. Bytes in the page cache are sent
+ * synchronously unless that could delay other clients, because using the thread pool costs extra CPU time.
  */
 async function sendDirectly(fd: number | undefined, { file }: FileRange, position: number, length: number) {
   const { underlying } = file
@@ -63,7 +64,8 @@ async function sendDirectly(fd: number | undefined, { file }: FileRange, positio
   const isQuick = !isShared() && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
-    // A failed call is repeated on the thread pool, because only that form of the call returns the error code.
+    // If the synchronous sendfile was skipped or has failed, sendfile runs on the thread pool. Only that asynchronous
+    // form reports the error code.
     return quickly < 0 ? sendfile(fd, fileFd, position, length) : quickly
   })
   await new Promise<void>((resolve) => (isQuick ? setImmediate(resolve) : afterRead(sent, resolve)))

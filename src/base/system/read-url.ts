@@ -34,7 +34,10 @@ export const readUrl: ReadUrl = (url, post) =>
     throw new Error(`the server answered with HTTP status ${response.statusCode}`)
   })
 
-/** Sends one request, and returns its response whatever the status is. Rejects with a reason for users. */
+/**
+ * Sends one HTTP request and returns the response, even if it has an error status. If the request fails, rejects with
+ * an error message that is written for users.
+ */
 export const exchangeHttp = (url: URL, exchange: HttpExchange): Promise<{ status: number; body: Buffer }> =>
   withinTime(exchange.timeoutMs, async (signal) => {
     const response = await send(url, exchange, signal)
@@ -48,7 +51,8 @@ async function withinTime<T>(timeoutMs: number, read: (signal: AbortSignal) => P
     return await read(aborting.signal)
   } catch (cause) {
     if (aborting.signal.aborted) throw new Error(`no complete answer within ${timeoutMs} ms`, { cause })
-    // A host with several addresses fails with an AggregateError, which has only a code.
+    // The error code stands in for an empty message. Connecting to a host with several addresses fails with an
+    // AggregateError, which has a code but no message.
     throw new Error((cause as Error).message || (cause as NodeJS.ErrnoException).code, { cause })
   } finally {
     timer.cancel()

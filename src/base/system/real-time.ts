@@ -1,7 +1,7 @@
 /**
- * The real timers and clocks, whether a test runner installs its fakes before or after the import of the package. In the
- * bundle of the library these exports replace the globals of the same names (`inject` in scripts/bundle.js), also in
- * bundled packages.
+ * This file exports the real timers and clocks, even if a test runner installs fake timers before or after this package
+ * is imported. When the library is bundled, these exports replace the globals of the same names, in its dependencies
+ * too (see `inject` in scripts/bundle.js).
  */
 import { Socket } from 'node:net'
 import { performance as realPerformance } from 'node:perf_hooks'
@@ -12,7 +12,9 @@ import { MessageChannel, type MessagePort } from 'node:worker_threads'
 
 type Task = (...args: unknown[]) => void
 
-/** Keeps the process alive while a substitute timer is referenced. */
+/**
+ * A message port that keeps the process alive while any `SubstituteTimer` is ref'ed, as an ordinary Node timer would.
+ */
 let keepAlive: MessagePort | undefined
 let referenced = 0
 

@@ -11,7 +11,7 @@ const LARGE_BYTES = 16 * 1024 * 1024
 /** Limit for the removed files that wait to be closed in the background. Further files are freed synchronously. */
 const maxWaiting = (): number => Math.min(1000, maxSegmentFiles() / 2)
 
-/** Descriptors of removed files. The first one is being closed. */
+/** The queue of descriptors of removed files that have yet to be closed. The close of the first one is in progress. */
 const waiting: number[] = []
 
 /**

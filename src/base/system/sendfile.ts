@@ -31,7 +31,8 @@ export async function sendfile(socketFd: number, fileFd: number, position: numbe
     const offset = offsetOf(position)
     const { value, errnoCode } = await callLibcOnThread(SENDFILE, duplicate, fileFd, offset, length)
     if (value < 0 && REFUSALS.includes(errnoCode)) isRefused = true
-    // The kernel has advanced the offset. Reading it here also keeps the buffer alive for the duration of the call.
+    // sendfile has advanced `offset` by the number of bytes sent. Reading the buffer here also keeps it from being
+    // garbage-collected during the call.
     return Number(offset.readBigInt64LE()) - position
   } finally {
     fs.closeSync(duplicate)

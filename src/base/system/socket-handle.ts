@@ -9,8 +9,9 @@ interface HandleHolder {
 }
 
 /**
- * The proof gives up after this many ticks of a timer. A single timeout would also expire when other work blocks the
- * event loop, as a test runner does while it loads files, and the process would then never use sendfile.
+ * The self-test `provesHandleAccess` gives up after this many timer ticks. It counts ticks because a single timeout
+ * would also expire while the event loop is blocked, for example by a test runner that loads files. After such a false
+ * failure the process would never use sendfile.
  */
 const PROOF_TICKS = 20
 const TICK_MS = 50
@@ -67,7 +68,10 @@ export async function provesHandleAccess(): Promise<boolean> {
   }
 }
 
-/** Writes a byte to the descriptor, and returns whether its echo arrives in the buffer of `onread`. */
+/**
+ * Tests direct socket access: writes a byte to the socket's file descriptor, and returns whether the peer's echo
+ * arrives through the `onread` option of net.Socket.
+ */
 function echoes(accepted: net.Socket, watched: (socket: net.Socket) => net.Socket): Promise<boolean> {
   return new Promise((resolve) => {
     if (typeof (accepted as HandleHolder)._handle?.useUserBuffer !== 'function') return resolve(false)

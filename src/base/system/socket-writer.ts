@@ -14,7 +14,9 @@ const WHOLE_BYTES = 2 * MIN_STEP_BYTES
 /** Records below this size are sent in buffers, because copying them costs less than the system calls of sendfile. */
 const MIN_RANGE_BYTES = 128 * 1024
 
-/** A part of the backlog: bytes to send, or the callback of the write whose bytes precede it. */
+/**
+ * An entry in the send queue: either bytes to send, or a callback to run once the bytes before it have been written.
+ */
 type Part = Chunk | (() => void)
 
 const isRange = (part: Part | undefined): part is FileRange => typeof part === 'object' && isFileRange(part)
@@ -27,7 +29,10 @@ export class SocketWriter {
   readonly #socket: net.Socket
   readonly #fd: number | undefined
   readonly #stepBytes: (waitedMs: number) => number
-  /** The bytes that wait for later steps. The `onTaken` callback of each write follows that write's last bytes. */
+  /**
+   * The queue of data that has not been written to the socket yet. Each write's `onTaken` callback is queued directly
+   * after that write's bytes.
+   */
   readonly #backlog: Part[] = []
   #backlogBytes = 0
   /** True if `end` was called while a file range was queued. The socket is closed when the backlog is empty. */
@@ -128,8 +133,8 @@ export class SocketWriter {
   }
 
   /**
-   * Removes up to `maxBytes` from the backlog, with the callbacks of the writes that end in them. It stops before a file
-   * range.
+   * Removes and returns up to `maxBytes` from the front of the send queue, together with the callbacks of the writes
+   * that these bytes complete. It stops before a file range.
    */
   #take(maxBytes: number): (Uint8Array | (() => void))[] {
     const parts: (Uint8Array | (() => void))[] = []

@@ -11,8 +11,9 @@ const SCRATCH_BYTES = 96 * 1024
 let scratch: Buffer | undefined
 
 /**
- * Receives data through the `onread` option of net.Socket, without which each read allocates 64 KiB. Data goes to the
- * receiver's buffer if it has one, else to a buffer shared by all sockets, which is only valid during the call.
+ * Receives a socket's data through the `onread` option of net.Socket, which avoids allocating 64 KiB for each read.
+ * Data is read into the receiver's own buffer if it offers one. Otherwise it is read into a buffer that all sockets
+ * share, and is valid only during the data callback.
  */
 export class ReadTarget {
   handlers: Pick<SocketHandlers, 'onData' | 'space'> | undefined
@@ -25,7 +26,8 @@ export class ReadTarget {
 
   readonly callback = (bytes: number, into: Uint8Array): boolean => {
     this.handlers!.onData((into as Buffer).subarray(0, bytes))
-    // A `resume` that was in progress when the socket was paused restarts reading. Returning false stops it again.
+    // Returning false tells Node to stop reading. This is needed because a `resume` that was still pending when the
+    // socket was paused starts reading again.
     return !this.paused
   }
 }
@@ -54,7 +56,7 @@ export class SystemSocket implements Socket {
     const { remote, local } = addressesOf(socket)
     this.remote = remote
     this.local = local
-    // Without a listener an error would be thrown; 'close' follows and reports it.
+    // This listener keeps Node from throwing socket errors. The 'close' event that follows an error reports it.
     socket.on('error', (error) => {
       this.#error = networkError(error)
     })

@@ -1,6 +1,6 @@
 /**
- * Chooses how many bytes one step of a large file read or socket write may copy. Copying 1 MiB takes up to a
- * millisecond, several times as long as a small request. So large copies are split into steps while other clients are
+ * This file decides how large file reads and socket writes are split into smaller steps. Copying 1 MiB takes up to a
+ * millisecond, several times as long as handling a small request. So large copies are split while other clients are
  * active.
  */
 
@@ -54,8 +54,8 @@ export const stepBytes = (waitedMs: number): number =>
 
 /**
  * Calls `next` after a read from a file, with a short pause first if the read was large and other clients are active.
- * Without the pause, one consumer keeps the event loop, a thread and the disk's driver busy. Where CPU time has a
- * quota, as in containers and many virtual machines, the whole process is then suspended for the rest of each period.
+ * Without the pause, one consumer would keep the event loop, a thread and the disk driver busy. That can exhaust the
+ * CPU quota of a container or virtual machine, which suspends the whole process until the next quota period.
  */
 export function afterRead(bytes: number, next: () => void): void {
   if (bytes >= LONG_READ_BYTES && isShared()) setTimeout(next, REST_MS)

@@ -5,7 +5,10 @@ import { join, sep } from 'node:path'
 import { markerOf, removeAbandoned, TEMPORARY_PREFIX } from './abandoned-directories.ts'
 import { type Lock, takeLock } from './lock.ts'
 
-/** Delay of the removal of abandoned directories, so that it does not slow down the start. */
+/**
+ * How long to wait before removing the temporary directories that killed processes have left behind. The delay keeps
+ * this cleanup from slowing down startup.
+ */
 const REMOVAL_DELAY_MS = 1000
 /** The removal is retried, because another process may recreate the marker file once its lock is released. */
 const REMOVAL = { recursive: true, force: true, maxRetries: 5 }

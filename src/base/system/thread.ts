@@ -26,7 +26,10 @@ interface Numbered<T> {
   readonly body: T
 }
 
-/** The messages of `askParent`. A failure crosses to the thread as its message. */
+/**
+ * The messages that a worker and its parent thread exchange for `askParent`. `asked` matches an answer to its question.
+ * If the parent throws, only the error's message is sent back, in `failure`.
+ */
 type Question = { readonly asked: number; readonly question: unknown }
 type Answer = { readonly asked: number; readonly answer?: unknown; readonly failure?: string }
 
@@ -73,7 +76,8 @@ export class Thread<Request, Response> {
 
   #spawn(): Worker {
     const program = findProgram(this.#options)
-    // The thread inherits neither flags nor NODE_OPTIONS, with which a test runner would load its hooks into it.
+    // The worker gets neither this process's Node flags nor NODE_OPTIONS, because a test runner could use them to load
+    // its hooks into the worker.
     const worker = new Worker(program, { workerData: this.#options.data, execArgv: yarnLoaderFlags(program), env: {} })
     const isCurrent = () => this.#worker === worker
     worker.on('message', (message: Numbered<Response> | Question | 'idle') => {
@@ -107,7 +111,9 @@ export class Thread<Request, Response> {
 }
 
 /**
- * Answers the calls of a `Thread`, in the program of that thread. An error of `answer` ends the thread.
+ * Runs inside a worker thread, and answers the parent's `Thread.call` requests with `answer`. If `answer` throws, the
+ * thread ends.
+ *
  * @param idleMs ends the thread when it has had nothing to do for this long
  */
 export function answerCalls<Request, Response>(

@@ -23,8 +23,8 @@ import { systemTimers } from './time.ts'
 const HANDSHAKE_RECORD = 0x16
 const ALERT = { certificateUnknown: 46, internalError: 80 } as const
 /**
- * At most this many handshakes begin in one turn of the event loop, since each makes the established clients wait for
- * milliseconds.
+ * The maximum number of TLS handshakes that start in one iteration of the event loop. Each handshake blocks the loop
+ * for milliseconds, which delays the clients that are already connected.
  */
 const HANDSHAKES_A_TURN = 2
 
@@ -73,8 +73,8 @@ export function secureContextOf(context: TlsContext): tls.SecureContext {
 }
 
 /**
- * Returns the cipher list for OpenSSL. Its security level is given as a part of the list of TLS 1.2 suites, which must
- * then not be empty.
+ * Returns the cipher list for OpenSSL. To allow weak certificates, it appends `@SECLEVEL=0`. OpenSSL accepts that
+ * directive only together with at least one TLS 1.2 suite, so such suites are added if none is configured.
  */
 function cipherList({ ciphers, allowsWeakCertificates }: TlsContext): string {
   if (!allowsWeakCertificates) return ciphers.join(':')
@@ -113,7 +113,8 @@ export function connectTls({ host, port }: HostPort, timeoutMs: number, client: 
       isConnected = true
     })
     socket.on('error', failed)
-    // Runs before Node's own listener, which closes a refused connection and so loses the certificates.
+    // This listener checks the peer before Node's own listener runs. Node's listener closes the connection if it
+    // refuses the certificate, and the peer's certificates can then no longer be read.
     socket.prependOnceListener('secure', () => {
       const problem = client.checkPeer?.(() => peerChain(socket), verificationProblem(socket))
       if (problem !== undefined) refusal = new NetworkError('ETLS', `its certificate is refused: ${problem}`)
@@ -247,14 +248,15 @@ class ServerHandshake {
     try {
       writeSync(this.#fd, Buffer.of(0x15, 3, 3, 0, 2, 2, description))
     } catch {
-      // The client has already closed the connection.
+      // The error is ignored: the alert cannot be sent if the client has already closed the connection.
     }
   }
 }
 
 /**
- * Returns why OpenSSL refuses the peer's certificate. Node sets `authorized` only for the sockets of a tls.Server,
- * which is not used here (ADR 15). A runtime without the private method refuses every certificate.
+ * Returns why OpenSSL refuses the peer's certificate, or undefined if it is valid. This calls Node's private
+ * `ssl.verifyError`, because the public `authorized` flag is set only by tls.Server, which is not used here (ADR 15).
+ * If the runtime lacks that method, every certificate is refused.
  */
 function verificationProblem(socket: tls.TLSSocket): string | undefined {
   const { ssl } = socket as { ssl?: { verifyError?(): Error | null } }
@@ -279,7 +281,8 @@ function sentByClient(socket: tls.TLSSocket): Buffer[] {
 }
 
 /**
- * An accepted connection. Its handshake begins with `handle`, which is called after the connection limits are checked.
+ * A connection that a TLS listener has accepted. The handshake starts only when the `handle` method is called, which
+ * happens after the connection limits have been checked.
  */
 export class AcceptedTlsSocket implements Socket {
   readonly remote: HostPort

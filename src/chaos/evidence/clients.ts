@@ -21,10 +21,16 @@ export interface Link {
   lastRequestMs: number
 }
 
-/** Returns whether a client id is that of a node, the console or the doctor, which are no part of the application. */
+/**
+ * Returns whether a client id belongs to a cluster node, the web console or `odradek doctor`. These clients are not
+ * part of the application under test.
+ */
 export const isOwnClient = (clientId: string): boolean => /^(odradek-(?!cli$)|broker-\d+-|raft-client-)/.test(clientId)
 
-/** Patterns for the software name of ApiVersions (KIP-511), or for the default client id of a library that sends none. */
+/**
+ * Patterns that identify client libraries. They match the software name sent in ApiVersions (KIP-511) or, for a library
+ * that sends no name, its default client id.
+ */
 const LIBRARIES: readonly (readonly [RegExp, string])[] = [
   [/^apache-kafka-java/, 'Java'],
   [/rdkafka|^confluent-kafka/, 'librdkafka'],

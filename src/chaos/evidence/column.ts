@@ -4,8 +4,9 @@ const CHUNK_BITS = 12
 const CHUNK_LENGTH = 1 << CHUNK_BITS
 
 /**
- * A growing list of numbers in typed arrays. The history keeps each field of its records in such a column, because an
- * object for each record would need several times the memory. A column grows in chunks, so it never copies its content.
+ * A growable list of numbers that is backed by typed arrays. A chaos run stores each field of the recorded data in one
+ * such list, because one object per record would need several times the memory. The list grows by adding chunks, so its
+ * content is never copied.
  */
 export class Column {
   length = 0
@@ -55,7 +56,10 @@ export class SortedNumbers {
   }
 }
 
-/** Finds by binary search the first index below `length` from which on `holds` is true. Returns `length` if none is. */
+/**
+ * Returns the first index below `length` for which `holds` is true, or `length` if there is none. It uses binary
+ * search, so `holds` must also be true for all later indexes.
+ */
 export function firstIndex(length: number, holds: (index: number) => boolean): number {
   let low = 0
   for (let high = length; low < high; ) {

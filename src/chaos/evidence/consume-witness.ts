@@ -51,7 +51,8 @@ export class ConsumeWitness {
     const all = [...batches(bytes)]
     if (all.length === 0) return
     const { client } = link
-    // A consumer drops the records of the first batch that lie before its fetch offset.
+    // Records count as delivered only from the fetch offset on. The first batch may begin earlier, but the consumer
+    // discards those records.
     const from = this.#fetchOffsets.get(link)?.get(partition) ?? all[0]!.baseOffset
     const reader = this.#readerOf(partition, client, from)
     const ofGroups = [...partition.readers.values()]
@@ -123,8 +124,8 @@ export class ConsumeWitness {
   }
 
   /**
-   * Returns the history of a group, before the group's read position in a partition is recorded. If the group has no
-   * position there yet, the new position is counted against the history's limit of objects.
+   * Returns a group's history, so that the caller can record the group's read position in `partition`. If that position
+   * is new, it is counted towards the limit on the number of recorded objects.
    */
   #groupIn(partition: PartitionHistory, groupId: string) {
     const group = this.#history.group(groupId)

@@ -65,9 +65,9 @@ export class Failures {
   }
 
   /**
-   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If no failure was near
-   * that time, it returns the next failure within AFTERMATH_MS, since on a slow machine the batch may still have been
-   * unanswered or unreplicated then.
+   * Returns the injected failure that best explains a problem with a batch sent at `sentMs`. If no failure was close to
+   * that time, returns the first failure that began shortly afterwards (within AFTERMATH_MS). On a slow machine, the
+   * batch may still have been unanswered or unreplicated when that failure began.
    */
   causeOfSend(sentMs: number, partition: PartitionHistory): Failure | undefined {
     return (

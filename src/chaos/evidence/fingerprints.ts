@@ -9,7 +9,10 @@ import { Hasher } from './hasher.ts'
 
 /** A verdict shows at most this many bytes of a key. Keys are compared by the hash of all their bytes. */
 const MAX_KEY_BYTES = 64
-/** The limit for the text of all keys together. Later records are listed without their keys. */
+/**
+ * The maximum total size of the record keys that are kept for display in reports. Records that arrive after the limit
+ * is reached are shown without their keys.
+ */
 export const MAX_KEY_TEXT_BYTES = 32 * 1024 * 1024
 const NO_KEY = 0
 

@@ -33,7 +33,10 @@ export interface Commit {
   readonly atMs: number
 }
 
-/** The most commits past undelivered offsets that are kept for a group and a partition. Further ones are not checked. */
+/**
+ * The maximum number of skipped offset ranges that are stored per group and partition. A range is skipped if the group
+ * commits past it without having fetched it. Further ranges are not checked.
+ */
 const MAX_JUMPS = 1000
 const MAX_MEMBERS = 1000
 
@@ -81,7 +84,10 @@ export class GroupHistory {
     this.#positionIn(partition, () => offset).base = offset
   }
 
-  /** Notes an accepted commit, and remembers the offsets that it passes although they were not delivered. */
+  /**
+   * Records a successful offset commit. If the commit moves past offsets that were never delivered to the group, these
+   * are stored as skipped.
+   */
   commit(partition: PartitionHistory, commit: Commit): void {
     const { client, memberId, offset, atMs } = commit
     if (this.#isReset(partition, commit)) {
@@ -92,8 +98,9 @@ export class GroupHistory {
     const readers = partition.readersFor(this.groupId)
     const position = this.#positionIn(partition, () => {
       const own = readers.filter((reader) => this.clients.has(reader.client))
-      // If no known client of the group has fetched, the other readers may belong to another program. Assume the
-      // highest start offset, so that no record is wrongly reported as skipped.
+      // If no known member of the group has fetched from the partition, the clients that did fetch may be unrelated to
+      // the group. The group is then assumed to start at the highest of their start offsets, so that no record is
+      // wrongly reported as skipped.
       if (own.length === 0) return Math.max(partition.startFor(offset), ...readers.map(({ start }) => start))
       return Math.max(...own.map(({ start }) => start))
     })

@@ -14,7 +14,10 @@ import { Sends, type Source } from './sends.ts'
  * combinations of connection, producer and partition.
  */
 export const MAX_OBJECTS = 100_000
-/** A partition counts as this many objects, since its list of appends takes 16 KiB from the beginning. */
+/**
+ * Each partition counts as this many objects towards the limit on recorded objects, because it allocates 16 KiB up
+ * front for its list of appended batches.
+ */
 const PARTITION_WEIGHT = 40
 
 /** Describes how the application's process exited, if it exited by itself and was not stopped by the chaos run. */
@@ -77,7 +80,7 @@ export class History {
     this.#beganMs = clock.monotonicMs()
   }
 
-  /** The time since the recording began, with the precision of the columns that store times. */
+  /** The milliseconds since the recording began, rounded to a 32-bit float, which is how recorded times are stored. */
   get nowMs(): number {
     return Math.fround(this.#clock.monotonicMs() - this.#beganMs)
   }

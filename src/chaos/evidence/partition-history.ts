@@ -5,7 +5,7 @@ import { Column } from './column.ts'
 import { hashOfText } from './hasher.ts'
 import { Ranges } from './ranges.ts'
 
-/** What one client id has fetched from one partition. */
+/** Records which offsets the client with one client id has fetched from one partition. */
 export interface Reader {
   readonly client: Client
   /** The offsets that Fetch responses have covered, including those of markers and of compacted records. */
@@ -115,14 +115,17 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset from which a consumer without a committed offset has to read, given its first position. An offset
-   * that ListOffsets has returned, as for auto.offset.reset=latest, is a legal start.
+   * Returns the offset from which a consumer without a committed offset is expected to read. That is its first position
+   * if ListOffsets has returned this offset, as it does for auto.offset.reset=latest. Otherwise it is 0.
    */
   startFor(position: number): number {
     return this.#listedOffsets.includes(position) ? position : 0
   }
 
-  /** Returns the readers that may have fetched for a group: all except those that are known only in other groups. */
+  /**
+   * Returns the fetch histories of the clients that may belong to a group: its known members, and the clients that are
+   * not known to be in any group.
+   */
   readersFor(groupId: string): Reader[] {
     return [...this.readers.values()].filter(({ client }) => client.groupIds.size === 0 || client.groupIds.has(groupId))
   }

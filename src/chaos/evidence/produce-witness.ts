@@ -14,7 +14,7 @@ import { Flag } from './sends.ts'
 type Response = typeof ProduceResponse.Input
 
 const ACKS_ALL = -1
-/** The original of a duplicate batch is looked for among this many of the partition's latest appends. */
+/** The number of a partition's most recent batches that are searched for the original of a duplicate batch. */
 const MAX_APPENDS_SEARCHED = 10_000
 
 /** Records the batches that producers send, where a leader appends them, and what the producers are told. */
@@ -88,7 +88,10 @@ export class ProduceWitness {
     else partition.appended(send, firstOffset, leader)
   }
 
-  /** Returns whether a batch that the leader took for a duplicate begins with another record than its original. */
+  /**
+   * Returns whether a batch that the leader has discarded as a duplicate actually differs from the original batch. Only
+   * their first records are compared.
+   */
   #differsFromOriginal(send: number, { appends }: PartitionHistory): boolean {
     const { sends, records } = this.#history
     const contentOf = (one: number) => records.contents.get(sends.firstRecord(one))
@@ -124,7 +127,7 @@ export class ProduceWitness {
   }
 }
 
-/** Returns the flag for a transaction marker that a leader has appended, or undefined for a batch of data. */
+/** Returns COMMIT_MARKER or ABORT_MARKER if the batch is a transaction marker, and undefined if it is a data batch. */
 function markerFlagOf(bytes: Buffer): number | undefined {
   const [batch] = batches(bytes) as Iterable<BatchView | undefined>
   if (!batch?.isControl) return undefined

@@ -28,7 +28,7 @@ export interface RecorderOptions {
   readonly stallMs?: number | undefined
 }
 
-/** The partitions, groups and transactional ids that the application uses, at which failures can aim. */
+/** Lists the partitions, groups and transactional ids that the application uses. Injected failures can target them. */
 export interface InUse {
   readonly partitions: {
     readonly topic: string
@@ -53,7 +53,10 @@ const SAMPLE_MS = 200
 /** How long `judge` waits for every partition to have a leader. */
 const LEADERS_MS = 15_000
 
-/** Returns a function that returns `value`, and that keeps no other variable in memory. */
+/**
+ * Returns a function that always returns `value`. Unlike an inline closure, it does not keep the caller's other
+ * variables from being garbage-collected.
+ */
 const constant =
   <Value>(value: Value) =>
   (): Value =>
@@ -117,7 +120,10 @@ export class Recorder implements Recording {
     return this.#history.partitions.some(({ isUsed }) => isUsed)
   }
 
-  /** Returns what the application uses, with the busiest partition first. `sinceMs` omits partitions idle since then. */
+  /**
+   * Returns the partitions, groups and transactional ids that the application uses, with the busiest partition first.
+   * If `sinceMs` is given, partitions that have been idle since then are left out.
+   */
   inUse(sinceMs?: number): InUse {
     const history = this.#history
     const partitions = history.partitions
@@ -263,7 +269,10 @@ export class Recorder implements Recording {
     }
   }
 
-  /** Awaits a read from a node. A node that is stopped meanwhile may fail or never answer; the next sample reads again. */
+  /**
+   * Awaits a read from a node, and returns undefined if it fails or times out, as it may when the node is stopped. The
+   * read is repeated the next time the cluster's state is sampled.
+   */
   #whileNodesRun<Result>(read: Promise<Result>): Promise<Result | undefined> {
     return new Promise((resolve) => {
       const timer = this.#cluster.system.timers.after(LEADERS_MS, () => resolve(undefined))
