@@ -86,8 +86,8 @@ function nextState(
 }
 
 /**
- * Returns the records for a broker's change of state. It loses leadership before it is fenced, and is unfenced before
- * it gains leadership.
+ * Returns the metadata records that move a broker to a new state. Their order ensures that a fenced broker never leads
+ * a partition: leadership is removed before fencing, and granted after unfencing.
  */
 function transition(
   image: MetadataImage,

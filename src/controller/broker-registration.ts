@@ -14,7 +14,7 @@ type Response = typeof BrokerRegistrationResponse.Input
 
 export interface RegistrationContext extends DecisionContext {
   readonly clusterId: string
-  /** Level of kraft.version, which the quorum keeps outside the metadata image. */
+  /** The current level of the kraft.version feature. The Raft quorum stores it, so it is not in the metadata image. */
   readonly kraftVersion: number
   /** Returns whether the broker's registered incarnation has a session that has not expired. */
   isLive(broker: BrokerImage): boolean
@@ -24,8 +24,9 @@ export interface RegistrationContext extends DecisionContext {
 const PREVIOUS_EPOCH_SINCE = 3
 
 /**
- * Registers a broker, fenced until its heartbeats show that it has caught up. The broker epoch is the offset of the
- * next record. If the same incarnation registers again, it keeps its epoch and state.
+ * Registers a broker. The broker stays fenced until its heartbeats show that it has caught up with the metadata log.
+ * Its broker epoch is the offset of its registration record. If the same broker process registers again, it keeps its
+ * epoch and state.
  */
 export function registerBroker(
   image: MetadataImage,
@@ -88,7 +89,10 @@ function problemOf(
     : ErrorCode.UNSUPPORTED_VERSION
 }
 
-/** Returns whether directory ids are present, not reserved, unique, and not registered by another broker. */
+/**
+ * Returns whether the log directory ids in a registration are valid. There must be at least one, and no id may be
+ * reserved, listed twice, or registered by another broker.
+ */
 function areDirectoriesValid(image: MetadataImage, { brokerId, logDirs }: BrokerRegistrationRequest): boolean {
   if (logDirs.length === 0 || new Set(logDirs).size < logDirs.length || logDirs.some(isReservedDirectory)) return false
   const others = [...image.cluster.brokers.values()].filter(({ id }) => id !== brokerId)

@@ -6,7 +6,7 @@ interface Session {
   epoch: BrokerEpoch
   /** The time of the broker's last contact, on the monotonic clock. */
   lastContactMs: number
-  /** Metadata offset that the broker has applied. */
+  /** The offset up to which the broker has applied the metadata log. */
   metadataOffset: Offset
   /**
    * The offset of the last metadata record written for the broker's controlled shutdown, or undefined if that has not
@@ -65,15 +65,18 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns whether a registered broker, fenced or not, has a session that has not expired. While it has, a delayed
-   * registration request cannot replace it.
+   * Returns whether a registered broker, fenced or not, has an unexpired session. As long as the session lasts, a
+   * delayed registration request cannot replace the broker's registration.
    */
   isLive({ id, epoch }: BrokerImage, nowMs: number): boolean {
     const session = this.#sessions.get(id)
     return session?.epoch === epoch && nowMs - session.lastContactMs < this.#timeoutMs
   }
 
-  /** Returns whether the connection of a broker's last heartbeat is open, which it is not after its process has ended. */
+  /**
+   * Returns whether the connection on which a broker sent its last heartbeat is still open. That connection closes when
+   * the broker's process ends.
+   */
   isConnected(brokerId: number): boolean {
     return this.#sessions.get(brokerId)?.connection?.isOpen ?? false
   }

@@ -22,7 +22,9 @@ const BANDWIDTH_KEYS: ReadonlyMap<string, number> = new Map([
   ['controller_mutation_rate', Number.POSITIVE_INFINITY],
 ])
 const IP_KEYS: ReadonlyMap<string, number> = new Map([['connection_creation_rate', 2 ** 31 - 1]])
-/** Tolerance for rounding errors in integer quotas. */
+/**
+ * A quota that must be an integer may differ from a whole number by this much, to allow for floating-point rounding.
+ */
 const EPSILON = 1e-6
 
 /** Sets and removes quotas (KIP-546). Each entity is changed completely or not at all. */

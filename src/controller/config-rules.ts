@@ -3,7 +3,7 @@ import type { EffectiveConfig } from '../metadata/effective-config.ts'
 import { RESOURCE } from '../metadata/image.ts'
 import type { ConfigRules } from './ports.ts'
 
-/** Largest length of one value, in characters. */
+/** The maximum length of a config value, in characters. */
 const MAX_VALUE_LENGTH = 32_767
 
 /** Apache Kafka's error message for disabled tiered storage, which tools and tests match on. */
@@ -48,7 +48,10 @@ export function configRules(
   }
 }
 
-/** Checks topic keys that depend on each other, and rejects tiered storage. */
+/**
+ * Returns an error message if a topic's minimum compaction lag exceeds its maximum, or if the topic enables tiered
+ * storage, which is not supported.
+ */
 function checkTopic(table: ConfigTable, given: Readonly<Record<string, unknown>>): string | undefined {
   const value = (name: string) => given[name] ?? table[name]?.default
   const [least, most] = [value('min.compaction.lag.ms'), value('max.compaction.lag.ms')] as number[]

@@ -72,7 +72,7 @@ type Input<Response extends { Input: unknown }> = Response['Input']
 export interface ControllerOptions {
   readonly nodeId: number
   readonly clusterId: string
-  /** Image of the metadata log when this controller becomes active. */
+  /** The metadata image at the moment when this controller becomes active. */
   readonly image: MetadataImage
   readonly log: RecordLog
   readonly rules: ConfigRules
@@ -96,21 +96,22 @@ export interface ControllerOptions {
   /** Returns the committed metadata image, for read-only requests. Default: the image with uncommitted records. */
   readonly committed?: () => MetadataImage
   /**
-   * True if this node is the only voter. A broker registered under its id must then be its own former process, which
-   * has ended, since this process holds the lock on the log directory. No-op records are also unnecessary, since there
-   * are no followers.
+   * True if this node is the only voter. In that case, an existing broker registration with this node's id was made by
+   * an earlier process of this node. That process must have ended, because this one holds the lock on the log
+   * directory. A sole voter also writes no no-op records, since it has no followers.
    */
   readonly isOnlyVoter?: boolean
   /**
-   * Returns whether the process of a registration has ended before its session expired. Called if a broker with the
-   * same log directories registers. Default: only the session timeout counts.
+   * Finds out whether the process of a registered broker has ended, even though its session has not expired yet. It is
+   * called when a broker with the same log directories tries to register. Without this function, the new broker must
+   * wait for the old session to expire.
    */
   readonly hasEnded?: (broker: BrokerImage) => Promise<boolean>
   /** The metric counters that this node keeps over all its terms as controller. By default they start at zero. */
   readonly counters?: ControllerCounters
 }
 
-/** Topic created by a broker itself: automatically, or as an internal topic. */
+/** The settings of a topic that a broker creates on its own behalf: an auto-created topic or an internal topic. */
 export interface TopicOnDemand {
   readonly name: string
   /** The number of partitions. Here and in `replicationFactor`, -1 means the cluster's default. */
@@ -152,7 +153,9 @@ export class Controller {
   }
 
   /**
-   * Must be called once, before any operation. Resolves when the first records of the controller are committed.
+   * Starts this controller's term by writing its first metadata records, and resolves when they are committed. It must
+   * be called once, before any operation.
+   *
    * @param bootstrap records of this node's bootstrap.checkpoint
    * @param transactionOpen whether the log ends within a metadata transaction
    */
@@ -289,8 +292,8 @@ export class Controller {
   }
 
   /**
-   * Registers a broker. A restarted broker need not wait for the session timeout of its former process if that has
-   * ended.
+   * Registers a broker. If the broker has restarted and its previous process is known to have ended, it need not wait
+   * for the old session to expire.
    */
   async registerBroker(
     request: BrokerRegistrationRequest,

@@ -23,8 +23,8 @@ type Result = Response['topics'][number]
 type NewTopic = CreateTopicsRequest['topics'][number]
 
 /**
- * Creates topics, each completely or not at all; one that fails does not affect the others. `validateOnly` returns the
- * same response and writes nothing.
+ * Creates topics. Each topic is created atomically, and the failure of one does not affect the others. With
+ * `validateOnly`, the response is the same but nothing is written.
  */
 export function createTopics(
   image: MetadataImage,
@@ -120,8 +120,8 @@ function checkedOverrides({ configs }: NewTopic): Map<string, string> | Refusal 
 }
 
 /**
- * Returns the result for a new topic: partition count, replication factor and configs only if the client may describe
- * configs (KIP-525).
+ * Returns the response entry for a topic that was created. It includes the partition count, replication factor and
+ * configs only if the client may describe the topic's configs (KIP-525).
  */
 function succeeded(
   image: MetadataImage,

@@ -29,7 +29,10 @@ export interface DecisionLogOptions {
   readonly system: Pick<System, 'timers' | 'random'>
   readonly logger: Logger
   readonly counters: ControllerCounters
-  /** Called once if an append fails, unless `deactivate` was called before. No further decision is possible. */
+  /**
+   * Called once if an append to the metadata log fails, unless `deactivate` was called before. After such a failure,
+   * the controller cannot run any more operations.
+   */
   readonly onFault: (cause: unknown) => void
   /** Called if a controller operation throws an unexpected error. */
   readonly onUnexpectedError?: () => void
@@ -111,7 +114,10 @@ export class DecisionLog {
     }
   }
 
-  /** Waits for a commit. Rejects when the term ends, since the outcome is unknown then. */
+  /**
+   * Waits until appended records are committed. Rejects if this node stops being the active controller first, because
+   * it then cannot know whether they will be committed.
+   */
   #committed(append: Promise<unknown>): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const cancel = () => {

@@ -11,7 +11,7 @@ import { shuffle } from './replica-placement.ts'
 type Response = typeof DeleteTopicsResponse.Input
 type Result = Response['responses'][number]
 
-/** Topic in the request, named either by name or by id. */
+/** A topic in a DeleteTopics request, which identifies it either by name or by id. */
 interface Named {
   readonly name: string | null
   readonly topicId: string
@@ -19,7 +19,7 @@ interface Named {
 
 /** First version in which topics can be named by id; before it, names are in `topicNames`. */
 const IDS_SINCE = 6
-/** First version whose clients know TOPIC_DELETION_DISABLED. */
+/** The first version of DeleteTopics in which the response may have the error code TOPIC_DELETION_DISABLED. */
 const DELETION_DISABLED_SINCE = 3
 
 /** Deletes topics. Each topic succeeds or fails separately, and the results are in random order, as in Apache Kafka. */

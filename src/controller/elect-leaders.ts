@@ -14,7 +14,7 @@ import { changePartition, type Election } from './partition-change.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 import { isUncleanElectionEnabled } from './topic-configs.ts'
 
-/** Largest number of elections in one periodic run. */
+/** The maximum number of leader elections that one run of the controller's periodic election task performs. */
 const MAX_ELECTIONS = 1000
 
 type Response = typeof ElectLeadersResponse.Input
@@ -120,7 +120,10 @@ export interface Elections {
   readonly more: boolean
 }
 
-/** Elects the preferred leader of partitions that another replica leads, where the preferred one is available. */
+/**
+ * Moves the leadership of each partition back to its preferred replica, if that replica is available and is not the
+ * leader already.
+ */
 export function balanceLeaders(image: MetadataImage, config: DecisionConfig): Elections {
   return electWhere(
     image,
@@ -130,7 +133,7 @@ export function balanceLeaders(image: MetadataImage, config: DecisionConfig): El
   )
 }
 
-/** Elects a leader for partitions without one whose topics allow unclean elections. */
+/** Elects a leader for each leaderless partition of the topics that allow unclean leader election. */
 export function electUncleanly(image: MetadataImage, config: DecisionConfig): Elections {
   return electWhere(image, config, 'UNCLEAN', ({ leader }) => leader === NO_LEADER)
 }

@@ -6,8 +6,9 @@ import { record } from '../metadata/record.ts'
 import { MIN_ISR } from './topic-configs.ts'
 
 /**
- * Feature levels of a new cluster, without kraft.version, which the quorum keeps. Features that this broker does not
- * serve stay at 0, so that brokers of Apache Kafka in the same cluster do not use them.
+ * The feature levels with which a new cluster starts. kraft.version is missing because the Raft quorum stores it.
+ * Features that this broker does not implement stay at level 0, so that Apache Kafka brokers in the same cluster do not
+ * use them.
  */
 const FRESH_LEVELS = new Map<string, number>([
   [FEATURE.METADATA_VERSION, METADATA_VERSION.LATEST],

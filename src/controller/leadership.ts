@@ -23,7 +23,10 @@ export const partitionChanges = (
 ): MetadataRecord[] =>
   changesWhere(image, brokerId, event, config, (partition) => isConcerned(partition, brokerId, event))
 
-/** Returns the changes of the partitions whose replica on the broker is in a failed directory. */
+/**
+ * Returns the leader and ISR changes for all partitions that have a replica in one of this broker's failed log
+ * directories.
+ */
 export function directoryChanges(
   image: MetadataImage,
   brokerId: number,
@@ -65,7 +68,7 @@ function changesWhere(
   return records
 }
 
-/** Returns the part of a change request that is the same for all partitions of a topic. */
+/** Returns those inputs of `changePartition` that are the same for all partitions of a topic. */
 export function topicChange(image: MetadataImage, topic: TopicImage, config: DecisionConfig) {
   return {
     topicId: topic.id,
@@ -89,8 +92,8 @@ function isConcerned(partition: PartitionImage, brokerId: number, event: BrokerE
 }
 
 /**
- * Returns whether a replica may lead: its broker is live and its directory online. The metadata image does not include
- * `event` yet.
+ * Returns whether a replica may become leader, which requires a live broker and an online log directory. `event` is a
+ * change in a broker's state that must be taken into account but is not in the metadata image yet.
  */
 export function isAcceptable(
   image: MetadataImage,

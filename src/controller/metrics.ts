@@ -9,7 +9,7 @@ export interface ClusterCounts {
   readonly partitions: number
   /** Partitions without a leader. */
   readonly offlinePartitions: number
-  /** Partitions that their preferred replica does not lead. */
+  /** The number of partitions that are not led by their preferred replica. */
   readonly preferredReplicaImbalance: number
 }
 
@@ -35,15 +35,21 @@ export function clusterCounts({ cluster, topics }: MetadataImage): ClusterCounts
   }
 }
 
-/** Counters of a node over all its terms as controller. */
+/**
+ * The controller's metric counters. They keep counting across all the terms in which this node is the active
+ * controller.
+ */
 export class ControllerCounters {
-  /** Operations started by requests and by the controller itself. */
+  /** The number of controller operations that have been started, whether by a request or by the controller itself. */
   operationsStarted = 0
   /** Operations that exceeded the timeout of their request. */
   operationsTimedOut = 0
-  /** Elections of leaders that may lack committed records. */
+  /** The number of unclean leader elections, in which the new leader may lack committed records. */
   uncleanElections = 0
-  /** Elections from the ELR: leaders outside the ISR that have all committed records (KIP-966). */
+  /**
+   * The number of leaders that were elected from the eligible leader replicas (KIP-966). Those replicas are outside the
+   * ISR but have all committed records.
+   */
   electionsFromElr = 0
 
   /** Updates the election counters from a committed metadata delta. Standby controllers call it too. */

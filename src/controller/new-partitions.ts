@@ -5,7 +5,9 @@ import type { DecisionContext } from './ports.ts'
 import { Refusal } from './refusal.ts'
 import { placeReplicas } from './replica-placement.ts'
 
-/** The part of a CreateTopics topic that decides its replicas. */
+/**
+ * The fields of a topic in a CreateTopics request that determine how many replicas it gets and where they are placed.
+ */
 interface WantedTopic {
   readonly numPartitions: number
   readonly replicationFactor: number

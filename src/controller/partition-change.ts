@@ -17,7 +17,7 @@ export type Election =
 export interface ChangeRequest {
   readonly topicId: string
   readonly partition: PartitionImage
-  /** Level of metadata.version. */
+  /** The cluster's current level of the metadata.version feature. */
   readonly level: number
   /** True if eligible.leader.replicas.version is 1, in which case the ISR may become empty (KIP-966). */
   readonly elrEnabled: boolean
@@ -32,7 +32,7 @@ export interface ChangeRequest {
   readonly replicas?: readonly number[]
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
-  /** Directory of each current replica. Default: unchanged. */
+  /** The id of the log directory of each current replica. If this is omitted, the directories do not change. */
   readonly directories?: readonly string[]
   /** Returns the directory for a new replica. Only needed if replicas are added. */
   readonly directoryFor?: (brokerId: number) => string
@@ -111,7 +111,10 @@ class TargetState {
     this.recovery = request.leaderRecoveryState ?? partition.leaderRecoveryState
   }
 
-  /** Completes the reassignment once all remaining replicas are in sync. Returns whether it did. */
+  /**
+   * Completes a running reassignment if all replicas that the partition will keep are in sync. Returns whether the
+   * reassignment was completed.
+   */
   #maybeCompleteReassignment(): boolean {
     if (this.adding.length === 0 && this.removing.length === 0) return false
     const staying = this.replicas.filter((id) => !this.removing.includes(id))
@@ -124,7 +127,10 @@ class TargetState {
     return true
   }
 
-  /** Returns the directory of each replica; null if unchanged, or if the metadata version has no directories. */
+  /**
+   * Returns the id of the log directory of each replica. Returns null if the directories have not changed, or if the
+   * metadata version is too old to record them.
+   */
   directories(): readonly string[] | null {
     const { partition, level, directories: now = partition.directories, directoryFor } = this.#request
     if (level < METADATA_VERSION.DIRECTORIES) return null
@@ -186,8 +192,9 @@ class TargetState {
 }
 
 /**
- * Returns the new ELR: empty if the ISR has min.insync.replicas members, else the former ISR and ELR members that are
- * outside the new ISR and did not stop uncleanly.
+ * Returns the new list of eligible leader replicas (ELR). The list is empty if the new ISR has at least
+ * min.insync.replicas members. Otherwise it holds the former ISR and ELR members that are outside the new ISR, except
+ * those that stopped uncleanly.
  */
 function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readonly number[]): readonly number[] {
   const { partition, elrEnabled, minIsr, uncleanlyStopped = [] } = request

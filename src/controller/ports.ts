@@ -6,7 +6,7 @@ import type { ControllerConfig } from './config.ts'
 
 /** The part of the metadata log that the active controller uses. */
 export interface RecordLog {
-  /** Offset of the first record of the next append. */
+  /** The offset that the next appended record will get. */
   readonly nextOffset: Offset
   /**
    * Appends one atomic batch. Resolves with the offset of its last record when it is committed and all listeners have
@@ -29,7 +29,10 @@ interface ShownConfig {
  * import.
  */
 export interface ConfigRules {
-  /** Checks the overrides of a resource together. Returns the problem as a sentence, undefined if there is none. */
+  /**
+   * Validates all dynamic configs of a resource as a whole, since some depend on each other. Returns an error message,
+   * or undefined if they are valid.
+   */
   check(resourceType: number, overrides: ReadonlyMap<string, string>): string | undefined
   /** Returns whether a key takes a list, which IncrementalAlterConfigs can append to and subtract from. */
   isList(resourceType: number, key: string): boolean
@@ -54,7 +57,10 @@ export const FULL_ACCESS: Access = {
   mayDescribeConfigs: () => true,
 }
 
-/** Config of the controller's node, used for keys that are not set in the cluster. */
+/**
+ * The static configuration of the controller's node. A value from it applies if the cluster metadata does not set that
+ * config.
+ */
 export type DecisionConfig = ControllerConfig & { readonly 'min.insync.replicas': number }
 
 /** What a controller operation needs besides the metadata image and the request. */
@@ -84,5 +90,8 @@ export interface Decision<Response> {
 /** The most records in one metadata batch. This also limits an operation whose records must be written atomically. */
 export const MAX_RECORDS = 10_000
 
-/** Largest size of the records of one batch. The metadata log accepts 8 MiB with headers. */
+/**
+ * The maximum total size of the records in one metadata batch. It leaves room for headers within the metadata log's
+ * limit of 8 MiB.
+ */
 export const MAX_BATCH_BYTES = 7 * 1024 * 1024

@@ -10,7 +10,7 @@ import type { Decision } from './ports.ts'
 /** Number of producer ids in a block (KIP-730). */
 const PRODUCER_ID_BLOCK = 1000
 
-/** Allocates a block of producer ids to a broker. Ids are never allocated again. */
+/** Allocates a block of producer ids to a broker. No id is ever allocated twice. */
 export function allocateProducerIds(
   image: MetadataImage,
   { brokerId, brokerEpoch }: AllocateProducerIdsRequest,

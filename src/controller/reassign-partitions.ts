@@ -65,7 +65,10 @@ export function alterPartitionReassignments(
   return { records, response: { ...top, responses } }
 }
 
-/** Returns the change that starts a reassignment. The target replicas come first, then those that are removed. */
+/**
+ * Returns the partition change that starts a reassignment. Its replica list has the target replicas first, followed by
+ * the replicas that will be removed.
+ */
 function startReassignment(
   image: MetadataImage,
   partition: PartitionImage,
@@ -93,7 +96,7 @@ function startReassignment(
   }
 }
 
-/** Returns the change that cancels a reassignment: back to the replicas before it. */
+/** Returns the partition change that cancels a reassignment by restoring the replicas that the partition had before. */
 function cancelReassignment(partition: PartitionImage, unclean: boolean): Change | Refusal {
   if (!isReassigning(partition))
     return new Refusal(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, 'the partition is not being reassigned')

@@ -1,7 +1,7 @@
 import type { Random } from '../base/random.ts'
 import type { BrokerImage, ClusterImage } from '../metadata/image.ts'
 
-/** Broker ids of one new partition, preferred leader first. */
+/** The ids of the brokers that get the replicas of one new partition, with the preferred leader first. */
 export type Placement = number[]
 
 /** Reason why no placement is possible. */

@@ -6,8 +6,8 @@ import { partitionChanges } from './leadership.ts'
 import type { Decision, DecisionConfig } from './ports.ts'
 
 /**
- * Removes the registration of a broker, and the broker from all ISRs and ELRs, since its replicas may be incomplete if
- * it comes back. Replica lists still name it until they are reassigned.
+ * Removes the registration of a broker. The broker is also removed from all ISRs and ELRs, since its replicas may be
+ * incomplete if it comes back. It stays in the replica lists of its partitions until they are reassigned.
  */
 export function unregisterBroker(
   image: MetadataImage,

@@ -14,7 +14,10 @@ type Update = UpdateFeaturesRequest['featureUpdates'][number]
 
 /** The values of the upgrade type field in an UpdateFeatures request (KIP-778). */
 const UPGRADE_TYPE = { UPGRADE: 1, SAFE_DOWNGRADE: 2, UNSAFE_DOWNGRADE: 3 } as const
-/** First version with an upgrade type; before it, requests have `allowDowngrade`. */
+/**
+ * The first version of UpdateFeatures that has an upgrade type field. Older requests have the flag `allowDowngrade`
+ * instead.
+ */
 const TYPES_SINCE = 1
 /** The first version of UpdateFeatures whose response no longer has a separate result for each feature. */
 const NO_RESULTS_SINCE = 2
@@ -30,7 +33,7 @@ export interface UpdateFeaturesContext extends DecisionContext {
   readonly voterIds: readonly number[]
   /** Level of kraft.version that the quorum runs with. */
   readonly kraftVersion: number
-  /** Release of Apache Kafka whose levels must not be exceeded; null for no such limit. */
+  /** If this is set, features cannot be raised above the levels that this release of Apache Kafka supports. */
   readonly asRelease?: KafkaRelease | null
 }
 
@@ -217,8 +220,8 @@ function recordsOf(
 }
 
 /**
- * Returns the records that replace min.insync.replicas of single brokers by one cluster-wide value: with ELR all
- * brokers must agree on it (KIP-966).
+ * Returns the records that replace all per-broker values of min.insync.replicas with one cluster-wide value. Eligible
+ * leader replicas (KIP-966) require all brokers to use the same value.
  */
 function oneMinIsr({ configs }: MetadataImage, { config }: DecisionContext): MetadataRecord[] {
   const set = (resourceName: string, value: string | null) =>

@@ -3,7 +3,10 @@
 import { crc32c } from '../../protocol/checksum.ts'
 import { BatchField, type BatchView } from '../../protocol/records/batch.ts'
 
-/** For a batch below this size, reading its bytes is faster than the multiplication. */
+/**
+ * The stored checksum of a batch is reused only if the batch has at least this size. For a smaller batch, checksumming
+ * its bytes again is faster than combining two checksums.
+ */
 const COMBINE_FROM_BYTES = 8 * 1024
 /** The polynomial of CRC-32C. In all polynomials of this file, the highest bit is the coefficient of x^0. */
 const POLYNOMIAL = 0x82f63b78

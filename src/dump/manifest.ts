@@ -32,9 +32,11 @@ export interface DumpedSegment {
 }
 
 export interface DumpedPartition {
-  /** The log start offset after a load. The first batch may begin before this offset. */
+  /**
+   * The log start offset that the partition gets when the dump is loaded. The first batch may begin before this offset.
+   */
   readonly startOffset: number
-  /** The log end offset after a load. The last batch ends exactly there. */
+  /** The log end offset that the partition gets when the dump is loaded. The last batch ends exactly at this offset. */
   readonly endOffset: number
   readonly segments: readonly DumpedSegment[]
 }
@@ -65,7 +67,10 @@ export interface DumpContent {
 
 export interface Manifest extends DumpContent {
   readonly format: number
-  /** The checksum of all other fields. It also identifies the dump in a data directory that has loaded it. */
+  /**
+   * The checksum of all other fields of the manifest. It also serves as the dump's id, by which a data directory
+   * remembers that it has loaded this dump.
+   */
   readonly crc32c: string
 }
 
@@ -77,7 +82,10 @@ export const checksumText = (crc: number): string => crc.toString(16).padStart(8
  */
 const checksumOf = (fields: object): string => checksumText(crc32c(Buffer.from(sortedJson(fields))))
 
-/** Returns the path of a segment file. A manifest has no paths of its own: they follow from the topic's name. */
+/**
+ * Returns the path of a segment file in a dump. The manifest stores no paths, so the path is derived from the topic,
+ * the partition and the base offset.
+ */
 export const segmentPath = (dir: string, topic: string, partition: number, baseOffset: number): string =>
   segmentFile(join(dir, partitionDirName({ topic, partition })), baseOffset, LOG_SUFFIX)
 
@@ -100,7 +108,10 @@ export function decodeManifest(bytes: Buffer): Manifest {
   return manifest
 }
 
-/** The expected form of a JSON value: a test of the value, a list with the form of its items, or an object's fields. */
+/**
+ * A schema for validating a JSON value. It is a predicate for a single value, an array that holds the schema of a
+ * list's items, or an object that holds the schema of each field.
+ */
 type Shape = ((value: unknown) => boolean) | readonly [Shape] | { readonly [field: string]: Shape }
 
 const text = (value: unknown) => typeof value === 'string'
@@ -171,7 +182,7 @@ function checkNames({ topics, groups }: Manifest): void {
   }
 }
 
-/** Returns a text such as `41,200 records, 1 group, 3 schemas`. */
+/** Summarizes the contents of a dump for the user, for example as `41,200 records, 1 group, 3 schemas`. */
 export function contentText(records: number, groups: number, schemas: number): string {
   const counted = (number: number, noun: string) =>
     `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`

@@ -163,7 +163,8 @@ function appendTo(segment: OpenSegment, batches: readonly BatchView[]): void {
   const { buffer, start } = batches[0]!
   const bytes = buffer.subarray(start, batches.at(-1)!.end)
   writing(segment.file, () => {
-    // A new file must not exist yet: on a disk that ignores case, the topics `Orders` and `orders` share their paths.
+    // Fail if a new segment's file exists already. On a case-insensitive file system, the topics `Orders` and `orders`
+    // would otherwise write to the same files.
     const descriptor = openSync(segment.file, segment.bytes === 0 ? 'wx' : 'a', FILE_MODE)
     try {
       writeFileSync(descriptor, bytes)

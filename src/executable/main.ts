@@ -10,7 +10,8 @@ const ENTRY = join('bin', 'odradek.js')
 
 /** Returns the path of the unpacked entry script, and removes that path from the arguments of a child process. */
 function entryScript(): string {
-  // `fork` passes the parent's script as the first argument, and the parent has unpacked the files.
+  // In a child process started with `fork`, the first argument is the path of the entry script. The parent has already
+  // unpacked the files, so that path can be used directly.
   const first = process.argv[2]
   if (process.send !== undefined && first !== undefined && isAbsolute(first) && first.endsWith(ENTRY))
     return process.argv.splice(2, 1)[0]!

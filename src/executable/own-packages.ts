@@ -1,6 +1,7 @@
 // Makes `require` look for packages only inside the unpacked program. Each thread of the single executable loads this
-// file first. Node would also search the directories above, so another user could supply an optional package that the
-// program lacks by creating `node_modules` in the system's temporary directory.
+// file first. By default, Node also searches all parent directories, which may include the system's temporary
+// directory. Another user could create `node_modules` there, and so inject code as an optional package that the program
+// lacks.
 import Module from 'node:module'
 import { sep } from 'node:path'
 

@@ -7,7 +7,10 @@ import { known, type Nodes, probeNodes, votersOf } from './nodes.ts'
 import { type Report, reportOf, Unchecked } from './report.ts'
 import { TimeLimit } from './time-limit.ts'
 
-/** The state of a cluster's nodes, quorum, disks and replicas. It is known to be healthy only if both lists are empty. */
+/**
+ * The state of a cluster's nodes, quorum, disks and replicas. The cluster is known to be healthy only if both
+ * `findings` and `unchecked` are empty.
+ */
 export interface ClusterState extends Report {
   /** The ids of all registered brokers. */
   readonly brokers: readonly number[]
@@ -47,7 +50,8 @@ export async function clusterState(client: Client, options: StateOptions = {}): 
   const unchecked = uncheckedOf(nodes, down, noQuorum.length > 0, canAsk)
   const all = unchecked.note('Partitions', topics) ?? []
   const short = unchecked.note('In-sync replicas', await limit.attempt(() => tooFewInSync(client, all, down))) ?? []
-  // Without an active controller, a broker would hold this request and all later requests of the connection.
+  // Do not list reassignments if there is no active controller. The broker would leave the request unanswered, which
+  // blocks all later requests on the connection.
   const moves = async () => (noQuorum.length > 0 ? [] : (known(await limit.attempt(() => reassignments(client))) ?? []))
   const findings = [
     ...noQuorum,

@@ -8,8 +8,8 @@ export interface Group {
   readonly groupId: string
   readonly isStable: boolean
   /**
-   * Whether the group assigns single partitions, each to one member. That is not so for Kafka Streams, which assigns
-   * tasks, or for share groups.
+   * Whether the group assigns each partition to exactly one member, as an ordinary consumer group does. This is false
+   * for Kafka Streams, which assigns tasks, and for share groups.
    */
   readonly isPlain: boolean
   /** The group's members. The list is filled only for consumer, share and streams groups. */

@@ -24,7 +24,10 @@ const ASK_AGAIN_MS = 100
  */
 const SHARE = { bootstrap: 0.25, brokers: 0.65 }
 
-/** A registered broker, and what it has answered. An Error takes the place of each answer that is missing. */
+/**
+ * A registered broker, with its responses to the health check's requests. If a request has failed, its field holds an
+ * Error instead of the response.
+ */
 export interface ProbedBroker extends BrokerInfo {
   /** The reason why the broker did not answer. It is undefined if the broker answered, or was not asked. */
   readonly failure?: Error
@@ -43,7 +46,7 @@ export interface Nodes {
   readonly runningElsewhere: ReadonlySet<number>
 }
 
-/** Returns the value of an answer, or undefined if the answer is missing. */
+/** Returns the result of a query, or undefined if the query failed with an Error or was not made. */
 export const known = <Value>(answer: Value | Error | undefined): Value | undefined =>
   answer instanceof Error ? undefined : answer
 
@@ -54,20 +57,23 @@ export function votersOf({ brokers, quorum }: Nodes): number[] {
   return (ofLeader ?? ofBroker?.voters ?? []).toSorted((one, other) => one - other)
 }
 
-/** Asks all brokers and the active controller. `canAsk` says which brokers this client is meant to reach. */
+/**
+ * Queries all brokers and the active controller to find out which nodes are running. `canAsk` returns whether this
+ * client is expected to be able to reach a given broker.
+ */
 export async function probeNodes(client: Client, limit: TimeLimit, canAsk: (id: number) => boolean): Promise<Nodes> {
   const listed = await limit.part(SHARE.bootstrap).attempt(async () => {
     const [brokers] = await Promise.all([brokersAt(client, client), client.topics([])])
     return brokers
   })
-  // If the bootstrap server hangs, the brokers of its last Metadata response are asked.
+  // If the bootstrap server hangs, query the brokers that its last Metadata response listed.
   const last = Array.from(client.brokers, ([id, address]) => ({ id, ...address, rack: null, isFenced: false }))
   const first = known(listed) ?? (last.length > 0 ? last : await limit.within(registeredBrokers(client)))
   const ofBrokers = limit.part(known(listed) || last.length > 0 ? SHARE.brokers : 1)
   const probed = await Promise.all(
     first.map((broker) => (broker.isFenced || !canAsk(broker.id) ? broker : probe(client, broker, ofBrokers))),
   )
-  // The bootstrap server may be cut off from the controller, so the broker with the newest metadata is believed.
+  // Trust the broker that has the newest metadata, because the bootstrap server may be cut off from the controller.
   const offsetOf = ({ evidence }: ProbedBroker) => known(evidence)?.metadataOffset ?? -1
   const [newest] = (probed as ProbedBroker[])
     .filter(({ registered }) => registered)
@@ -117,8 +123,9 @@ const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): numb
 const fetchTimeOf = ({ lastFetchTimestamp }: QuorumInfo['observers'][number]): number => Number(lastFetchTimestamp)
 
 /**
- * Asks the quorum's leader until it is clear, for each unreachable broker, whether the broker still fetches the metadata
- * log. This tells a dead broker from a broker with a wrong advertised address before the controller has fenced it.
+ * Repeats DescribeQuorum until it is clear whether each unreachable broker still fetches the metadata log. A broker
+ * that still fetches is alive but has a wrong advertised address. A dead broker is detected in this way even before the
+ * controller has fenced it.
  */
 async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly ProbedBroker[], limit: TimeLimit) {
   const unreachable = brokers.filter(({ failure, isFenced }) => failure && !isFenced).map(({ id }) => id)
@@ -146,7 +153,10 @@ async function watchQuorum(client: Client, via: ProbedBroker, brokers: readonly 
   return { quorum: last, runningElsewhere }
 }
 
-/** Returns whether a node still fetches. A fetch just after the first description may be a dead node's last fetch. */
+/**
+ * Returns whether a node has fetched the metadata log between two DescribeQuorum responses. A fetch shortly after the
+ * first response does not count, since the node may have sent it just before it died.
+ */
 const hasFetched = (first: QuorumInfo, last: QuorumInfo, id: number): boolean =>
   lastFetchOf(last, id) > lastFetchOf(first, first.leaderId) + 2 * ASK_AGAIN_MS
 
@@ -159,18 +169,21 @@ function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly Pro
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A leader that has just been elected knows no fetch of the other voters yet.
+  // A newly elected quorum leader has not seen a fetch from the other voters yet, so their state may be unknown.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }
 
-/** Returns whether DescribeQuorum has failed as it does while the quorum has no leader. */
+/** Returns whether this error from DescribeQuorum is one that occurs while the quorum has no leader. */
 export const mayBeElecting = (error: Error): boolean =>
   error instanceof NoAnswer ||
   (error instanceof ClientError &&
     (error.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || error.errorCode === ErrorCode.REQUEST_TIMED_OUT))
 
-/** Sends DescribeQuorum on a second connection, since without a controller it blocks all later requests of its connection. */
+/**
+ * Sends DescribeQuorum on a separate connection. If there is no active controller, this request hangs, and would block
+ * all later requests on its connection.
+ */
 async function askQuorum(client: Client, nodeId: number, limit: TimeLimit): Promise<QuorumInfo | Error> {
   const connection = await limit.attempt(() => client.secondConnection(nodeId))
   if (connection instanceof Error) return new ClientError(connection.message)

@@ -14,8 +14,8 @@ export interface Report {
   /** Sentences for the user that say which checks could not run, and why. */
   readonly unchecked: readonly string[]
   /**
-   * The sentences of `unchecked` about checks that should have worked, such as those of a broker that does not answer.
-   * A healthy cluster has no failures, even if its brokers or its ACLs do not allow every check.
+   * The entries of `unchecked` that describe unexpected failures, such as a broker that does not answer. A check that
+   * the brokers do not support or that the ACLs forbid is not a failure, so this list is empty for a healthy cluster.
    */
   readonly failures: readonly string[]
 }
@@ -31,7 +31,7 @@ export class Unchecked {
     if (!isNotOffered(why)) this.failures.add(text)
   }
 
-  /** Adds all that an earlier report could not check. */
+  /** Copies an earlier report's notes about checks that could not run into this collection. */
   include({ unchecked, failures }: Report): void {
     for (const text of unchecked) this.sentences.add(text)
     for (const text of failures) this.failures.add(text)

@@ -12,7 +12,8 @@ const wordsOf = (name: string): string[] =>
 function isTypo(one: string, other: string): boolean {
   if (/\d/.test(one + other)) return false
   if (Math.min(one.length, other.length) >= 3 && (`${one}s` === other || `${other}s` === one)) return true
-  // Words that differ only in their last letter belong to a series, such as topica and topicb.
+  // A difference in only the last letter is not treated as a typo. Such words usually belong to a series, such as
+  // `topica` and `topicb`.
   if (one.slice(0, -1) === other.slice(0, -1)) return false
   return Math.min(one.length, other.length) >= MIN_WORD_LENGTH && nearestName([other], one, 1) !== undefined
 }

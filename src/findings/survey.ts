@@ -88,7 +88,10 @@ export class Survey {
     return survey
   }
 
-  /** The time by the brokers' clocks, which a test may have set forward. */
+  /**
+   * The current time according to the brokers, since a test may have advanced their clocks. If no broker has reported
+   * its time, the client's clock is used.
+   */
   get nowMs(): number {
     return this.#clocks.size > 0 ? Math.min(...this.#clocks.values()) : this.client.system.clock.wallMs()
   }
@@ -176,7 +179,8 @@ export class Survey {
     this.#coordinators.set(nodeId, { connection, groupIds })
     const led = partitions.filter(({ leaderId }) => leaderId === nodeId)
     await this.attempt(`The offsets of broker ${nodeId}`, () => this.#addSpans(led))
-    // The history is asked for last, so that it includes every change that the earlier answers show.
+    // Fetch the brokers' recorded history of clients and groups last, so that it covers every change that the earlier
+    // responses show.
     await this.attempt('The history of clients and groups', async () =>
       this.#addHistory(nodeId, await observationsOf(this.client, nodeId, 'evidence'), new Set(groupIds)),
     )
@@ -205,7 +209,8 @@ export class Survey {
 
   #addHistory(nodeId: number, evidence: Evidence, coordinated: Set<string>): void {
     const { nowMs, clients, groups, partitions, autoCreated, truncations, acksOne } = evidence
-    // An older release of Odradek has less history, and is treated like another Kafka.
+    // An older release of Odradek records less history than the checks need. Treat it like any other Kafka broker,
+    // which records none.
     if (autoCreated === undefined) throw new NotOffered(`Broker ${nodeId} runs an older release of Odradek.`)
     for (const created of autoCreated) this.autoCreated.set(created.topic, created)
     for (const truncation of truncations) this.truncations.push({ ...truncation, nodeId })

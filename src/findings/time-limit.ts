@@ -25,7 +25,10 @@ export class TimeLimit {
     return Math.max(0, this.#startMs + this.#lengthMs - this.#system.clock.monotonicMs())
   }
 
-  /** Returns a limit with the same start that ends after a share of this limit, such as 0.5 for the first half. */
+  /**
+   * Returns a shorter time limit with the same start time. `share` is its length as a fraction of this limit, such as
+   * 0.5 for the first half.
+   */
   part(share: number): TimeLimit {
     return new TimeLimit(this.#system, share * this.#lengthMs, this.#startMs)
   }

@@ -1,7 +1,10 @@
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { PlanRole } from './view.ts'
 
-/** Time that a broker must be present before it gets replicas, unless the configured delay is shorter. */
+/**
+ * How long a broker must have been live before rebalancing moves replicas to it. If the configured rebalance delay is
+ * shorter, that delay is used instead.
+ */
 const SETTLE_MS = 10_000
 
 interface Seen {
@@ -13,7 +16,10 @@ interface Seen {
 export class Presence {
   readonly #delayMs: number
   readonly #seen = new Map<number, Seen>()
-  /** Brokers that count as part of the cluster, including those that are gone for less than the delay. */
+  /**
+   * The ids of the brokers that count as part of the cluster. A broker that has left still counts until it has been
+   * gone for `delayMs`.
+   */
   readonly #counted = new Set<number>()
   #nowMs = 0
   #first = true
@@ -24,8 +30,9 @@ export class Presence {
   }
 
   /**
-   * Updates the state from the metadata image. Returns whether a broker has joined or must be drained. A broker that
-   * came back within the delay does not count as having joined.
+   * Records which brokers are live in the metadata image. Returns true if a broker has joined the cluster, or has been
+   * gone for so long that its replicas must be moved. A broker that returns within `delayMs` does not count as having
+   * joined.
    */
   observe(image: MetadataImage, nowMs: number): boolean {
     this.#nowMs = nowMs
@@ -73,7 +80,7 @@ export class Presence {
   }
 }
 
-/** Returns the ids of registered brokers and of all replicas, in ascending order. */
+/** Returns the ids of all brokers that are registered or hold a replica, in ascending order. */
 function idsOf(image: MetadataImage): Set<number> {
   const ids = new Set(image.cluster.brokers.keys())
   for (const { partitions } of image.topics.byName.values()) {

@@ -45,12 +45,10 @@ export interface RebalancerOptions {
 }
 
 /**
- * Rebalances the cluster after a broker has joined or has been gone for longer than the delay. It is part of the active
- * controller for one term. It uses the same requests as clients, so ListPartitionReassignments shows its reassignments
- * and clients can cancel them.
- *
- * Manual assignments stay until brokers join or leave again. Nothing new is started while a broker is gone that may
- * return.
+ * Reassigns partitions after a broker has joined, or has been gone for longer than the configured delay. The active
+ * controller creates one rebalancer for each of its terms. The rebalancer uses the same requests as clients, so
+ * ListPartitionReassignments shows its reassignments and clients can cancel them. It leaves manual assignments alone
+ * until brokers join or leave again. It starts no reassignment while it waits for an absent broker to return.
  */
 export class Rebalancer {
   readonly #options: RebalancerOptions
@@ -58,7 +56,7 @@ export class Rebalancer {
   /** Whether partitions may have to be reassigned. */
   #wanted = false
   #queue: Move[] = []
-  /** Reassignments started here that have not finished, by partition. */
+  /** The unfinished reassignments that this rebalancer has started, keyed by partition. */
   readonly #running = new Map<string, Move>()
   /** Reassignments that the controller refused. They are not retried until brokers join or leave. */
   readonly #refused = new Set<string>()
@@ -181,7 +179,10 @@ export class Rebalancer {
     }
   }
 
-  /** Takes moves off the queue: at most `free` moves that copy data, and any number that only reorder replicas. */
+  /**
+   * Removes the next reassignments from the front of the queue and returns them. At most `free` of them copy data.
+   * Reassignments that only reorder replicas do not count towards that limit.
+   */
   #nextMoves(free: number): Move[] {
     let left = free
     const end = this.#queue.findIndex((move) => copied(move).length > 0 && left-- === 0)
@@ -244,7 +245,10 @@ function reassigning(image: MetadataImage): { topic: string; partition: Partitio
   )
 }
 
-/** Returns whether reassignments are running, or a broker has less than half of its share of replicas. */
+/**
+ * Returns whether an earlier rebalance seems unfinished. It does if reassignments are running, or if some broker holds
+ * less than half the average number of replicas.
+ */
 function isUnfinished(image: MetadataImage): boolean {
   const held = new Map([...image.cluster.brokers.keys()].map((id) => [id, 0]))
   let all = 0

@@ -3,8 +3,8 @@ import { copied } from './plan.ts'
 import { byTopic, type Move } from './view.ts'
 
 /**
- * Keys of replication throttling (KIP-73): the rates are broker configs, the lists of `partition:broker` are topic
- * configs.
+ * The names of the configs that throttle replication (KIP-73). Each `rate` is a broker config. Each `replicas` is a
+ * topic config that lists the throttled replicas as `partition:broker` pairs.
  */
 const KEYS = {
   leader: { rate: 'leader.replication.throttled.rate', replicas: 'leader.replication.throttled.replicas' },
@@ -15,19 +15,22 @@ const REPLICAS = [KEYS.leader.replicas, KEYS.follower.replicas]
 const SET = 0
 const DELETE = 1
 
-/** One resource of an IncrementalAlterConfigs request. */
+/** The config changes for one broker or topic, in the form that an IncrementalAlterConfigs request uses. */
 export interface ConfigChange {
   readonly resourceType: number
   readonly resourceName: string
   readonly configs: { readonly name: string; readonly configOperation: number; readonly value: string | null }[]
 }
 
-/** Returns the current overrides of a resource. Only configs that differ from them are changed. */
+/**
+ * Returns the dynamic configs that are currently set on a broker or topic. Callers use them to skip changes that would
+ * have no effect.
+ */
 export type Overrides = (resourceType: number, resourceName: string) => ReadonlyMap<string, string>
 
 /**
- * Returns the configs that kafka-reassign-partitions sets for these moves: throttled leaders are the current replicas,
- * throttled followers the new ones, each with the same rate.
+ * Returns the config changes that throttle these reassignments in the way that kafka-reassign-partitions does. The
+ * current replicas are throttled as leaders and the new replicas as followers, both at `bytesPerSecond`.
  */
 export function throttleOf(moves: readonly Move[], bytesPerSecond: number, overrides: Overrides): ConfigChange[] {
   const moving = moves.filter((move) => copied(move).length > 0)
@@ -59,7 +62,10 @@ export function unthrottleOf(brokers: readonly number[], topics: readonly string
   ]
 }
 
-/** Returns the changes that remove throttles with this rate, also those set by an earlier controller. */
+/**
+ * Returns the config changes that remove the replication throttles of exactly this rate, including throttles that an
+ * earlier controller has set.
+ */
 export function unthrottle(image: MetadataImage, bytesPerSecond: number): ConfigChange[] {
   const rate = String(bytesPerSecond)
   const isOurs = (id: number) => {

@@ -2,8 +2,9 @@ import type { MetadataImage, PartitionImage } from '../../metadata/image.ts'
 import { isReassigning } from '../reassign-partitions.ts'
 
 /**
- * Role of a broker in a plan. Replicas are balanced among members. A broker that is kept neither gets nor loses
- * replicas, for example one that has just gone. A drained broker loses all its replicas.
+ * How a reassignment plan treats a broker. The plan spreads replicas evenly over the `member` brokers. A `kept` broker,
+ * such as one that has only just gone offline, neither gains nor loses replicas. A `drained` broker loses all its
+ * replicas.
  */
 export type PlanRole = 'member' | 'kept' | 'drained'
 
@@ -30,7 +31,10 @@ export interface PlanPartition {
   readonly frozen: boolean
 }
 
-/** Input of a plan, made from a metadata image or from a broker's responses to a client. */
+/**
+ * The state of the cluster from which reassignments are planned. The controller builds it from its metadata image, and
+ * a client builds it from a broker's responses.
+ */
 export interface PlanView {
   /** The brokers and their roles. A broker that has replicas but is not listed neither gets nor loses replicas. */
   readonly brokers: readonly PlanBroker[]

@@ -44,7 +44,10 @@ export interface GroupEnvironment {
   note(event: GroupEvent): void
 }
 
-/** Appends to a text the reason that a client gave for joining or leaving, if any (KIP-800). */
+/**
+ * Returns `what`, followed by the reason that the client gave for joining or leaving the group, if it gave one
+ * (KIP-800).
+ */
 export const withReason = (what: string, reason: string | null | undefined): string =>
   reason ? `${what} (${reason})` : what
 

@@ -47,7 +47,10 @@ export interface GroupCoordinatorOptions {
    * The size limit of a batch in `__consumer_offsets` (max.message.bytes). The default is the same as in Apache Kafka.
    */
   readonly maxBatchBytes?: number
-  /** Returns the size of the heap, of which groups and offsets may take HEAP_SHARE. */
+  /**
+   * Returns the size of the JavaScript heap in bytes. Groups and their offsets may use only a fixed fraction of it (see
+   * HEAP_SHARE).
+   */
   readonly heapBytes: () => number
   /** Called for each join of a member and each rebalance. */
   readonly onEvent?: ((event: GroupEvent) => void) | undefined
@@ -63,8 +66,9 @@ interface GroupCounts {
 }
 
 /**
- * Coordinates the groups whose partition of `__consumer_offsets` this node leads. Promises resolve when the changes
- * they report are committed. Errors that the protocol has a code for are part of the response, not rejections.
+ * The group coordinator. It serves the groups that are stored in the partitions of `__consumer_offsets` that this node
+ * leads. Its methods resolve once the changes that they report are committed. An error that has a Kafka error code is
+ * returned in the response, and does not reject the promise.
  */
 export class GroupCoordinator {
   /** Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup. */

@@ -55,7 +55,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     this.#storedBytes = new StoredBytes(timeline)
   }
 
-  /** The estimated memory of this shard. */
+  /** The estimated memory, in bytes, used by the groups and offsets of this partition of `__consumer_offsets`. */
   get heldBytes(): number {
     return this.#storedBytes.total + this.offsets.bytes + this.#liveBytes.bytes
   }
@@ -86,7 +86,10 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     this.offsets.endTransaction(producer, committed)
   }
 
-  /** Restores the groups after loading. Members have one session timeout to find this coordinator. */
+  /**
+   * Activates the groups once their partition of `__consumer_offsets` has been loaded. Each member then has one session
+   * timeout in which to contact this coordinator.
+   */
   loaded(): void {
     for (const [groupId, value] of this.#stored.entries()) this.#restore(groupId, value)
     for (const group of this.#modern.values()) group.resume(this)
@@ -117,7 +120,7 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return group ?? (this.offsets.hasAny(groupId) ? simpleGroup(groupId) : undefined)
   }
 
-  /** Returns the group with this id as of the high watermark. */
+  /** Returns the committed state of the group with this id, ignoring records above the high watermark. */
   committedGroup(groupId: string): Group | undefined {
     const group = this.committedClassic(groupId) ?? this.#modern.getCommitted(groupId)
     return group ?? (this.offsets.hasAnyCommitted(groupId) ? simpleGroup(groupId) : undefined)
@@ -128,7 +131,10 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return this.#live.get(groupId)
   }
 
-  /** Returns the classic group with this id if its first record is committed, and its tombstone is not. */
+  /**
+   * Returns the classic group with this id if it exists according to the committed records. An uncommitted creation or
+   * deletion is ignored.
+   */
   committedClassic(groupId: string): ClassicGroup | undefined {
     const committed = this.#stored.getCommitted(groupId)
     if (committed) return this.#live.get(groupId) ?? groupFromStored(groupId, committed)

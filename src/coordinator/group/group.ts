@@ -28,7 +28,10 @@ export interface Group {
   isSubscribedTo(topic: string): boolean
   /** Returns the wall-clock time at which the retention of an offset started; undefined if it does not expire. */
   expiryBase(offset: CommittedOffset): number | undefined
-  /** Returns the tombstones for all records of the group but its offsets, in the order of Apache Kafka. */
+  /**
+   * Returns tombstones for all records of the group except its committed offsets, in the order in which Apache Kafka
+   * writes them.
+   */
   tombstones(): GroupRecord[]
 }
 

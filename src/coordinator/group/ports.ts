@@ -7,9 +7,15 @@ export interface TopicDirectory {
   /** Returns the number of a topic's partitions, or 0 if it does not exist. */
   partitionCountOf(name: string): number
   names(): Iterable<string>
-  /** Returns the hash of id, name, partitions and racks of a topic (see `topicHash`); undefined if it does not exist. */
+  /**
+   * Returns a hash of a topic's id, name, partitions and replica racks (see `topicHash`), or undefined if the topic
+   * does not exist.
+   */
   hashOf(name: string): bigint | undefined
-  /** Returns a number that changes whenever a hash may have changed. */
+  /**
+   * Returns the revision of the topic metadata. It changes whenever the result of `hashOf` may have changed for any
+   * topic.
+   */
   revision(): number
   /** Returns the offset in the metadata log up to which this node has applied the metadata. */
   offset(): number
@@ -21,7 +27,7 @@ export interface TopicDirectory {
 export interface GroupRequestContext {
   readonly apiVersion: number
   readonly clientId: string
-  /** `/` followed by the IP address, in Java's InetAddress format: `/127.0.0.1`. */
+  /** The client's IP address with a leading slash, as Java's InetAddress prints it, for example `/127.0.0.1`. */
   readonly clientHost: string
   /**
    * The wall-clock time at which the request arrived, used for commit timestamps. The default is the coordinator's

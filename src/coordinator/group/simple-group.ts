@@ -1,7 +1,10 @@
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { Group } from './group.ts'
 
-/** Returns a group that has only offsets, committed without joining. Clients see it as an empty classic group. */
+/**
+ * Returns the Group object for a group id under which clients have committed offsets without ever joining. Clients see
+ * it as an empty classic group.
+ */
 export const simpleGroup = (groupId: string): Group => ({
   type: 'classic',
   isUnused: true,

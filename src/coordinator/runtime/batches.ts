@@ -18,12 +18,15 @@ export interface TimedRecord extends EncodedRecord {
  */
 const RECORD_OVERHEAD_BYTES = 5 + 1 + 10 + 5 + 5 + 5 + 1
 
-/** Returns the largest size of a record in an uncompressed batch. */
+/** Returns an upper bound for the bytes that this record takes in an uncompressed batch. */
 export function recordSizeBound({ key, value }: EncodedRecord): number {
   return RECORD_OVERHEAD_BYTES + key.length + (value?.length ?? 0)
 }
 
-/** Returns a v2 batch with CreateTime and base sequence 0. `codec` is the number of a compression codec. */
+/**
+ * Encodes records as a v2 record batch with the timestamp type CreateTime and base sequence 0. `codec` is the id of the
+ * compression codec.
+ */
 export function encodeBatch(records: readonly TimedRecord[], codec: number, producer?: TransactionalProducer): Buffer {
   return buildBatch({
     records,

@@ -12,7 +12,10 @@ const RESERVE = 1 / 4
 const LARGE_GROWTH_BYTES = 64 * 1024
 
 export interface MemoryBudgetOptions {
-  /** Names what the coordinator holds, for the error message: for example "transactional ids". */
+  /**
+   * The name of the things that this coordinator keeps in memory, such as "transactional ids". It appears in the error
+   * message when the memory limit is reached.
+   */
   readonly subject: string
   /**
    * Advice for the error message on what an operator can do besides enlarging the heap, such as "Delete unused groups".
@@ -26,8 +29,9 @@ export interface MemoryBudgetOptions {
 }
 
 /**
- * Limits the memory that clients can make one coordinator of a broker hold. Only growth is refused: existing state can
- * be overwritten and removed, and a shard is loaded whatever its size.
+ * Limits how much memory one of a broker's coordinators uses for the state that clients create. Only requests that
+ * would add memory are refused. Existing state can always be overwritten or removed, and a partition of the
+ * coordinator's topic is loaded whatever its size.
  */
 export class MemoryBudget {
   readonly #options: MemoryBudgetOptions
@@ -37,7 +41,10 @@ export class MemoryBudget {
     this.#options = options
   }
 
-  /** Returns whether the state may grow by this many bytes. Logs a refusal, since most responses have no message. */
+  /**
+   * Returns whether the coordinator's state may grow by this many bytes. If it may not, the reason is logged, because
+   * most responses have no field for an error message.
+   */
   admits(bytes: number, mayUseReserve = bytes <= LARGE_GROWTH_BYTES): boolean {
     if (bytes <= 0) return true
     const { limitBytes, heldBytes, clock, logger } = this.#options

@@ -6,9 +6,10 @@ export interface CoordinatorLog {
    * Appends one v2 batch as leader, with the semantics of acks=all. The batch is in the log when this method returns, so
    * the next one can follow at once. Resolves when the high watermark has passed the batch.
    *
-   * There is no time limit: the runtime has its own for responses. The promise rejects with ProtocolError. After
-   * REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND or an error without a code the batch may be in the log, so the
-   * shard is loaded again. Any other code means that this node has lost the partition with all uncommitted batches.
+   * The promise has no time limit, because the coordinator runtime times out its responses itself. It rejects with a
+   * ProtocolError. After REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND or an error without a code, the batch may
+   * or may not have been written, so the coordinator reloads the partition. Any other code means that this node no
+   * longer leads the partition, and that all its uncommitted batches are lost.
    *
    * @param proof required for batches of clients' transactions
    * @throws ProtocolError if the log refuses the batch, which is then not in the log
@@ -28,7 +29,10 @@ export interface Leadership {
   isElected(partition: number): boolean
   /** Loads the state of a partition that this node leads. Resolves when it is loaded, or loading has failed. */
   onElection(partition: number, leaderEpoch: number): Promise<void>
-  /** Unloads the state of a partition that another node leads. Without `leaderEpoch` the partition was deleted. */
+  /**
+   * Unloads the state of a partition that this node no longer leads. `leaderEpoch` is omitted if the partition was
+   * deleted.
+   */
   onResignation(partition: number, leaderEpoch?: number): void
 }
 
@@ -81,7 +85,10 @@ export interface RecordCodec<Record> {
   decode(key: Buffer, value: Buffer | null): Record | undefined
 }
 
-/** Producer of a transactional batch. Its records apply when the transaction is committed. */
+/**
+ * Identifies the producer of a transactional batch. The records of such a batch take effect only when the transaction
+ * is committed.
+ */
 export interface TransactionalProducer {
   readonly producerId: number
   readonly producerEpoch: number
@@ -90,8 +97,8 @@ export interface TransactionalProducer {
 /** Tells where a replayed record is in the log, and to which transaction it belongs. */
 export interface RecordOrigin {
   /**
-   * A number that increases in log order. For a record loaded from the log it is the offset; records written later are
-   * numbered on from the last loaded offset.
+   * The record's position, which increases in log order. For a record that was loaded from the log, it is the record's
+   * offset. Records written after loading are numbered consecutively, continuing from the last loaded offset.
    */
   readonly position: number
   /** The producer, if the record belongs to an open transaction. */
@@ -117,8 +124,9 @@ export interface Outcome<Record, Response> {
    */
   readonly producer?: TransactionalProducer & { readonly proof: TransactionProof }
   /**
-   * Called once: with NONE when the records are committed, or with the error. If the records did not reach the log, the
-   * state has already been rolled back. It may return further records to write.
+   * A callback that runs once, when the write has ended. It receives NONE if the records were committed, and otherwise
+   * the error code. If the records did not reach the log, their changes to the state have already been rolled back. The
+   * callback may return further records to write.
    */
   readonly settled?: (code: ErrorCode) => Outcome<Record, void> | undefined
 }
@@ -137,11 +145,20 @@ export interface CoordinatorState<Record> {
   refusalOf?(records: readonly Record[], isInTransaction: boolean): ErrorCode
   /** Called for the end marker of a transaction. */
   endTransaction(producer: TransactionalProducer, committed: boolean): void
-  /** Called after the whole log has been replayed, before the first request. Starts timers. */
+  /**
+   * Called after the whole log has been replayed and before the first request is served. The implementation starts its
+   * timers here.
+   */
   loaded(): void
-  /** Called after each election of this node, also if it was the leader before and has kept this state. */
+  /**
+   * Called each time that this node is elected leader of the partition, including a re-election in which it keeps this
+   * state.
+   */
   elected?(): void
-  /** Called after the newest uncommitted records were reverted or refused. Removes state that depended on them. */
+  /**
+   * Called after the newest uncommitted records were rolled back or refused. The implementation must remove any other
+   * state that depended on them.
+   */
   reverted(code: ErrorCode): void
   /** Called each time that records are committed, before their responses are sent. */
   committed?(): void

@@ -6,10 +6,10 @@ import { Shard, type ShardOptions } from './shard.ts'
  * Runs a coordinator whose state is stored in the partitions of an internal topic, with one shard for each partition
  * that this node leads.
  *
- * A request becomes an operation on the state of a shard. It returns records and a response. The records are added to a
- * batch, replayed into the state at once and appended; the response is returned when the high watermark has passed
- * them. If the append fails, the records are reverted with all later ones (see Timeline and WriteQueue). Loading a
- * shard replays the same records.
+ * Each request runs as an operation on the in-memory state of a shard, and that operation returns records and a
+ * response. The records are applied to the state at once, and are appended to the log. The response is sent when the
+ * high watermark has passed them. If the append fails, the state changes of these records and of all later ones are
+ * undone (see Timeline and WriteQueue). Loading a shard rebuilds its state by applying the same records.
  */
 export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> implements Leadership {
   readonly #options: ShardOptions<State, Record>
@@ -39,8 +39,8 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
   }
 
   /**
-   * Runs an operation. Resolves when its records are committed. If the shard is not active or the records cannot be
-   * written, `refused` returns the response.
+   * Runs an operation on the state of a partition, and resolves with its response once its records are committed. If
+   * the shard is not active or the records cannot be written, it resolves with the result of calling `refused`.
    */
   write<T>(
     partition: number,
@@ -68,7 +68,10 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
     return refused(shard?.availability ?? ErrorCode.NOT_COORDINATOR)
   }
 
-  /** Yields the partition number and the availability of each shard that is loading or active. */
+  /**
+   * Yields the partition number of each shard that is loading or active. `availability` is NONE for an active shard,
+   * and otherwise the error code that its requests get.
+   */
   *shards(): Iterable<{ partition: number; availability: ErrorCode }> {
     for (const { partition, availability, status } of this.#shards.values()) {
       if (status === 'loading' || status === 'active') yield { partition, availability }

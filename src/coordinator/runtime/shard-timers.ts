@@ -9,8 +9,9 @@ interface Entry<Record> {
 }
 
 /**
- * Timers that are identified by name. Sessions are renewed by each heartbeat and rarely expire, so postponing a
- * deadline does not replace the underlying timer. When that timer fires too early, it is started again.
+ * A set of timers that are identified by name. Postponing a deadline only records the new time, and does not replace
+ * the underlying timer. If that timer fires before the new deadline, it is started again. This makes it cheap to renew
+ * a session on every heartbeat.
  */
 export class NamedTimers<Record> implements ShardTimers<Record> {
   readonly #clock: Clock

@@ -19,6 +19,8 @@ import { Timeline } from './timeline.ts'
 import { WriteQueue } from './write-queue.ts'
 
 /**
+ * The lifecycle status of a shard, which is the coordinator's state for one partition of its internal topic.
+ *
  * - initial: this node has not led the partition yet
  * - loading: the log is being replayed
  * - active: requests are served
@@ -91,7 +93,7 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     return this.#status
   }
 
-  /** NONE if the shard is active, else the error for requests. */
+  /** NONE if the shard can serve requests, and otherwise the error code with which requests must be answered. */
   get availability(): ErrorCode {
     if (this.#status === 'active') return ErrorCode.NONE
     return this.#status === 'loading' ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR
@@ -114,7 +116,10 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     this.state?.elected?.()
   }
 
-  /** Closes the shard when this node is no longer leader. An older `leaderEpoch` is ignored. */
+  /**
+   * Closes the shard when this node no longer leads its partition. The call is ignored if `leaderEpoch` is older than
+   * the shard's current leader epoch.
+   */
   resign(leaderEpoch?: number): void {
     if (leaderEpoch !== undefined) {
       if (leaderEpoch < this.#leaderEpoch) return
@@ -148,8 +153,9 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Writes a transactional batch. It first checks whether the log would refuse the batch's producer, and only then
-   * applies the batch to the in-memory state. A refusal after that point would roll back other writes too.
+   * Writes a transactional batch. Before it applies the batch to the in-memory state, it checks that the log will
+   * accept the batch's producer. If the log refused the batch only afterwards, other clients' writes would be rolled
+   * back with it.
    */
   #writeAlone(
     life: Life<State, Record>,

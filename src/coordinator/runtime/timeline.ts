@@ -12,13 +12,16 @@ interface Restorable {
 }
 
 /**
- * Undo log for maps. A coordinator replays records before they are committed, so it needs two views: the newest one for
- * operations, and the committed one for reads by clients and for reverting after a failed append.
+ * An undo log for a coordinator's in-memory maps. A coordinator applies records to its state before they are committed,
+ * so it needs two views of that state. Operations use the newest view. Reads by clients use the committed view, which
+ * is also restored after a failed append.
  *
- * Each batch is a step that keeps the previous value of every key it changed. Committing the oldest step drops these
- * values; reverting restores them, newest step first. Steps are open for one round trip to the followers and their
- * number is limited, so this replaces Kafka's timeline data structures (SnapshotRegistry, TimelineHashMap). Without an
- * open step, as during loading, changes are final at once.
+ * For each uncommitted batch, the undo log keeps the previous value of every key that the batch has changed. Committing
+ * the oldest batch drops its saved values. Reverting restores the saved values, newest batch first. If no batch is
+ * uncommitted, as during loading, changes are final at once.
+ *
+ * This takes the place of Apache Kafka's SnapshotRegistry and TimelineHashMap. A simple undo log is enough because few
+ * batches are uncommitted at a time, each for one round trip to the followers.
  */
 export class Timeline {
   readonly #steps: Step[] = []

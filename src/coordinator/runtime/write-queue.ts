@@ -12,7 +12,7 @@ export interface WriteQueueOptions {
    * loop.
    */
   lingerMs: number
-  /** Largest size of a batch, max.message.bytes of the topic. */
+  /** The maximum size of a batch in bytes, which is the max.message.bytes of the coordinator's topic. */
   maxBatchBytes: number
   /** The id of the compression codec, as in a batch's attributes. 0 means no compression. */
   compression: number
@@ -41,12 +41,18 @@ interface Batch {
   /** The size in bytes, including the batch header. */
   bytes: number
   waiting: Settle[]
-  /** The write timeout. It runs until the batch is appended, and after that as long as responses wait for the batch. */
+  /**
+   * The timer for the batch's write timeout. It runs while the batch waits to be appended, and after that for as long
+   * as any response waits for the batch to be committed.
+   */
   timeout: Timer | undefined
 }
 
 const BATCH_HEADER_BYTES = 61
-/** Limits for the batches of one shard that are in the log but not committed. Further batches wait for room. */
+/**
+ * Limits the number and total size of a shard's batches that have been appended but are not committed yet. Further
+ * batches stay queued until earlier ones are committed.
+ */
 export const IN_FLIGHT_LIMITS = { batches: 1000, bytes: 16 * 1024 * 1024 } as const
 /** Append errors that leave it unknown whether the batch was written to the log. */
 const UNKNOWN_OUTCOME: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -65,11 +71,11 @@ const OF_PRODUCER: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /**
  * Collects the writes of one shard into batches and appends them.
  *
- * A batch is appended without waiting for the batches before it to be committed, as in Apache Kafka. Each batch is one
- * step of the timeline, started before its first record is replayed and committed when the high watermark has passed it.
+ * As in Apache Kafka, a batch is appended without waiting for the batches before it to be committed. Its changes to the
+ * in-memory state are recorded in an undo log (see Timeline) until the high watermark has passed the batch.
  *
- * Later writes may depend on earlier ones. So if the log refuses a batch, or the batch times out while it waits for room,
- * that batch and all later ones are reverted and never written. The batches before it are not affected.
+ * Later writes may depend on earlier ones. So if the log refuses a batch, or the batch times out before it can be
+ * appended, that batch and all later ones are reverted and never written. The batches before it are not affected.
  */
 export class WriteQueue {
   readonly #options: WriteQueueOptions
@@ -155,8 +161,8 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // Restart the timeout: the batch could be appended, and was only waiting for more records. This happens if the
-      // clock has jumped, or the linger time is very long.
+      // Restart the timeout if nothing blocks the batch and it was only waiting for more records. This happens if the
+      // clock has jumped, or if the linger time is very long.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })
@@ -212,7 +218,10 @@ export class WriteQueue {
     return true
   }
 
-  /** Completes this batch and all batches before it, when the high watermark has passed it. */
+  /**
+   * Called when the high watermark has passed a batch. Marks that batch and all earlier ones as committed, and sends
+   * their responses.
+   */
   #committed(newest: Batch): void {
     while (this.#inFlight.includes(newest)) {
       const batch = this.#inFlight.shift()!
@@ -234,7 +243,10 @@ export class WriteQueue {
     else this.#revert(takeLost(), code)
   }
 
-  /** Reverts and fails the newest batches, the first of which has failed with `code`. */
+  /**
+   * Undoes the state changes of these batches, and fails their responses. They must be the newest batches, and `code`
+   * is the error with which the first of them has failed.
+   */
   #revert(batches: readonly Batch[], code: ErrorCode): void {
     this.#timeline.revert(batches.length)
     // If the error concerns only the first batch's producer, the later batches get an error that clients retry.

@@ -44,7 +44,7 @@ export const snapshotRecord = (key: ShareKey, value: ShareSnapshotValue | null):
 
 const PRUNE_TIMER = 'prune'
 
-/** State of the share partitions of one partition of `__share_group_state`. */
+/** Holds the state of all share partitions that are stored in one partition of `__share_group_state`. */
 export class ShareShard implements CoordinatorState<ShareRecord> {
   readonly env: ShareEnvironment
   readonly #context: ShardContext<ShareRecord>

@@ -1,15 +1,15 @@
 import { placeOf, type StateBatch } from '../../../protocol/share/state.ts'
 
 /**
- * Orders two states of an offset by their progress, because writes may arrive out of order. The delivery count only
- * grows, and within one delivery a later state has a higher number.
+ * Compares two delivery states of the same offset to find the more advanced one, since writes may arrive out of order.
+ * A higher delivery count is more advanced. For equal counts, the state with the higher number is more advanced.
  */
 const compare = (one: StateBatch, other: StateBatch): number =>
   one.deliveryCount - other.deliveryCount || one.deliveryState - other.deliveryState
 
 /**
- * Returns the state of each offset from `startOffset` on, as sorted batches without overlaps. Where batches overlap,
- * the batch with more progress wins. Neighbours with the same state are joined.
+ * Combines state batches into a sorted list without overlaps, leaving out offsets below `startOffset`. Where batches
+ * overlap, the more advanced delivery state wins. Adjacent batches with the same state are merged.
  */
 export function combineBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   const valid = batches.filter(({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset))
@@ -24,8 +24,8 @@ export function combineBatches(batches: readonly StateBatch[], startOffset: numb
 }
 
 /**
- * Adds changes to batches that `combineBatches` has returned. Only the stored batches next to the changes are combined
- * again, so that many small updates cost no quadratic time.
+ * Applies changed state batches to a list that `combineBatches` has returned. Only the stored batches next to the
+ * changes are combined again, so that a series of small updates does not take quadratic time.
  */
 export function applyBatches(stored: StateBatch[], changes: readonly StateBatch[], startOffset: number): StateBatch[] {
   const sorted = combineBatches(changes, startOffset)

@@ -54,7 +54,10 @@ export function changed(transaction: Transaction, changes: Partial<Transaction>)
   return { ...transaction, previousProducerId: transaction.producerId, ...changes }
 }
 
-/** Whether a client repeats a request whose answer, a new producer id with epoch 0, was lost. */
+/**
+ * Returns whether a client is retrying with its former producer id. That happens if the response that gave it a new
+ * producer id with epoch 0 was lost.
+ */
 export function isRetryWithFormerId(
   { producerId, producerEpoch }: ProducerIdentity,
   transaction: Transaction,

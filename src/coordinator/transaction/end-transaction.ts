@@ -22,7 +22,10 @@ export function endTransaction(situation: Situation, request: EndTransactionRequ
   return request.clientVersion === 2 ? endWithBump(situation, request) : endWithoutBump(situation, request)
 }
 
-/** Ends a transaction for a client before KIP-890, which keeps its epoch from one transaction to the next. */
+/**
+ * Ends a transaction for a client that predates KIP-890. Such a client keeps the same producer epoch from one
+ * transaction to the next.
+ */
 function endWithoutBump(situation: Situation, request: EndTransactionRequest): Decision<ProducerIdResult> {
   const { transaction, isChanging, nowMs } = situation
   if (transaction?.producerId !== request.producerId) return refused(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
@@ -55,10 +58,10 @@ function endWithBump(situation: Situation, request: EndTransactionRequest): EndD
     return retried(transaction, request)
   }
   if (transaction.producerEpoch !== request.producerEpoch) return refused(ErrorCode.PRODUCER_FENCED)
-  // The client is already ending its next, empty transaction while the previous markers are being written, so it must
-  // retry. Apache Kafka fences it.
+  // The client is ending its next, empty transaction while the markers of the previous one are still being written.
+  // Tell it to retry. (Apache Kafka fences the producer in this case.)
   if (isPrepared(transaction)) return refused(ErrorCode.CONCURRENT_TRANSACTIONS)
-  // Without partitions there is nothing to commit; an abort only bumps the epoch.
+  // A transaction without partitions cannot be committed. It can be aborted, which only bumps the producer epoch.
   if (transaction.state !== 'Ongoing' && request.isCommit) return refused(ErrorCode.INVALID_TXN_STATE)
   const next = bumped(situation, transaction, preparedState(request))
   if (next === PRODUCER_ID_NEEDED) return next

@@ -15,11 +15,10 @@ import { isExhausted, isPrepared, type Transaction } from './transaction.ts'
 type InitDecision = DecisionWithProducerId<ProducerIdResult>
 
 /**
- * Gives the transactional id to the caller and fences producers that had it before.
- *
- * A producer that already has an id and epoch may give them, to continue after an error (KIP-360). It is refused if
- * another producer has been initialized since. An open transaction is aborted first; the caller then gets
- * CONCURRENT_TRANSACTIONS and asks again.
+ * Handles InitProducerId: the calling producer takes over the transactional id, and earlier producers with that id are
+ * fenced. To continue after an error, a producer may send its current producer id and epoch (KIP-360). Such a request
+ * is refused if another producer has been initialized since. If a transaction is open, it is aborted first, and the
+ * caller gets CONCURRENT_TRANSACTIONS and must retry.
  */
 export function initProducerId(situation: Situation, request: InitProducerIdRequest): InitDecision {
   const { transaction, isChanging } = situation

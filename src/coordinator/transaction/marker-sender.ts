@@ -4,12 +4,18 @@ import type { Timer, Timers } from '../../base/time.ts'
 import type { MarkerPorts, TopicPartition, TransactionMarkers } from './ports.ts'
 import type { Transaction } from './transaction.ts'
 
-/** A prepared transaction whose markers are being written. */
+/**
+ * A transaction in the state PrepareCommit or PrepareAbort, for which commit or abort markers are being written to its
+ * partitions.
+ */
 export interface Ending {
   readonly transaction: Transaction
-  /** Leader epoch of the coordinator's partition. */
+  /**
+   * Returns the coordinator epoch, which is the leader epoch of the `__transaction_state` partition that stores the
+   * transaction.
+   */
   readonly coordinatorEpoch: () => number
-  /** Called once, when the markers are in all partitions that exist. */
+  /** Called once, when a marker has been written to each of the transaction's partitions that still exists. */
   readonly onWritten: () => void
   /** Called once, if a leader has refused a marker for good. */
   readonly onRefused: () => void
@@ -64,7 +70,10 @@ const TEMPORARY: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** Sends end markers to partition leaders, many in one request, until they are written or a leader refuses one. */
 export class MarkerSender {
   readonly #options: MarkerSenderOptions
-  /** How many partitions of each transaction still lack a marker. Cancelled endings are removed. */
+  /**
+   * For each transaction, the number of its partitions that still lack a marker. A transaction is removed from this map
+   * if the sending of its markers is cancelled.
+   */
   readonly #missing = new Map<Ending, number>()
   readonly #leaders = new Map<number, Leader>()
   #retries: Work = new Map()

@@ -4,7 +4,10 @@ import type { TopicPartition } from './ports.ts'
 const TOPIC_OVERHEAD_BYTES = 10
 const PARTITION_BYTES = 4
 
-/** Immutable set of partitions. A changed copy shares the topics that did not change. */
+/**
+ * An immutable set of topic partitions. A modified copy shares the partition sets of all unchanged topics with the
+ * original.
+ */
 export class PartitionSet {
   static readonly EMPTY = new PartitionSet(new Map(), 0, 0)
   readonly #topics: ReadonlyMap<string, ReadonlySet<number>>

@@ -42,12 +42,15 @@ export interface EndTransactionRequest extends ProducerIdentity {
   readonly clientVersion: ClientTransactionVersion
 }
 
-/** Markers that end one transaction in partitions of one leader. */
+/** The commit or abort markers of one transaction, for those of its partitions that one broker leads. */
 export interface TransactionMarkers {
   readonly producerId: number
   readonly producerEpoch: number
   readonly isCommit: boolean
-  /** Leader epoch of the coordinator's partition; fences former coordinators. */
+  /**
+   * The leader epoch of the coordinator's partition of `__transaction_state`. Partition leaders use it to reject
+   * markers from former coordinators.
+   */
   readonly coordinatorEpoch: number
   /** The transaction version that the markers are written with (KIP-1228). */
   readonly transactionVersion: ClientTransactionVersion
@@ -62,8 +65,8 @@ export interface MarkerPorts {
   /** Returns the leader's broker id, -1 while there is none, or undefined if the partition does not exist. */
   leaderOf(partition: TopicPartition): number | undefined
   /**
-   * Writes markers to the partitions of a leader, this broker included. Resolves with an error code for each partition
-   * of each element, in order. Rejects if the broker cannot be reached.
+   * Asks a broker, which may be this one, to write transaction markers to partitions that it leads. For each entry of
+   * `markers`, the result has one error code per partition, in the same order. Rejects if the broker cannot be reached.
    */
   write(brokerId: number, markers: readonly TransactionMarkers[]): Promise<ErrorCode[][]>
 }

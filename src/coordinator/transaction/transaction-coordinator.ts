@@ -41,7 +41,10 @@ export interface TransactionCoordinatorOptions {
   readonly partitionCount?: () => number | undefined
   /** Returns the finalized level of the feature transaction.version. */
   readonly transactionVersion: () => number
-  /** Returns the size of the heap, of which transactional ids may take HEAP_SHARE. */
+  /**
+   * Returns the size of the JavaScript heap in bytes. The state of transactional ids may use only a fixed fraction of
+   * it (see HEAP_SHARE).
+   */
   readonly heapBytes: () => number
 }
 
@@ -50,7 +53,10 @@ const WRITE_TIMEOUT_MS = 30_000
 const UNCOMPRESSED = 0
 const HEAP_SHARE = 1 / 8
 
-/** Coordinates the transactions whose partition of `__transaction_state` this node leads. */
+/**
+ * The transaction coordinator. It serves the transactional ids that are stored in the partitions of
+ * `__transaction_state` that this node leads.
+ */
 export class TransactionCoordinator implements TransactionRequests {
   readonly #options: TransactionCoordinatorOptions
   readonly #runtime: CoordinatorRuntime<TransactionShard, TransactionRecord>
@@ -192,7 +198,8 @@ export class TransactionCoordinator implements TransactionRequests {
     let decision = look()
     if (decision === PRODUCER_ID_NEEDED) {
       const producerId = await this.#newProducerId()
-      // No producer id was allocated. Producers retry this error code, whereas the controller's own error may be fatal.
+      // If no producer id could be allocated, answer with an error code that producers retry. They might treat the
+      // controller's own error code as fatal.
       if (producerId === undefined) return refused(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
       decision = look(producerId)
       assert(decision !== PRODUCER_ID_NEEDED, 'a decision asks for a producer id once')

@@ -21,17 +21,18 @@ export interface TransactionEnvironment {
 type OwnOutcome = Outcome<TransactionRecord, void>
 
 const NOTHING: OwnOutcome = { records: [], response: undefined }
-/** A record that changes nothing, since no client can have an empty transactional id. */
+/** A no-op record. It is a tombstone for the empty transactional id, which no client can have. */
 const EMPTY_RECORD: TransactionRecord = { transactionalId: '', transaction: null }
-/** Milliseconds before a failed write that no client requested is repeated. */
+/**
+ * The delay before the coordinator retries a failed write that it started itself, rather than for a client's request.
+ */
 const RETRY_MS = 100
 
 /**
- * State of the transactional ids in one partition of `__transaction_state`.
- *
- * The outcome of a transaction is final when the record that prepares it is committed. Then the markers are written, and
- * after them the record that completes it. This follows from the committed state and not from requests, so a new
- * coordinator continues where the former one stopped.
+ * Holds the state of the transactional ids in one partition of `__transaction_state`. The outcome of a transaction is
+ * final once its PrepareCommit or PrepareAbort record is committed. The shard then writes the transaction markers, and
+ * after them the CompleteCommit or CompleteAbort record. These steps are triggered by the committed state and not by
+ * requests, so a new coordinator continues where the former one stopped.
  */
 export class TransactionShard implements CoordinatorState<TransactionRecord> {
   readonly #context: ShardContext<TransactionRecord>
@@ -57,7 +58,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     this.#bytes = new TimelineValue(context.timeline, 0)
   }
 
-  /** The estimated memory of this shard. */
+  /** The estimated memory, in bytes, used by the transactional ids in this partition of `__transaction_state`. */
   get heldBytes(): number {
     return this.#bytes.get()
   }
@@ -90,8 +91,9 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * Refuses records that exceed the memory budget. New ids may not use its reserve, which is kept for existing ids.
-   * Ending a transaction is never refused.
+   * Returns POLICY_VIOLATION if the records would exceed the memory budget, and otherwise NONE. Part of the budget is
+   * reserved for existing transactional ids, and new ids may not use that part. A record that ends a transaction is
+   * never refused.
    */
   refusalOf(records: readonly TransactionRecord[]): ErrorCode {
     const isAdmitted = (record: TransactionRecord) =>

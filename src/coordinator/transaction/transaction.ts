@@ -1,7 +1,10 @@
 import type { PartitionSet } from './partition-set.ts'
 import type { ClientTransactionVersion, TransactionStateName } from './ports.ts'
 
-/** States that are stored. Apache Kafka has PrepareEpochFence and Dead only in memory, while it writes a change. */
+/**
+ * The transaction states that can be stored in `__transaction_state`. Apache Kafka uses the other two,
+ * PrepareEpochFence and Dead, only in memory while it writes a change.
+ */
 export type StoredState = Exclude<TransactionStateName, 'PrepareEpochFence' | 'Dead'>
 
 /** A transactional id with its latest transaction, as stored in `__transaction_state`. */
@@ -16,7 +19,10 @@ export interface Transaction {
    * it, provided that the last transaction ended by the rules of KIP-890.
    */
   readonly lastProducerEpoch: number
-  /** Producer id before the last change. Differs from `producerId` only directly after the old id ran out of epochs. */
+  /**
+   * The producer id before the last change of state. It differs from `producerId` only right after the old id has run
+   * out of epochs and has been replaced.
+   */
   readonly previousProducerId: number
   /** Producer id that replaces the current one when the markers are written, or -1 (KIP-890). */
   readonly nextProducerId: number
@@ -52,6 +58,9 @@ export function isExpired(transaction: Transaction, expirationMs: number, nowMs:
   return isIdle && transaction.lastUpdateMs <= nowMs - expirationMs
 }
 
-/** Estimates the memory of a transactional id in V8. A partition takes about 12 times its size in a record. */
+/**
+ * Estimates the bytes of heap that the state of a transactional id uses. Its partitions take about 12 times as much
+ * space in memory as in an encoded record.
+ */
 export const bytesOf = (transaction: Transaction | null | undefined): number =>
   transaction ? 400 + 2 * transaction.transactionalId.length + 12 * transaction.partitions.encodedBytes : 0

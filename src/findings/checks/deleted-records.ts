@@ -17,7 +17,9 @@ interface Gap extends TopicPartition {
 /** Finds groups whose next records were deleted, by retention or by DeleteRecords, before the group had read them. */
 export async function deletedRecords(survey: Survey): Promise<Finding[]> {
   const ahead = (await survey.offsets()).map(({ groupId, topic, partition, offset }): Gap => {
-    // A group with members may have read further than it has committed. Its fetches show whether it has a gap.
+    // Compare the committed offset with the log start offset only if the group is empty, or if the brokers have not
+    // recorded its fetches. A group with members may have read further than it has committed, so its fetches are better
+    // evidence.
     const isEmpty = survey.groups.get(groupId)?.members.length === 0 || !survey.hasAllHistory
     const start = survey.spans.get(partitionKey({ topic, partition }))?.start ?? 0
     return { groupId, topic, partition, from: offset, to: isEmpty && offset >= 0 ? start : offset }
@@ -53,7 +55,7 @@ const passedGaps = (survey: Survey): Gap[] =>
       const [groupId, other] = survey
         .groupsOf(topic)
         .filter((id) => survey.groups.get(id)!.members.some((member) => member.clientId === clientId))
-      // If several groups have this client id, it is unknown which group has fetched.
+      // Report nothing if several groups use this client id, because the fetch cannot be attributed to one of them.
       return groupId === undefined || other !== undefined ? [] : { groupId, topic, partition, from, to }
     }),
   )

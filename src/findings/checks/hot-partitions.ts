@@ -9,8 +9,8 @@ const MIN_RECORDS = 1000
 /** A hot partition has at least this many times the average number of records of the topic's other partitions. */
 const MIN_FACTOR = 5
 /**
- * How many of a partition's newest records are sampled (`most`). A key is hot if it is in more than half of the sampled
- * records, and in at least `least` records.
+ * The check samples up to `most` of a partition's newest records. A key is hot if it appears in more than half of them,
+ * and at least `least` times.
  */
 const SAMPLE = { most: 500, least: 20 }
 /** The maximum number of partitions from which this check reads records. */
@@ -20,8 +20,9 @@ const MAX_KEY_BYTES = 60
 const sizeOf = ({ start, end }: Span): number => end - start
 
 /**
- * Finds partitions that have far more records than the others of their topic because of a single key. The keys are
- * checked, since sizes also differ after a burst of records without keys, and after partitions were added.
+ * Finds partitions that have far more records than the others of their topic because of a single key. Uneven sizes
+ * alone prove nothing: they also result from a burst of records without keys, or from adding partitions. So the check
+ * samples the records' keys too.
  */
 export async function hotPartitions(survey: Survey): Promise<Finding[]> {
   const uneven = [...groupBy([...survey.spans.values()], ({ topic }) => topic)].flatMap(([topic, spans]) => {

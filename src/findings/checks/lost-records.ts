@@ -12,8 +12,8 @@ const MAX_EVIDENCE = 5
 /** Finds acknowledged records that a replica has removed, because a new leader did not have them. */
 export function lostRecords(survey: Survey): Finding[] {
   return [...groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
-    // A broker that has restarted cannot know what it had acknowledged. Its truncation is suspicious only if the
-    // partition has a producer with acks=1, since a producer with acks=all sends such records again.
+    // A restarted broker does not know which of the truncated records it had acknowledged. Report its truncation only
+    // if a producer writes to the partition with acks=1. A producer with acks=all would have sent those records again.
     const acksOneClient = survey.acksOneClients.get(key)
     const lost = withoutOverlaps(all.filter(({ reason }) => reason !== 'unknown' || acksOneClient !== undefined))
     if (lost.length === 0) return []

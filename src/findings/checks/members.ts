@@ -17,7 +17,10 @@ const MIN_REBALANCE_MINUTES = 20
  * members.
  */
 const SURPLUS_MS = 60_000
-/** A partition without a reader is reported only after this time, in which a cooperative rebalance hands it over. */
+/**
+ * A partition that is assigned to no member is reported only after this delay. A cooperative rebalance briefly leaves a
+ * partition unassigned while moving it to another member.
+ */
 const ASSIGNMENT_MS = 10_000
 
 /** Finds groups that keep losing members, or never stop rebalancing. */
@@ -51,7 +54,8 @@ export const idleMembers = (survey: Survey): Finding[] =>
     const idle = members.filter(({ partitions }) => partitions.length === 0)
     if (idle.length === 0 || !isPlain || !survey.isSettled(group, SURPLUS_MS)) return []
     const topics = [...topicsOf(group)]
-    // A missing topic is reported by another check, and a topic that the ACLs hide has an unknown number of partitions.
+    // Skip the group if the partition count of one of its topics is unknown. Either the ACLs hide that topic, or it
+    // does not exist, which another check reports.
     if (topics.length === 0 || topics.some((topic) => !survey.topics.has(topic))) return []
     const partitions = topics.reduce((sum, topic) => sum + survey.topics.get(topic)!.partitions.length, 0)
     if (members.length <= partitions) return []

@@ -77,7 +77,8 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   const missing = voters.filter((id) => down.some((node) => node.id === id))
   const lacksMajority = voters.length > 0 && 2 * missing.length >= voters.length
   const leaderIsGone = views.every(({ leaderId }) => leaderId < 0 || missing.includes(leaderId))
-  // Only Odradek brokers say whether they know a leader. For other brokers, a timeout counts if a broker is down too.
+  // Only Odradek brokers report whether they know a leader of the metadata quorum. With other brokers, assume that
+  // there is no leader if some node is down and DescribeQuorum has timed out or returned NOT_LEADER_OR_FOLLOWER.
   const hasNoLeader =
     quorum instanceof Error && leaderIsGone && (views.length > 0 || (mayBeElecting(quorum) && down.length > 0))
   if (!lacksMajority && !hasNoLeader) return []
@@ -105,7 +106,10 @@ export function lostQuorum(nodes: Nodes, down: readonly DownNode[]): Finding[] {
   ]
 }
 
-/** A volume is nearly full if its free share is below `always`, or if it is below `small` and less than `bytes` are free. */
+/**
+ * The thresholds for a nearly full disk volume. A volume is reported if the fraction of its space that is free is below
+ * `always`. It is also reported if that fraction is below `small` and its free space is below `bytes`.
+ */
 const FREE = { always: 0.01, small: 0.1, bytes: 2 ** 30 }
 
 const mebibytes = (bytes: number): string => `${withCommas(Math.floor(bytes / 2 ** 20))} MiB`

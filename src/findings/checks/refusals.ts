@@ -17,7 +17,7 @@ const FENCED =
   'transaction.timeout.ms. Give each running producer its own transactional.id, and replace a producer that is fenced.'
 const SAME_INSTANCE = 'Two running consumers have the same group.instance.id. Give each consumer its own.'
 
-/** The errors that repeating the request does not cure, each with its remedy. */
+/** The errors that a retry cannot fix, each with advice for the user on how to fix it. */
 const REMEDIES: Readonly<Record<string, string>> = {
   [LOGIN_ERROR.SASL]: "Correct the client's user, password and SASL mechanism, and check that it uses SASL at all.",
   [LOGIN_ERROR.TLS]:

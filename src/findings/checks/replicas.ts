@@ -82,7 +82,10 @@ export async function tooFewInSync(
   })
 }
 
-/** Finds running brokers whose replicas stay out of the ISR. `moves` is called only if a leader keeps no history. */
+/**
+ * Finds running brokers that have replicas which stay out of the ISR. `moves` fetches the running reassignments. It is
+ * called only if some partition leader does not record how long its replicas have been out of sync.
+ */
 export async function replicasOutOfSync(
   topics: readonly TopicMetadata[],
   brokers: readonly ProbedBroker[],
@@ -97,7 +100,8 @@ export async function replicasOutOfSync(
     return recorded ?? outOfSyncNow(topics, leader)
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
-  // A replica that a reassignment adds is out of the ISR on purpose. The history of a leader leaves such replicas out.
+  // Ignore replicas that a reassignment is adding, since they are expected to be out of the ISR. A leader that records
+  // its out-of-sync replicas has already left them out.
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
   const unexpected = onRunning.filter(

@@ -8,7 +8,10 @@ import { count, duration, shellWord } from '../words.ts'
 
 /** The maximum number of partitions from which this check reads the unconsumed records. */
 const MAX_READ = 200
-/** A consumer that has crashed is given this time to return, before its group counts as stopped rather than stuck. */
+/**
+ * How long a crashed consumer may take to rejoin. If its group stays empty for longer, the group counts as stopped
+ * rather than stuck.
+ */
 const RESTART_MS = 60_000
 
 /** An earlier snapshot of the same cluster's state to compare with, and how long ago it was taken. */

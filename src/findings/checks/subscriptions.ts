@@ -6,12 +6,17 @@ import { SimilarNames } from '../similar-names.ts'
 import type { Survey } from '../survey.ts'
 import { duration, listed, shellWord } from '../words.ts'
 
-/** A missing topic is reported only after this time, in which a producer or a script may still create it. */
+/**
+ * A missing topic is reported only after this delay, because a producer or a setup script may be about to create it.
+ */
 export const CREATION_MS = 10_000
 /** The maximum number of topics for which a check searches an existing topic with a similar name. */
 export const MAX_COMPARED = 200
 
-/** Returns each topic to which a group has subscribed for some time, with that group. */
+/**
+ * Returns a pair of group and topic for each subscription. Groups that became stable less than CREATION_MS milliseconds
+ * ago, or are not stable, are left out.
+ */
 export const subscriptions = (survey: Survey) =>
   [...survey.groups.values()]
     .filter((group) => survey.isSettled(group, CREATION_MS))
@@ -49,8 +54,8 @@ export async function missingTopics(survey: Survey): Promise<Finding[]> {
       topic,
     }
   })
-  // A request is reported only if a topic with a similar name exists. Otherwise the client may just have checked for
-  // the topic.
+  // A client's request for a missing topic is reported only if a topic with a similar name exists. Otherwise the client
+  // may simply have been checking whether the topic exists.
   const byTopic = new Map(asked.filter(({ topic }) => !missing.has(topic)).map((one) => [one.topic, one]))
   const ofClients = survey
     .firstOf([...byTopic.values()], MAX_COMPARED, 'missing topic')

@@ -23,10 +23,11 @@ import { subscribedTopics } from './subscription.ts'
 const CONSUMER_PROTOCOL_TYPE = 'consumer'
 
 /**
- * The members, generation and state of a classic group, with its waiting requests. The object exists only on the
- * coordinator; GroupMetadata records hold what must survive (see stored.ts). Invariants: `leaderId` names a member if
- * there are any; all members support the chosen protocol; `awaitingJoin` is the number of members with a waiting
- * JoinGroup; an instance id belongs to one member; pending ids are not members.
+ * The members, generation and state of a classic group, and its requests that are waiting for a response. This object
+ * exists only in the coordinator's memory. The state that must survive a restart is written to GroupMetadata records
+ * (see stored.ts). The following always holds. If the group has members, `leaderId` names one of them. All members
+ * support the chosen protocol. `awaitingJoin` is the number of members with a waiting JoinGroup. Each instance id
+ * belongs to only one member. A pending member id is not in `members`.
  */
 export class ClassicGroup implements Group {
   readonly type = 'classic'
@@ -38,7 +39,10 @@ export class ClassicGroup implements Group {
   leaderId: string | null = null
   /** Members by id, in the order of joining. */
   readonly members = new Map<string, ClassicMember>()
-  /** Ids assigned with MEMBER_ID_REQUIRED whose clients have not joined yet (KIP-394). */
+  /**
+   * The member ids that were sent to clients in a MEMBER_ID_REQUIRED response, and with which those clients have not
+   * joined yet (KIP-394).
+   */
   readonly #pendingJoin = new Set<string>()
   /** Measures the memory used by the group's members and pending member ids. */
   readonly meter = new Meter()
@@ -228,8 +232,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns the protocol for the generation: each member votes for its first protocol that all support, and most votes
-   * win.
+   * Chooses the protocol for the next generation by vote. Each member votes for the first protocol in its list that all
+   * members support, and the protocol with the most votes wins.
    */
   selectProtocol(): string {
     const votes = new Map<string, number>()
@@ -246,7 +250,10 @@ export class ClassicGroup implements Group {
     return best
   }
 
-  /** Replaces a leader that has not rejoined. Returns false if no member has rejoined. */
+  /**
+   * Makes sure that the group's leader is a member that has rejoined in this rebalance, and chooses a new leader if
+   * necessary. Returns false if no member has rejoined.
+   */
   electJoinedLeader(): boolean {
     const leader = this.leaderId === null ? undefined : this.members.get(this.leaderId)
     if (!leader) return false

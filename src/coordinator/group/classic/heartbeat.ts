@@ -3,7 +3,10 @@ import type { GroupEnvironment } from '../environment.ts'
 import type { ClassicGroup } from './group.ts'
 import { prolongSession } from './rebalance.ts'
 
-/** Renews the session of a member. During a rebalance the error code makes the member rejoin. */
+/**
+ * Handles a Heartbeat by renewing the member's session. During a rebalance it returns an error code that tells the
+ * member to rejoin.
+ */
 export function heartbeatClassicGroup(
   env: GroupEnvironment,
   group: ClassicGroup,

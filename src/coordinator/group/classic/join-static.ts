@@ -10,8 +10,9 @@ import { completeIfAllJoined, prepareRebalance, prolongSession, rebalanceOrCompl
 import { groupRecord } from './stored.ts'
 
 /**
- * Handles a static member that joins without a member id, usually after a restart: it replaces the member with its
- * instance id, under a new member id (KIP-345). In a Stable group whose protocol stays the same there is no rebalance.
+ * Handles a static member that joins without a member id, usually after a restart (KIP-345). It gets a new member id
+ * and replaces the existing member that has the same instance id. This causes no rebalance if the group is Stable and
+ * its protocol stays the same.
  */
 export function joinStatic(
   env: GroupEnvironment,

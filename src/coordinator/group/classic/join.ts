@@ -37,8 +37,8 @@ export interface JoinCommand {
 }
 
 /**
- * Adds a member to a classic group or lets it rejoin. `reply` is called at once on errors, else when the rebalance
- * completes.
+ * Adds a member to a classic group, or lets an existing member rejoin. If the request fails, `reply` is called at once.
+ * Otherwise it is called when the rebalance completes.
  */
 export function joinClassicGroup(
   env: GroupEnvironment,
@@ -87,7 +87,7 @@ function hasRoom(group: ClassicGroup, memberId: string, maxSize: number): boolea
   }
 }
 
-/** Returns the memory that a join would add to the group. */
+/** Estimates how many more bytes of memory the group would use if this JoinGroup were accepted. */
 function growthOf(group: ClassicGroup, { memberId, groupInstanceId, clientId, protocols }: JoinCommand): number {
   const old = group.members.get((groupInstanceId !== null && group.memberIdOf(groupInstanceId)) || memberId)
   if (old) return bytesOfProtocols(protocols) - bytesOfProtocols(old.protocols)

@@ -12,7 +12,10 @@ export interface LeavingMember {
   readonly reason?: string | null
 }
 
-/** Removes members, then starts one rebalance. Returns a code for each member, in their order. */
+/**
+ * Removes the given members from a classic group, and then starts a single rebalance. Returns an error code for each
+ * member, in the order of the request.
+ */
 export function leaveClassicGroup(
   env: GroupEnvironment,
   group: ClassicGroup,

@@ -3,7 +3,10 @@ import type { ErrorCode } from '../../../../protocol/errors.ts'
 /** A callback that sends the response to a request that has been kept waiting. */
 export type Reply<T> = (answer: T) => void
 
-/** Protocol that a member supports, with its metadata for the leader. */
+/**
+ * A protocol that a member offers in JoinGroup, such as an assignment strategy. Its metadata is passed on to the group
+ * leader.
+ */
 export interface MemberProtocol {
   readonly name: string
   readonly metadata: Buffer
@@ -30,7 +33,7 @@ export interface SyncAnswer {
 
 export const NO_BYTES: Buffer = Buffer.alloc(0)
 
-/** Member of a classic group. Replaced by a new object when a static member gets another member id. */
+/** A member of a classic group. When a static member gets a new member id, a new object replaces this one. */
 export interface ClassicMember {
   readonly memberId: string
   /** Id of a static member (KIP-345). */
@@ -49,7 +52,8 @@ export interface ClassicMember {
    */
   isNew: boolean
   /**
-   * Answers the member's waiting JoinGroup. Only the group may set this field, since it counts the waiting requests.
+   * The callback that answers the member's waiting JoinGroup, if it has one. Only ClassicGroup may set this field,
+   * because that class keeps a count of the waiting requests.
    */
   join: Reply<JoinAnswer> | undefined
   /** Answers the member's waiting SyncGroup, if it has one. */

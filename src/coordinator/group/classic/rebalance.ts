@@ -29,15 +29,19 @@ export function prepareRebalance(env: GroupEnvironment, group: ClassicGroup, rea
 }
 
 /**
- * Completes the current rebalance if all members have joined. The first rebalance of an empty group ends only by its
- * timer.
+ * Completes the current rebalance if all members have joined. The first rebalance of an empty group is an exception: it
+ * always waits for its timer to expire.
  */
 export function completeIfAllJoined(env: GroupEnvironment, group: ClassicGroup): Decision {
   const complete = group.state === 'PreparingRebalance' && group.previousState !== 'Empty' && group.allJoined
   return complete ? completeJoin(env, group) : NOTHING
 }
 
-/** Extends group.initial.rebalance.delay.ms while members keep joining, up to the first member's rebalance timeout. */
+/**
+ * Delays the first rebalance of a group so that more members can join. The wait of group.initial.rebalance.delay.ms is
+ * repeated as long as new members keep joining, but in total it lasts no longer than the first member's rebalance
+ * timeout.
+ */
 function waitForFirstMembers(env: GroupEnvironment, group: ClassicGroup, delayMs: number, remainingMs: number): void {
   env.timers.schedule(joinTimer(group), delayMs, () => {
     if (!group.joinedInWindow || remainingMs === 0) return completeJoin(env, group)
@@ -73,7 +77,7 @@ function completeJoin(env: GroupEnvironment, group: ClassicGroup): Decision {
   return NOTHING
 }
 
-/** Removes members that do not send SyncGroup within the rebalance timeout. */
+/** Starts a timer that removes the members that have not sent SyncGroup within the rebalance timeout. */
 function awaitSyncs(env: GroupEnvironment, group: ClassicGroup): void {
   const { generationId } = group
   env.timers.schedule(syncTimer(group), group.rebalanceTimeoutMs, () => {

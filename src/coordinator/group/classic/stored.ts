@@ -39,7 +39,10 @@ export function newGroupRecord(group: ClassicGroup): GroupRecord {
   return { type: 'group', groupId: group.groupId, value }
 }
 
-/** Returns the group for a record, as a new coordinator loads it: Stable if it has members, else Empty. */
+/**
+ * Builds a classic group from its stored GroupMetadata record. The group is Stable if it has members, and Empty
+ * otherwise.
+ */
 export function groupFromStored(groupId: string, value: StoredGroup): ClassicGroup {
   const group = new ClassicGroup(groupId, value.currentStateTimestamp)
   const protocolType = value.protocolType

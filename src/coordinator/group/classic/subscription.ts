@@ -3,9 +3,9 @@ import { Reader } from '../../../../protocol/wire/reader.ts'
 import { MAX_TOPIC_NAMES } from '../limits.ts'
 
 /**
- * Returns the topics that members subscribe to. In every version of the consumer protocol
- * (ConsumerProtocolSubscription) the metadata starts with a version (int16) and a list of topic names. Returns
- * undefined if a metadata has another format, or there are more than MAX_TOPIC_NAMES topics: the group then counts as
+ * Parses the members' subscription metadata and returns the topics that they subscribe to. In every version of
+ * ConsumerProtocolSubscription, the bytes start with an int16 version and a list of topic names. Returns undefined if
+ * any member's metadata has another format, or if there are more than MAX_TOPIC_NAMES topics. The group then counts as
  * subscribed to all topics.
  */
 export function subscribedTopics(subscriptions: readonly Buffer[]): ReadonlySet<string> | undefined {

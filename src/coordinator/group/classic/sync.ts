@@ -19,8 +19,8 @@ export interface SyncCommand {
 }
 
 /**
- * Returns the assignment of a member. `reply` is called at once on errors and in a Stable group, else when the leader's
- * assignment is committed.
+ * Handles SyncGroup by passing the member's assignment to `reply`. If the request fails or the group is Stable, `reply`
+ * is called at once. Otherwise it is called when the group leader's assignment has been committed.
  */
 export function syncClassicGroup(
   env: GroupEnvironment,

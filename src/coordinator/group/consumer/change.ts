@@ -15,7 +15,10 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
     this.write({ part: 'regex', regex, value })
   }
 
-  /** Deletes the stored matches of each given regular expression to which no member subscribes any more. */
+  /**
+   * Deletes the stored list of matching topics for each of these regular expressions, unless a member still subscribes
+   * to the expression.
+   */
   dropUnusedRegexes(regexes: Iterable<string>): void {
     const used = this.tally('regexes')
     for (const regex of new Set(regexes)) if (regex !== '' && !used.has(regex)) this.setRegex(regex, null)
@@ -55,8 +58,8 @@ export class GroupChange extends ModernChange<ConsumerTypes, ConsumerGroup> {
   }
 
   /**
-   * Returns the member counts called `name`, such as the number of subscribers of each regular expression, as they will
-   * be once this change is applied.
+   * Counts the members as they will be once this change is applied. `name` selects what they are counted by: subscribed
+   * regular expression, requested assignor, or supported classic protocol.
    */
   tally(name: TallyName): ReadonlyMap<string, number> {
     if (this.members.changes.size === 0) return this.group.index[name]

@@ -131,7 +131,10 @@ function findSender(group: ConsumerGroup, { memberId, groupInstanceId, generatio
   return member.current.epoch === generationId ? member : ErrorCode.ILLEGAL_GENERATION
 }
 
-/** Returns the error code that makes a member rejoin. The member must rejoin within its rebalance timeout. */
+/**
+ * Returns REBALANCE_IN_PROGRESS, which tells a classic member to rejoin. It also starts a timer that removes the member
+ * unless it rejoins within its rebalance timeout.
+ */
 function demandJoin(shard: GroupShard, groupId: string, member: Member): ErrorCode {
   if (!shard.env.timers.has(deadlines.timerName('join', groupId, member.memberId))) {
     deadlines.set(shard, 'join', groupId, member, member.metadata.rebalanceTimeoutMs)

@@ -31,7 +31,10 @@ export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   readonly type = 'consumer'
   readonly newMember = NEW_MEMBER
   readonly regexes: TimelineMap<string, ResolvedRegex>
-  /** The last search for matching topics. It is not stored, so a new coordinator searches again. */
+  /**
+   * Describes the last search for topics that match the group's regular expressions. This is kept only in memory, so a
+   * new coordinator searches again.
+   */
   lastSearch: RegexSearch | undefined
   readonly #timeline: Timeline
   readonly #topics: TopicDirectory

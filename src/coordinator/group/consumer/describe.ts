@@ -9,10 +9,16 @@ import { KEYS_OF } from './member-index.ts'
 
 export type DescribedGroup = (typeof ConsumerGroupDescribeResponse.Input)['groups'][number]
 
-/** Tells admin clients which protocol a member uses (KIP-1099). */
+/**
+ * The values of the member type field in ConsumerGroupDescribe, which tells admin clients which protocol a member uses
+ * (KIP-1099).
+ */
 const MEMBER_TYPE = { CLASSIC: 0, CONSUMER: 1 } as const
 
-/** Describes a group as of the high watermark. Assignments include partitions that are being revoked. */
+/**
+ * Describes the committed state of a consumer group. Each member's assignment includes the partitions that it is still
+ * giving up.
+ */
 export function describeConsumerGroup({ topics, assignors }: GroupEnvironment, group: ConsumerGroup): DescribedGroup {
   const named = (partitions: Partitions) => ({
     topicPartitions: toList(partitions).flatMap((topic) => {

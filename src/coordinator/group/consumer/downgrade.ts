@@ -19,8 +19,8 @@ export const isDowngradeDue = (env: GroupEnvironment, remaining: number, classic
 
 /**
  * Replaces a consumer group by a classic group.
- * @param members those that stay; all use the classic protocol
- * @param rebalanceReason undefined if the targets are up to date
+ * @param members the members that stay in the group, all of which use the classic protocol
+ * @param rebalanceReason why the classic group must rebalance, or undefined if the target assignment is up to date
  */
 export function downgrade(
   shard: GroupShard,

@@ -68,8 +68,8 @@ export function heartbeatConsumerGroup(shard: GroupShard, command: HeartbeatComm
   renewSession(shard, groupId, member)
   if (member.current !== before.current) awaitRevocation(shard, groupId, member)
   if (shard.classic(groupId)) adoptClassicMembers(shard, change)
-  // A heartbeat that has all fields set gets the assignment again. Clients send all fields after an error, so this
-  // client may have missed a response.
+  // If a heartbeat has all its optional fields set, the response repeats the member's assignment. Clients send such a
+  // heartbeat after an error, so they may have missed a response.
   const isFull = command.rebalanceTimeoutMs !== -1 && hasSubscription(command) && owned !== null
   const { epoch, assigned } = member.current
   const sendsAssignment = isFull || assigned !== before.current.assigned

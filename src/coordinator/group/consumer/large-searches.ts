@@ -1,6 +1,9 @@
 /** How long one group may match topics against its regular expressions before other groups get a chance. */
 const RUN_MS = 1000
-/** How long a group waits before it asks again whether it may run its large regular expressions. */
+/**
+ * Only one group at a time may match topics against large regular expressions. Any other group waits this long before
+ * it tries again.
+ */
 export const LARGE_SEARCH_WAIT_MS = 20
 
 /**
@@ -12,8 +15,9 @@ export class LargeSearches {
   #sinceMs = 0
 
   /**
-   * Returns whether the group may search now. A group that stops asking, for example because its coordinator moved,
-   * blocks other groups for at most RUN_MS.
+   * Returns whether this group may now match topics against its large regular expressions. If the group then stops
+   * calling this method, for example because its coordinator has moved, it blocks other groups for at most RUN_MS
+   * milliseconds.
    */
   mayRun(groupId: string, nowMs: number): boolean {
     const isOver = Math.abs(nowMs - this.#sinceMs) >= RUN_MS

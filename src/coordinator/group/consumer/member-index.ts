@@ -26,7 +26,10 @@ export class MemberIndex {
   /** Member ids by instance id. */
   readonly instances = new Map<string, string>()
   classicMembers = 0
-  /** The hash of the subscribed topics at a revision of the metadata. Undefined after the subscriptions have changed. */
+  /**
+   * The cached hash of the subscribed topics, with the revision of the topic metadata from which it was computed. It is
+   * reset to undefined when the subscriptions change.
+   */
   hash: { readonly revision: number; readonly value: bigint } | undefined
   /** Counts the owners of each partition. A member that is still giving up a partition counts as an owner. */
   readonly #owned = new PartitionTally()

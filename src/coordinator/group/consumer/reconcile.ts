@@ -22,8 +22,8 @@ export interface Report {
 
 /**
  * Moves a member one step towards its target assignment. First the member must give up the partitions that are not in
- * its target, and keeps its epoch. Once it has confirmed that, it gets the target's epoch, and receives each new
- * partition as soon as no other member owns it.
+ * its target, and it keeps its old epoch while it does so. Once it has confirmed their release, it moves to the epoch
+ * of the target assignment. It then receives each new partition as soon as no other member owns that partition.
  */
 export function reconcile(change: GroupChange, memberId: string, report: Report): void {
   const member = change.member(memberId)
@@ -81,7 +81,7 @@ function towardsTarget(
   return { epoch, previousEpoch, state, assigned: mergeOwned(kept, free), revoking: NO_PARTITIONS }
 }
 
-/** Returns whether the client may still have one of the partitions. */
+/** Returns whether the client may still own any of these partitions, judging by its heartbeat. */
 const ownsAny = ({ owned }: Report, partitions: OwnedPartitions): boolean =>
   owned?.some((topic) => topic.partitions.some((partition) => owns(partitions, topic.topicId, partition))) ?? true
 

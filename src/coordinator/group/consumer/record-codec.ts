@@ -42,7 +42,10 @@ export function toWire(record: ConsumerRecord): GroupRecordInput {
   }
 }
 
-/** Converts a decoded record. Returns undefined if the record does not belong to a consumer group. */
+/**
+ * Converts a decoded `__consumer_offsets` record to the coordinator's own record type. Returns undefined if the record
+ * does not belong to a consumer group.
+ */
 export function fromWire(record: WireRecord): ConsumerRecord | undefined {
   const part = partOf(record)
   return part && 'groupId' in record.key ? consumerRecord(record.key.groupId, part) : undefined
@@ -91,7 +94,8 @@ function metadataFromWire(value: ConsumerGroupMemberMetadataValue): MemberMetada
     topicNames: sortedNames(subscribedTopicNames),
     topicRegex: subscribedTopicRegex ?? '',
     assignor: serverAssignor,
-    // A member of the consumer protocol lacks the tagged field, which is then decoded as a struct without protocols.
+    // Only classic members have the tagged field for classic member metadata. If the field is absent, it decodes as a
+    // struct with an empty list of protocols.
     classic: !classic?.supportedProtocols.length
       ? null
       : {

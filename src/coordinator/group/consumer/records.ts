@@ -6,7 +6,7 @@ export interface ResolvedRegex {
   readonly topics: ReadonlySet<string>
   /** The offset that the metadata log had reached when the topics were matched against the regular expression. */
   readonly version: number
-  /** Time of the search, in milliseconds of the wall clock. */
+  /** The wall-clock time, in milliseconds, at which the topics were matched against the regular expression. */
   readonly timestamp: number
 }
 

@@ -27,7 +27,10 @@ export function checkRegex(regex: string): Refusal | undefined {
   return refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, message)
 }
 
-/** Returns a function that matches whole topic names, or a text that says what is wrong with the regular expression. */
+/**
+ * Compiles a regular expression into a function that tests whether a whole topic name matches it. Returns an error
+ * message instead if the expression is invalid.
+ */
 function compile(regex: string): ((name: string) => boolean) | string {
   try {
     return compilePattern(regex)
@@ -39,8 +42,8 @@ function compile(regex: string): ((name: string) => boolean) | string {
 }
 
 /**
- * Starts a search for the topics of a group's regular expressions, if one is due. As in Apache Kafka, the rights of the
- * member whose heartbeat starts the search decide for the whole group.
+ * Starts a search for the topics that match a group's regular expressions, if one is due. As in Apache Kafka, the
+ * search uses the permissions of the member that sent this heartbeat, and its result applies to the whole group.
  */
 export function maybeSearchTopics(
   shard: GroupShard,

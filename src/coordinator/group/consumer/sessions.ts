@@ -20,8 +20,8 @@ export function renewSession(shard: GroupShard, groupId: string, member: Member)
 }
 
 /**
- * Starts the timer within which a member must give up its revoked partitions. A classic member has a timer for joining
- * again instead.
+ * Starts the timer that removes a member unless it gives up its revoked partitions in time. A classic member gets no
+ * such timer, because it has a deadline for rejoining instead.
  */
 export function awaitRevocation(shard: GroupShard, groupId: string, member: Member): void {
   const { current, metadata } = member

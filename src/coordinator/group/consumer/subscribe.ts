@@ -28,7 +28,9 @@ export function checkSubscription(
 }
 
 /**
- * Stores what a member says about itself. Starts a group epoch if subscriptions, assignor or topics have changed.
+ * Stores the client details and the subscription that a member has reported. Starts a new group epoch if the
+ * subscriptions, the preferred assignor or the subscribed topics have changed.
+ *
  * @param joined how the member joined, if it did
  * @returns whether the member's subscription has changed
  */

@@ -7,8 +7,8 @@ import { ASSIGNORS, preferredAssignor } from './assignors/names.ts'
 import type { GroupChange } from './change.ts'
 
 /**
- * Computes a new target assignment if the group epoch is ahead of the current one, unless it is too early to assign
- * again.
+ * Computes a new target assignment if the existing one belongs to an older group epoch. Does nothing if the last
+ * assignment was computed less than consumer.assignment.interval.ms ago.
  */
 export function maybeAssign(change: GroupChange): void {
   const { env, group } = change

@@ -4,7 +4,10 @@ import type { MemberProtocol } from '../classic/member.ts'
 import type { GroupRecord, OffsetRecord, StoredOffset } from '../records.ts'
 
 const BYTES = {
-  /** The bytes of a string besides its characters, including its entries in an array and in an index. */
+  /**
+   * The memory overhead of a string in bytes. It excludes the characters, and includes the string's entries in an array
+   * and in an index.
+   */
   string: 64,
   character: 2,
   /** The bytes of an object, array or Buffer besides its contents. */
@@ -20,7 +23,7 @@ const BYTES = {
   topic: 800,
   partition: 128,
   offset: 300,
-  /** The bytes of the maps that a group with offsets needs. */
+  /** The memory, in bytes, of the maps that are created for each group that has committed offsets. */
   offsetGroup: 800,
   taskOffset: 80,
 } as const
@@ -56,7 +59,10 @@ function bytesOfPartitions(partitions: ByTopic | Readonly<Record<string, ByTopic
   return bytes
 }
 
-/** Returns the memory that a record of a group takes until it is replaced; 0 for a tombstone. */
+/**
+ * Estimates the bytes of memory that the coordinator needs to hold the contents of a group record. Returns 0 for a
+ * tombstone.
+ */
 export function bytesOfRecord(record: Exclude<GroupRecord, OffsetRecord>): number {
   if (record.value === null) return 0
   const ofGroup = BYTES.group + bytesOfIds(record.groupId)
@@ -85,7 +91,10 @@ export const bytesOfOffsetGroup = (groupId: string): number => BYTES.offsetGroup
 /** Estimates the memory of `count` task offsets that a streams member has reported for one subtopology. */
 export const bytesOfTaskOffsets = (count: number): number => 3 * BYTES.object + BYTES.taskOffset * count
 
-/** Returns the memory of a member of a classic group without its protocols, or of a pending member id. */
+/**
+ * Estimates the bytes of memory that a member of a classic group uses, not counting its protocols. The same estimate
+ * applies to a pending member id.
+ */
 export const bytesOfClassicMember = (groupId: string, memberId: string): number =>
   BYTES.member + bytesOfIds(groupId, memberId)
 

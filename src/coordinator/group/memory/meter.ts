@@ -15,7 +15,10 @@ export class Meter {
     this.#parent?.add(bytes)
   }
 
-  /** Moves the bytes of this meter to another parent, or to none. */
+  /**
+   * Makes the bytes of this meter count towards `parent` instead of its previous parent. Passing undefined detaches the
+   * meter.
+   */
   attachTo(parent: Meter | undefined): void {
     this.#parent?.add(-this.#bytes)
     this.#parent = parent

@@ -29,7 +29,7 @@ export class StoredBytes {
     else this.#byKey.delete(key)
   }
 
-  /** Returns by how many bytes the records of one operation would change the total. */
+  /** Returns by how many bytes the estimated memory would change if these records were applied. */
   growthOf(records: readonly RecordOfGroup[]): number {
     const latest = new Map(records.map((record) => [keyOf(record), record]))
     let bytes = 0

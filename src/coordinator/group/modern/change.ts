@@ -17,7 +17,7 @@ export class Overlay<V> {
     return this.changes.has(key) ? (this.changes.get(key) ?? undefined) : this.#base.get(key)
   }
 
-  /** Returns a copy with the changes. */
+  /** Returns a copy of the underlying map with the pending changes applied. */
   toMap(): Map<string, V> {
     const map = new Map(this.#base.entries())
     for (const [key, value] of this.changes) {
@@ -107,7 +107,10 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
     }
   }
 
-  /** Gives the assignment and target of a static member to the member that replaces it, without a rebalance. */
+  /**
+   * Transfers the current and the target assignment of a static member to the member that replaces it. This causes no
+   * rebalance.
+   */
   replaceMember(old: MemberOf<T>, memberId: string, noTarget: T['target']): void {
     const target = this.targets.get(old.memberId) ?? noTarget
     this.removeMember(old.memberId)
@@ -116,7 +119,7 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
     this.setCurrent(memberId, { ...old.current, epoch: EPOCH.JOIN, previousEpoch: EPOCH.JOIN })
   }
 
-  /** Whether the group epoch is ahead of the target assignment. */
+  /** Whether a new target assignment is needed, because the existing one was computed for an older group epoch. */
   get needsAssignment(): boolean {
     return this.#header.assignmentEpoch < this.#header.epoch
   }

@@ -39,7 +39,10 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     return `${this.#kind.type} ${deadline}/${groupId.length}/${groupId}/${memberId}`
   }
 
-  /** Removes the member after `timeoutMs`, unless the timer is started again or cancelled, or the member's epoch moves on. */
+  /**
+   * Starts a timer that removes the member after `timeoutMs`. The member stays if the timer is restarted or cancelled,
+   * or if the member's epoch has changed by then.
+   */
   set(shard: GroupShard, deadline: Deadline, groupId: string, member: MemberOf<T>, timeoutMs: number): void {
     const { memberId } = member
     const { epoch } = member.current

@@ -4,9 +4,9 @@ export const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
 /**
  * States of a member, as numbered in the records of consumer groups.
  *
- * - STABLE: has its target of its epoch.
- * - UNREVOKED: must confirm that it has given up partitions. Until then its epoch stays.
- * - UNRELEASED: waits for partitions that other members have not given up yet.
+ * - STABLE: the member owns exactly the target assignment of its current epoch.
+ * - UNREVOKED: the member must confirm that it has given up some partitions. Until then, it keeps its epoch.
+ * - UNRELEASED: the member waits for partitions that other members have not given up yet.
  */
 export const MEMBER_STATE = { STABLE: 0, UNREVOKED: 1, UNRELEASED: 2 } as const
 
@@ -15,7 +15,10 @@ export interface Progress {
   readonly epoch: number
   /** The member's previous epoch. A member that has missed a response still sends this epoch. */
   readonly previousEpoch: number
-  /** One of MEMBER_STATE, unless a later release of Apache Kafka wrote the record. */
+  /**
+   * The member's state. It is normally a value of MEMBER_STATE, but a record written by a newer release of Apache Kafka
+   * may hold an unknown value.
+   */
   readonly state: number
 }
 
@@ -28,7 +31,10 @@ export interface GroupEpoch {
 /** Records when, and for which group epoch, the target assignment was computed. */
 export interface TargetEpoch {
   readonly assignmentEpoch: number
-  /** Time of the assignment in milliseconds of the wall clock; 0 if the next target may be computed at once. */
+  /**
+   * The wall-clock time, in milliseconds, at which the target assignment was computed. The value 0 lets the next
+   * assignment be computed without delay.
+   */
   readonly assignmentTimestamp: number
 }
 

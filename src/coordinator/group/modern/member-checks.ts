@@ -34,7 +34,10 @@ export const notFound = (type: string, groupId: string, other: Group | undefined
     other ? `Group ${groupId} is not a ${type} group.` : `${subject} ${groupId} not found.`,
   )
 
-/** Returns the member that a request names. An instance id must belong to the member id. */
+/**
+ * Looks up the member that a request identifies. Returns an error if the member is unknown, or if the request's
+ * instance id belongs to a different member id.
+ */
 export function findMember<T extends GroupTypes>(
   group: ModernGroup<T>,
   { memberId, instanceId }: Identity,
@@ -98,7 +101,7 @@ export const fenced = (type: string, what: string): Refusal =>
  * Checks the member epoch of a request. The previous epoch is accepted too if the member reports no partitions or tasks
  * outside its assignment, since it has then merely missed a response.
  *
- * @param isWithinAssignment whether all that the request says the member has is assigned to it
+ * @param isWithinAssignment whether every partition or task that the member reports is assigned to it
  */
 export function checkEpoch(
   type: string,

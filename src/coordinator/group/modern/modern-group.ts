@@ -63,7 +63,10 @@ export abstract class ModernGroup<T extends GroupTypes> {
     this.memberReplayed(old, member ?? undefined)
   }
 
-  /** Returns what ListGroups shows of the group, as of the high watermark. */
+  /**
+   * Returns the group's protocol type and state for a ListGroups response. Only committed records are taken into
+   * account.
+   */
   listed(): { readonly protocolType: string; readonly groupState: string } {
     const { epoch, assignmentEpoch } = this.header.getCommitted()
     let groupState = 'Empty'

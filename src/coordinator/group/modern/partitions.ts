@@ -1,10 +1,13 @@
-/** Partition numbers by topic id, ascending. No list is empty. */
+/**
+ * A set of partitions, as a map from topic id to partition numbers in ascending order. A topic without partitions has
+ * no entry.
+ */
 export type Partitions = ReadonlyMap<string, readonly number[]>
 
 /** Partitions of a member by topic id, each with the member epoch at which the member got it (KIP-1251). */
 export type OwnedPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>
 
-/** Partitions in the form of requests, responses and records. */
+/** A list of partitions grouped by topic, in the format that requests, responses and stored records use. */
 export type PartitionList = readonly { readonly topicId: string; readonly partitions: readonly number[] }[]
 
 export const NO_PARTITIONS: ReadonlyMap<string, never> = new Map<string, never>()
@@ -51,7 +54,10 @@ export function withEpoch(partitions: Partitions, epoch: number): OwnedPartition
   return owned
 }
 
-/** Returns the partitions for which `keep` is true; the same object if it is true for all. */
+/**
+ * Returns the partitions for which `keep` returns true. If all of them are kept, the input object is returned instead
+ * of a copy.
+ */
 export function filterOwned(
   owned: OwnedPartitions,
   keep: (topicId: string, partition: number) => boolean,
@@ -74,7 +80,7 @@ export function filterOwned(
   return kept ?? owned
 }
 
-/** Returns the union of two sets of partitions; the first object itself if the second set is empty. */
+/** Returns the union of two sets of partitions. If `other` is empty, `one` is returned instead of a copy. */
 export function mergeOwned(one: OwnedPartitions, other: OwnedPartitions): OwnedPartitions {
   if (other.size === 0) return one
   if (one.size === 0) return other

@@ -11,7 +11,7 @@ export class Tally<Key> extends Map<Key, number> {
   }
 }
 
-/** Number of owners of each partition. */
+/** Counts how many group members own each partition. */
 export class PartitionTally {
   readonly #byTopic = new Map<string, Tally<number>>()
 

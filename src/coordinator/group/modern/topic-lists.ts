@@ -17,7 +17,10 @@ interface Entry {
  */
 export class TopicLists {
   readonly #byKey = new Map<string, Entry>()
-  /** Finds an entry by the list object itself, which saves computing the list's key again. */
+  /**
+   * Maps a topic list, by object identity, to its entry. A hit avoids computing the lookup key from the topic names
+   * again.
+   */
   readonly #byIdentity = new WeakMap<TopicList, Entry>()
   /** The total number of topic names in the distinct lists. */
   #length = 0
@@ -47,7 +50,7 @@ export class TopicLists {
     return [...this.#byKey.values()].map(({ names }) => names)
   }
 
-  /** Returns one shared array for all equal topic lists of members. */
+  /** Interns a list of topic names, so that members with equal subscriptions share one array. */
   shared(names: TopicList): TopicList {
     return this.#entryOf(names).names
   }
@@ -70,7 +73,9 @@ export class TopicLists {
   }
 
   /**
-   * Checks that the group stays within MAX_TOPIC_NAMES if a member changes its list.
+   * Returns an error if replacing a member's topic list `old` with `names` would make the group subscribe to more than
+   * MAX_TOPIC_NAMES topic names.
+   *
    * @param matched number of topic names that the group has from regular expressions
    */
   checkRoom(old: TopicList, names: TopicList, matched = 0): Refusal | undefined {

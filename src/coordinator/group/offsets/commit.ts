@@ -39,8 +39,8 @@ export interface OffsetToCommit {
 }
 
 /**
- * Commits offsets and renews the session of the member. In a transaction they stay pending until it ends. Returns a code
- * for each offset, in their order.
+ * Commits a group's offsets and renews the member's session. Offsets that are committed in a transaction stay pending
+ * until the transaction ends. Returns an error code for each offset, in the order of the request.
  */
 export function commitGroupOffsets(
   shard: GroupShard,
@@ -71,7 +71,10 @@ function checkCommit(shard: GroupShard, command: CommitCommand): ErrorCode {
   return command.knowsMemberEpochs ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
 }
 
-/** Adds a duration, which may be any int64, and limits the result to safe timestamps. */
+/**
+ * Returns the time `durationMs` after `nowMs`. The client may send any int64 as the duration, so the result is clamped
+ * between 0 and the largest safe integer.
+ */
 function timeAfter(nowMs: number, durationMs: number): number {
   return Math.min(Math.max(nowMs + durationMs, 0), Number.MAX_SAFE_INTEGER)
 }

@@ -1,6 +1,9 @@
 import { type Timeline, TimelineMaps } from '../../runtime/timeline.ts'
 
-/** Index of the groups that have offsets of a topic, so that deleting a topic does not visit the other groups. */
+/**
+ * An index from each topic to the groups that have committed offsets for it. When a topic is deleted, only those groups
+ * need to be visited.
+ */
 export class GroupsByTopic {
   /** Number of offsets by topic, then by group. */
   readonly #counts: TimelineMaps<string, string, number>

@@ -6,7 +6,10 @@ import { type CommittedOffset, keyOf } from './committed-offset.ts'
 import { GroupsByTopic } from './groups-by-topic.ts'
 import { PendingOffsets } from './pending-offsets.ts'
 
-/** Offsets of all groups of one coordinator partition. They change only when records are replayed. */
+/**
+ * Holds the committed offsets of all groups in one partition of `__consumer_offsets`. They change only when records of
+ * that partition are replayed.
+ */
 export class OffsetStore {
   /** Offsets committed in open transactions. */
   readonly pending: PendingOffsets
@@ -96,12 +99,18 @@ export class OffsetStore {
     return this.#offsets.get(groupId)?.get(keyOf(topic, partition))
   }
 
-  /** Returns the offset as of the high watermark. */
+  /**
+   * Returns a group's offset for a partition, ignoring the records of `__consumer_offsets` that are still above the
+   * high watermark.
+   */
   getCommitted(groupId: string, topic: string, partition: number): CommittedOffset | undefined {
     return this.#offsets.get(groupId)?.getCommitted(keyOf(topic, partition))
   }
 
-  /** Returns all offsets of a group, including uncommitted changes. */
+  /**
+   * Returns all offsets of a group, including those from records of `__consumer_offsets` that are still above the high
+   * watermark.
+   */
   of(groupId: string): Iterable<CommittedOffset> {
     return this.#offsets.get(groupId)?.values() ?? []
   }
@@ -110,14 +119,14 @@ export class OffsetStore {
     for (const [, offset] of this.#offsets.get(groupId)?.committedEntries() ?? []) yield offset
   }
 
-  /** Number of offsets of all groups, without pending ones. */
+  /** The total number of committed offsets in all groups. Offsets in open transactions are not counted. */
   get count(): number {
     let count = 0
     for (const { size } of this.#offsets.values()) count += size
     return count
   }
 
-  /** Returns whether a group has offsets, pending ones included. */
+  /** Returns whether a group has any offsets, including offsets in open transactions. */
   hasAny(groupId: string): boolean {
     return (this.#offsets.get(groupId)?.size ?? 0) > 0 || this.pending.hasAny(groupId)
   }
@@ -135,7 +144,7 @@ export class OffsetStore {
     return this.#offsets.keys()
   }
 
-  /** Returns the ids of the groups that have offsets of a topic, pending ones included. */
+  /** Returns the ids of the groups that have offsets for a topic, including offsets in open transactions. */
   groupIdsOf(topic: string): Iterable<string> {
     return this.#byTopic.groupIds(topic)
   }

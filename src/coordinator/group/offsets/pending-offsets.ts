@@ -15,7 +15,10 @@ interface PendingOffset {
 export class PendingOffsets {
   /** The pending offsets, by producer id and then by partition and group. */
   readonly #offsets: TimelineMaps<number, string, PendingOffset>
-  /** Producer ids of the transactions that have committed an offset, by group, then by partition. */
+  /**
+   * For each group and partition, the producer ids of the open transactions that have committed an offset for that
+   * partition.
+   */
   readonly #producerIds: TimelineMaps<string, string, readonly number[]>
   readonly #byTopic: GroupsByTopic
   readonly #bytes: TimelineValue<number>
@@ -85,7 +88,10 @@ export class PendingOffsets {
     return false
   }
 
-  /** Yields the pending offsets of a group; several for a partition if several transactions have committed one. */
+  /**
+   * Yields the offsets that open transactions have committed for a group. A partition appears once for each transaction
+   * that has committed an offset for it.
+   */
   *of(groupId: string): Iterable<CommittedOffset> {
     for (const [key, producerIds] of this.#producerIds.get(groupId)?.entries() ?? [])
       for (const producerId of producerIds) yield this.#offsets.get(producerId)!.get(inGroup(key, groupId))!.offset

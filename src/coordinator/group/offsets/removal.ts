@@ -54,7 +54,7 @@ export function expireOffsets(shard: GroupShard, nowMs: number): GroupRecord[] {
 
 /**
  * Returns the tombstones for the offsets of deleted topics in all groups.
- * @param topics ids by name; ZERO_UUID if unknown
+ * @param topics maps the name of each deleted topic to its id, or to ZERO_UUID if the id is unknown
  */
 export function dropTopics(shard: GroupShard, topics: ReadonlyMap<string, string>): GroupRecord[] {
   const groupIds = new Set([...topics.keys()].flatMap((topic) => [...shard.offsets.groupIdsOf(topic)]))
@@ -70,7 +70,7 @@ export function dropTopics(shard: GroupShard, topics: ReadonlyMap<string, string
   })
 }
 
-/** Deletes a group with its offsets. It must have no members. */
+/** Deletes a group and its offsets. Returns an error if the group still has members. */
 export function deleteGroup(shard: GroupShard, groupId: string): Outcome<GroupRecord, ErrorCode> {
   const group = shard.group(groupId)
   const response = group?.checkDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
@@ -81,7 +81,10 @@ export function deleteGroup(shard: GroupShard, groupId: string): Outcome<GroupRe
 export interface OffsetDeletion {
   /** Error for the whole group. */
   readonly errorCode: ErrorCode
-  /** Codes of the partitions, in the order of the request; empty if the group has an error. */
+  /**
+   * The error code of each partition, in the order of the request. The list is empty if the request failed for the
+   * whole group.
+   */
   readonly codes: readonly ErrorCode[]
 }
 

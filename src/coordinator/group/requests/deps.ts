@@ -19,7 +19,10 @@ export interface RequestDeps {
   partitionFor(groupId: string): number
 }
 
-/** Returns the error for a partition that does not exist, or NONE. `topic` is undefined for an unknown topic id. */
+/**
+ * Returns NONE if the partition exists, and otherwise the error code for the client. The caller passes undefined as
+ * `topic` if the request has an unknown topic id.
+ */
 export function refusalOf(topics: TopicDirectory, topic: string | undefined, partition: number): ErrorCode {
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
   return hasPartition(topics, topic, partition) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION

@@ -21,11 +21,11 @@ import type { RequestDeps } from './deps.ts'
 const keep = (bytes: Buffer): Buffer => Buffer.from(bytes)
 
 /**
- * Handles the requests of the classic protocol, for classic groups and for classic members of consumer groups.
- * Operations on a group run on the shard of its partition.
- *
- * JoinGroup and SyncGroup can be parked, so their operations return no response. They call `reply`: at once, when the
- * rebalance has reached the next step, or when the record that the response depends on is committed.
+ * Handles the requests of the classic group protocol, both for classic groups and for classic members of consumer
+ * groups. Each request runs on the shard that holds the group's partition of `__consumer_offsets`. JoinGroup and
+ * SyncGroup may have to wait, so they are answered through a `reply` callback instead of a return value. The callback
+ * is called at once, or when the rebalance reaches its next step, or when the record that the response depends on is
+ * committed.
  */
 export class MembershipRequests {
   readonly #deps: RequestDeps
@@ -108,7 +108,10 @@ export class MembershipRequests {
     return { errorCode }
   }
 
-  /** Removes members. Up to v2 a request names one member, and that member's error is the response's error code. */
+  /**
+   * Handles LeaveGroup, which removes members from a group. Up to v2, a request names only one member, and that
+   * member's error becomes the error code of the response.
+   */
   async leaveGroup(
     request: LeaveGroupRequest,
     { apiVersion }: GroupRequestContext,

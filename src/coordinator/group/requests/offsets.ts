@@ -16,7 +16,7 @@ import { deleteGroupOffsets, type OffsetDeletion } from '../offsets/removal.ts'
 import type { GroupRequestContext, TopicDirectory } from '../ports.ts'
 import { hasPartition, type RequestDeps, refusalOf } from './deps.ts'
 
-/** First version that stores offsets in Kafka; v0 used ZooKeeper. */
+/** The first request version that stores offsets in Kafka. Version 0 stores them in ZooKeeper. */
 const FIRST_VERSION = 1
 /** First version with topic ids instead of names. */
 const TOPIC_ID_VERSION = 10
@@ -61,7 +61,10 @@ export class OffsetRequests {
     return { topics }
   }
 
-  /** Returns committed offsets. Up to v7 a request has one group, from v8 on several (KIP-709). */
+  /**
+   * Handles OffsetFetch. Up to v7, a request asks for the offsets of one group. From v8 on, it can ask for several
+   * groups (KIP-709).
+   */
   async fetchOffsets(
     request: OffsetFetchRequest,
     { apiVersion }: GroupRequestContext,
@@ -77,7 +80,7 @@ export class OffsetRequests {
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null
     const question = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics }
     const answer = await fetchGroup(this.#deps, question, requireStable, apiVersion)
-    // v0 and v1 have no error code for the group, so each partition gets it.
+    // Responses of v0 and v1 have no group-level error code, so a group's error is reported on each partition.
     const inPartitions = apiVersion < 2 && answer.errorCode !== ErrorCode.NONE
     const named = inPartitions ? allFailed(topics ?? [], answer.errorCode) : answer.topics
     return {
@@ -164,7 +167,7 @@ function nameTopic(
   return known === undefined ? undefined : { name: known, topicId }
 }
 
-/** Query for one group, independent of the request version. */
+/** The part of an OffsetFetch request that concerns one group, in a form that is the same for all request versions. */
 interface GroupQuery extends Pick<FetchCommand, 'groupId' | 'memberId' | 'memberEpoch'> {
   readonly topics: readonly { name: string; topicId: string; partitionIndexes: readonly number[] }[] | null
 }
@@ -231,7 +234,10 @@ function allFailed(topics: NonNullable<GroupQuery['topics']>, code: ErrorCode): 
   }))
 }
 
-/** Returns the error for OffsetFetch: as in Apache Kafka, NOT_COORDINATOR in place of COORDINATOR_NOT_AVAILABLE. */
+/**
+ * Converts an error code to the one that an OffsetFetch response reports. As in Apache Kafka, COORDINATOR_NOT_AVAILABLE
+ * becomes NOT_COORDINATOR.
+ */
 function fetchErrorToResponse(code: ErrorCode): ErrorCode {
   const mapped = storageErrorToResponse(code)
   return mapped === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : mapped

@@ -14,7 +14,7 @@ interface Slot {
  * they can. If the members subscribe to different topics, these rules apply to each topic separately.
  *
  * @param assignable the partitions of the subscribed topics that have state
- * @returns the target of each member, in their order
+ * @returns the target assignment of each member, in the order of `members`
  */
 export function simpleAssignor(members: readonly Subscriber[], assignable: Partitions): Partitions[] {
   const topics = [...subscribersByTopic(members)].map(([topicId, subscribers]) => ({
@@ -43,7 +43,7 @@ function spread(members: readonly Subscriber[], places: readonly number[], slots
     topicsOf(members[place]!).flatMap((topicId) =>
       (members[place]!.previous.get(topicId) ?? []).flatMap((partition) => byName.get(`${topicId}:${partition}`) ?? []),
     )
-  // Leftover partitions go to the members that had the most partitions before.
+  // If the partitions do not divide evenly, the members that had the most partitions before get one more each.
   const takers = places
     .map((place) => ({ place, previous: previousOf(place), room: Math.floor(total / places.length) }))
     .sort((one, other) => other.previous.length - one.previous.length)

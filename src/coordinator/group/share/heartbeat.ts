@@ -39,7 +39,10 @@ export interface Initialization {
 type Answer = Omit<typeof ShareGroupHeartbeatResponse.Input, 'throttleTimeMs'>
 
 export interface ShareHeartbeatOutcome extends Outcome<GroupRecord, Answer | Refusal> {
-  /** State that the share coordinator must create once the records are committed. */
+  /**
+   * The partitions for which the share coordinator must create state, once the records written by this heartbeat are
+   * committed.
+   */
   readonly initialization?: Initialization
 }
 
@@ -175,7 +178,10 @@ function maybeAssign(change: ShareChange, assignable: Partitions): void {
   change.endAssignment(env.nowMs())
 }
 
-/** Assigns a member its target. Topics from which it has unsubscribed are removed without waiting for a new target. */
+/**
+ * Makes a member's target assignment its current assignment. Topics from which the member has unsubscribed are left out
+ * at once, without waiting for a new target assignment.
+ */
 function takeTarget(change: ShareChange, memberId: string, hasNewTopics: boolean): void {
   const { metadata, current } = change.member(memberId)
   const epoch = change.header.assignmentEpoch

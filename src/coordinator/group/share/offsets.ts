@@ -42,7 +42,10 @@ export class ShareOffsetRequests {
     this.#changes = changes
   }
 
-  /** Returns the partitions for which a group has state, or the error of its coordinator. */
+  /**
+   * Returns the partitions for which a share group has state in the share coordinator, or an error code if the group
+   * coordinator cannot answer.
+   */
   partitionsOf(groupId: string): NamedPartitions[] | ErrorCode {
     const { runtime, partitionFor, topics } = this.#deps
     return runtime.read<NamedPartitions[] | ErrorCode>(

@@ -37,7 +37,10 @@ export function shareToWire(record: ShareGroupRecord): GroupRecordInput {
   }
 }
 
-/** Converts a decoded record. Returns undefined if the record does not belong to a share group. */
+/**
+ * Converts a decoded `__consumer_offsets` record to the coordinator's own record type. Returns undefined if the record
+ * does not belong to a share group.
+ */
 export function shareFromWire(record: WireRecord): ShareGroupRecord | undefined {
   const part = partOf(record)
   return part && 'groupId' in record.key ? shareRecord(record.key.groupId, part) : undefined

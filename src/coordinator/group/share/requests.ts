@@ -111,7 +111,7 @@ export class ShareRequests {
   }
 }
 
-/** Describes a group as of the high watermark. */
+/** Describes a share group for a ShareGroupDescribe response. Only committed records are taken into account. */
 function describe(topics: TopicDirectory, group: ShareGroup): DescribedGroup {
   const members = [...group.members.committedEntries()].map(([memberId, { metadata, current }]) => {
     const topicPartitions = toList(current.assigned).flatMap((topic) => {

@@ -77,8 +77,8 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   }
 
   /**
-   * Returns what ListGroups shows, as of the high watermark. Clients know only the states Stable and Empty of a share
-   * group.
+   * Returns the group's protocol type and committed state for a ListGroups response. The state is Stable or Empty,
+   * because clients know no other states of a share group.
    */
   override listed() {
     const [member] = this.members.committedEntries()

@@ -50,7 +50,7 @@ export class StateChanges {
    * Creates the share state of the partitions that the group has marked as initializing, and then marks them as
    * initialized.
    *
-   * @param unit with 'topic', no partition of a topic is noted unless all its partitions in `starts` have succeeded
+   * @param unit if this is 'topic', a topic's partitions are marked as initialized only if all of them have succeeded
    */
   async initialize(
     groupId: string,

@@ -96,7 +96,10 @@ export function beginDeleting(state: StatePartitions, topicIds: ReadonlySet<stri
 export const topicIdsOf = ({ initializing, initialized, deleting }: StatePartitions): Set<string> =>
   new Set([...initialized.keys(), ...initializing.keys(), ...deleting])
 
-/** Returns the records with which all share groups forget deleted topics. The share coordinator deletes their state. */
+/**
+ * Returns the records that remove deleted topics from every share group's list of partitions with share state. The
+ * share coordinator deletes the state itself.
+ */
 export function dropShareTopics(shard: GroupShard, topicIds: ReadonlySet<string>): ShareGroupRecord[] {
   return shard
     .shareGroups()

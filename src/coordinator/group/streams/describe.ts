@@ -10,7 +10,9 @@ import type { Topology } from './topology.ts'
 
 export type DescribedStreamsGroup = (typeof StreamsGroupDescribeResponse.Input)['groups'][number]
 
-/** Describes a group as of the high watermark. Assignments leave out tasks that are being revoked. */
+/**
+ * Describes the committed state of a streams group. A member's assignment leaves out the tasks that it is giving up.
+ */
 export function describeStreamsGroup(topics: TopicDirectory, group: StreamsGroup): DescribedStreamsGroup {
   const members = [...group.members.committedEntries()].map(([memberId, member]) => {
     const { rebalanceTimeoutMs: _, ...metadata } = member.metadata

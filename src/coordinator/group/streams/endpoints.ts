@@ -4,7 +4,10 @@ import { toTaskList } from './member.ts'
 import { inputsOf } from './subtopology.ts'
 import type { Topology } from './topology.ts'
 
-/** Returns the partitions that each member with an endpoint serves, for interactive queries. */
+/**
+ * Returns the partitions served by each member that advertises an endpoint. Kafka Streams uses this to route
+ * interactive queries.
+ */
 export function partitionsByEndpoint({ members, env }: StreamsChange, topology: Topology) {
   const partitionsOf = (tasks: OwnedPartitions) =>
     toTaskList(withoutEpochs(tasks)).flatMap(({ subtopologyId, partitions: numbers }) => {

@@ -126,8 +126,8 @@ export function leaveStreamsGroup(shard: GroupShard, command: HeartbeatCommand):
   const { groupId, memberId, memberEpoch } = command
   const group = shard.streams(groupId)
   if (!group) return { records: [], response: notFound('streams', groupId, shard.group(groupId)) }
-  // The request to shut down counts even from an unknown member: a failed member may have lost its session before it
-  // asks.
+  // Accept a request to shut down the application even from an unknown member. A member that has failed may have lost
+  // its session before it sends the request.
   if (command.shutdownApplication && !group.isUnused) group.shutdownRequester ??= memberId
   const member = findMember(group, command)
   if (isRefusal(member)) return { records: [], response: member }
@@ -208,7 +208,8 @@ function shutdown({ shutdownRequester }: StreamsGroup): Status | undefined {
 }
 
 /**
- * Returns a status if the member lacks a required client tag. Clients before v1 of the request do not know this status.
+ * Returns the status MISSING_CLIENT_TAGS if the member lacks a client tag that rack-aware assignment requires. The
+ * status is never returned for a v0 request, because such clients do not know it.
  */
 function missingTags(env: GroupEnvironment, command: HeartbeatCommand, { metadata }: Member): Status | undefined {
   const missing = requiredTags(env, command.groupId).filter(

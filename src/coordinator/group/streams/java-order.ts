@@ -1,8 +1,8 @@
 import { javaHash } from '../../../base/hash.ts'
 
 /**
- * Returns items in the order of a Java HashMap to which they were added by their keys. In Apache Kafka the partition
- * counts of some internal topics depend on that order, and both coordinators must expect the same counts.
+ * Returns the items in the order in which a Java HashMap with their keys would iterate over them. In Apache Kafka, the
+ * partition counts of some internal topics depend on that order, and this broker must compute the same counts.
  */
 export function inJavaOrder<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   let buckets = 16

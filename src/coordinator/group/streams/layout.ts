@@ -10,7 +10,7 @@ import {
   TOPOLOGY_LIMITS,
 } from './subtopology.ts'
 
-/** Codes of the statuses in the response to a heartbeat. */
+/** The status codes that a StreamsGroupHeartbeat response can report. */
 export const STATUS = {
   STALE_TOPOLOGY: 0,
   MISSING_SOURCE_TOPICS: 1,
@@ -60,8 +60,9 @@ function summary(topics: readonly string[]): string {
 }
 
 /**
- * Decides the partition counts of the internal topics, and compares them with the cluster. Counts and messages are those
- * of Apache Kafka.
+ * Computes the partition counts of a topology's internal topics, and compares them with the topics that exist in the
+ * cluster. The counts and the error messages match those of Apache Kafka.
+ *
  * @param existing returns the partition count of a topic, 0 if the topic does not exist
  */
 export function layOut(parts: readonly Subtopology[], existing: CountOf): Layout | Refusal {
@@ -132,7 +133,8 @@ function copartition(subtopologies: readonly Subtopology[], counts: Counts, coun
   const fixedCounts = new Set([...fixed].map(countOf))
   for (const topics of subtopologies.flatMap(copartitionGroupsOf)) {
     const sources = topics.filter((name) => !repartitioned.has(name))
-    // If the group has no source topics, Apache Kafka uses the fixed partition counts of the whole topology.
+    // If a set of copartitioned topics includes no source topic, Apache Kafka takes the required partition count from
+    // the repartition topics with a fixed count anywhere in the topology.
     const demanded = sources.length > 0 ? new Set(sources.map(countOf)) : fixedCounts
     if (demanded.size > 1) {
       const listed = (sources.length > 0 ? sources : topics).sort().map((name) => `${name}=${countOf(name)}`)
@@ -162,8 +164,8 @@ const copartitionGroupsOf = ({ copartitionGroups, sourceTopics, repartitionSourc
     .filter((topics) => topics.length > 0)
 
 /**
- * Returns a layout with the problem if an internal topic is missing or has the wrong partition count; otherwise
- * undefined.
+ * Checks that all internal topics exist and have the right partition counts. Returns undefined if they do, and
+ * otherwise a Layout with a status that describes the problem.
  */
 function compareInternalTopics(parts: readonly Subtopology[], counts: Counts, existing: CountOf): Layout | undefined {
   const byName = new Map(parts.flatMap(internalTopicsOf).map((topic) => [topic.name, topic]))

@@ -30,7 +30,10 @@ export const byRole = <T>(of: (role: Role) => T): ByRole<T> => ({
   warmupTasks: of('warmupTasks'),
 })
 
-/** Tasks in the form of requests, responses and records. A task is one partition number of a subtopology. */
+/**
+ * A list of Kafka Streams tasks in the format that requests, responses and stored records use. A task is identified by
+ * a subtopology and a partition number.
+ */
 export type TaskList = readonly { readonly subtopologyId: string; readonly partitions: readonly number[] }[]
 
 export const NO_TASKS = byRole(() => NO_PARTITIONS)
@@ -57,8 +60,8 @@ export const samePairs = (one: readonly KeyValue[], other: readonly KeyValue[]):
   (one.length === other.length && one.every(({ key, value }, i) => key === other[i]!.key && value === other[i]!.value))
 
 /**
- * The metadata that a member reports. A member is one thread of an application, and the threads of a process share its
- * disk.
+ * The metadata that a member of a streams group reports about itself. Each member is one thread of an application.
+ * Members in the same process share that process's local disk.
  */
 export type MemberMetadata = StreamsGroupMemberMetadataValue
 
@@ -72,11 +75,14 @@ export interface CurrentAssignment extends Progress {
 export interface StreamsEpoch extends GroupEpoch {
   /** The topology epoch, once all topics of the topology exist with suitable partition counts; otherwise -1. */
   readonly validatedTopologyEpoch: number
-  /** The assignment configs at the start of this group epoch, sorted by key. A change of them starts a new epoch. */
+  /**
+   * The assignor's configs as they were when this group epoch began, sorted by key. A change to any of them starts a
+   * new group epoch.
+   */
   readonly lastAssignmentConfigs: KeyValue[]
   /**
-   * The epoch of the topology whose description a plug-in of Apache Kafka has stored (KIP-1331). This broker does not
-   * use the field, but preserves it.
+   * Apache Kafka can have a plug-in store the description of a topology (KIP-1331), and records that topology's epoch
+   * here. This broker does not use the field, but preserves it.
    */
   readonly storedDescriptionTopologyEpoch: number
   readonly failedDescriptionTopologyEpoch: number

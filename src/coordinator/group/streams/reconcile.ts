@@ -22,8 +22,9 @@ export type Report = ByRole<TaskList> | null
 type Tasks = ByRole<OwnedPartitions>
 
 /**
- * Moves a member one step towards its target. First it gives up the tasks that are not in its target, and keeps its
- * epoch. When it has confirmed that, it gets the target's epoch, and each task as soon as the task is free.
+ * Moves a member one step towards its target assignment. First the member must give up the tasks that are not in its
+ * target, and it keeps its old epoch while it does so. Once it has confirmed their release, it moves to the epoch of
+ * the target assignment. It then receives each new task as soon as the task's previous owner has released it.
  */
 export function reconcile(change: StreamsChange, memberId: string, report: Report): void {
   const member = change.member(memberId)
@@ -98,7 +99,7 @@ const filterTasks = (tasks: Tasks, keep: (role: Role, subtopologyId: string, par
 
 const mergeTasks = (one: Tasks, other: Tasks): Tasks => byRole((role) => mergeOwned(one[role], other[role]))
 
-/** Returns whether the client may still have one of the tasks. */
+/** Returns whether the client may still own any of these tasks, judging by its heartbeat. */
 const ownsAny = (report: Report, tasks: Tasks): boolean =>
   ROLES.some(
     (role) =>

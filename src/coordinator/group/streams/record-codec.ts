@@ -39,7 +39,10 @@ export function streamsToWire(record: StreamsRecord): GroupRecordInput {
   }
 }
 
-/** Converts a decoded record. Returns undefined if the record does not belong to a streams group. */
+/**
+ * Converts a decoded `__consumer_offsets` record to the coordinator's own record type. Returns undefined if the record
+ * does not belong to a streams group.
+ */
 export function streamsFromWire(record: WireRecord): StreamsRecord | undefined {
   const part = partOf(record)
   return part && 'groupId' in record.key ? streamsRecord(record.key.groupId, part) : undefined

@@ -16,7 +16,7 @@ export function renewSession(shard: GroupShard, groupId: string, member: Member)
   deadlines.set(shard, 'session', groupId, member, shard.env.setting(groupId, 'streams.session.timeout.ms'))
 }
 
-/** Starts the timer within which a member must give up its revoked tasks. */
+/** Starts the timer that removes a member unless it gives up its revoked tasks in time. */
 export function awaitRevocation(shard: GroupShard, groupId: string, member: Member): void {
   if (member.current.state !== MEMBER_STATE.UNREVOKED) return
   deadlines.set(shard, 'revocation', groupId, member, member.metadata.rebalanceTimeoutMs)

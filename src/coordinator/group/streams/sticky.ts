@@ -4,9 +4,10 @@ import { type ByRole, byKey, byRole, ROLES, type Role } from './member.ts'
 import type { TaskOffsets } from './task-offsets.ts'
 
 /**
- * The assignor `sticky`. It prefers for each task the member that has its state, as long as that member has no more than
- * its share. The members get equal numbers of active tasks, give or take one. A process never gets a task twice, so a
- * task has fewer standbys than configured if there are too few processes.
+ * This module implements the `sticky` task assignor. It gives each task to a member that already has the task's local
+ * state, unless that member has its fair share of tasks already. The members' numbers of active tasks differ by at most
+ * one. A process never gets the same task twice, so a task has fewer standbys than configured if there are too few
+ * processes.
  */
 
 export interface Candidate {
@@ -40,7 +41,7 @@ interface Task {
   processes: readonly Process[]
 }
 
-/** An instance of the application. */
+/** One running instance of the Kafka Streams application. Each of its threads is a member of the group. */
 interface Process {
   readonly workers: Worker[]
   /** A list that contains only this process. To save memory, the process's tasks without standbys all use this list. */
@@ -93,7 +94,7 @@ export function assignSticky(
   return workers.map(({ target }) => target)
 }
 
-/** Sorts tasks by partition, and keeps the order of the subtopologies. */
+/** Sorts tasks by partition number. Tasks with the same partition number stay in the order of their subtopologies. */
 function inPartitionOrder(tasks: readonly Task[]): Task[] {
   const counts: number[] = []
   for (const { partition } of tasks) counts[partition] = (counts[partition] ?? 0) + 1
@@ -107,7 +108,10 @@ function inPartitionOrder(tasks: readonly Task[]): Task[] {
   return sorted
 }
 
-/** Returns all tasks by subtopology and partition, each with the members that have it. */
+/**
+ * Lists all tasks, sorted by subtopology and then by partition. Each entry tells which member runs the task now, and
+ * which members hold a copy of its state.
+ */
 function tasksOf(ranges: readonly TaskRange[], members: readonly Candidate[], workers: readonly Worker[]): Task[] {
   const all: Task[] = []
   const bySubtopology = new Map<string, Task[]>()
@@ -170,8 +174,8 @@ class Placement {
   }
 
   /**
-   * Gives a task to those of the `preferred` members that do not have their full share of tasks yet. Stops once
-   * `copies` processes have the task.
+   * Assigns a task to the `preferred` members, skipping any that already have their full share of tasks. It stops once
+   * the task is assigned to as many processes as `copies` specifies.
    */
   keep(task: Task, copies: number, preferred: readonly Worker[]): void {
     for (const worker of preferred) {
@@ -181,7 +185,10 @@ class Placement {
     }
   }
 
-  /** Gives each task to the members with the least load, until `copies` processes have it. */
+  /**
+   * Assigns each task to the least loaded members, until the task is assigned to as many processes as `copies`
+   * specifies.
+   */
   spread(tasks: readonly Task[], copies: number, processes: Process[]): void {
     const workerOrder = (one: Worker, other: Worker) => one.load - other.load
     const processOrder = (one: Process, other: Process) =>

@@ -25,10 +25,9 @@ const NEW_GROUP: StreamsTypes['header'] = {
 }
 
 /**
- * A streams group (KIP-1071): the members are the threads of a Kafka Streams application, and get tasks of its topology.
- *
- * Invariants: a task is active on at most one member, and at most one member of a process has it in any role. Both
- * include tasks that are being revoked.
+ * A streams group (KIP-1071). Its members are the threads of a Kafka Streams application, and they are assigned the
+ * tasks of the application's topology. A task is active on at most one member. Within one process, at most one member
+ * has a given task, in whatever role. For both rules, a member still has a task while it is giving that task up.
  */
 export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   readonly type = 'streams'

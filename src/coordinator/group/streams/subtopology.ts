@@ -24,7 +24,10 @@ export const internalTopicsOf = (subtopology: Subtopology): InternalTopic[] => [
   ...subtopology.stateChangelogTopics,
 ]
 
-/** Returns what is wrong with a topology, as far as that does not depend on the topics of the cluster. */
+/**
+ * Validates a topology and returns an error message if it is invalid. Checks that depend on the topics in the cluster
+ * are not made here.
+ */
 export function problemOfTopology({ epoch, subtopologies }: StreamsGroupTopologyValue): string | undefined {
   if (epoch < 0) return 'Topology epoch must be non-negative.'
   if (subtopologies.length > TOPOLOGY_LIMITS.subtopologies) {

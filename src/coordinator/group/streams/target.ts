@@ -22,7 +22,10 @@ const delayed = (cause: string): Status => ({
 export const requiredTags = ({ topics, config }: GroupEnvironment, groupId: string): readonly string[] =>
   groupListSetting('streams.rack.aware.assignment.tags', topics.configsOfGroup(groupId), config)
 
-/** Returns the configs whose change starts a new group epoch, in the form in which the group's record stores them. */
+/**
+ * Returns the assignor's configs as the key-value pairs that are stored in the group's record. A change to any of them
+ * starts a new group epoch.
+ */
 export function assignmentConfigs(env: GroupEnvironment, groupId: string): KeyValue[] {
   const tags = requiredTags(env, groupId)
   return [
@@ -43,7 +46,8 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
     const group = shard.streams(groupId)
     if (!group?.topology || group.isUnused) return NOTHING
     const { metadataHash, layout } = group.topology.configure(env.topics)
-    // If the topics have changed during the delay, the next heartbeat starts a new group epoch and assigns.
+    // Do not assign tasks if the topics have changed during the delay. The next heartbeat then starts a new group epoch
+    // and computes the assignment.
     if (isRefusal(layout) || metadataHash !== group.header.get().metadataHash) return NOTHING
     const change = new StreamsChange(env, group)
     maybeAssign(change, group.topology, layout)
@@ -51,7 +55,10 @@ export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
   })
 }
 
-/** Computes the target assignment if one is due. Returns a status if it has to wait. */
+/**
+ * Computes a new target assignment if one is needed. If the initial rebalance delay or the assignment interval
+ * postpones it, returns a status that tells the client why.
+ */
 export function maybeAssign(change: StreamsChange, topology: Topology, { taskCounts }: Layout): Status | undefined {
   const { env, group } = change
   if (env.timers.has(delayTimer(group.groupId))) return delayed('initial rebalance delay')

@@ -16,7 +16,7 @@ export class Topology {
   readonly value: StreamsGroupTopologyValue
   /** The subtopologies, by their ids. */
   readonly subtopologies: ReadonlyMap<string, Subtopology>
-  /** For each topic that tasks read, the id of their subtopology. */
+  /** Maps each input topic to the id of the subtopology that reads it. */
   readonly readers: ReadonlyMap<string, string>
   #configured: (Configured & { readonly revision: number }) | undefined
 

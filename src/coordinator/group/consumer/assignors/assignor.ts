@@ -15,12 +15,12 @@ export interface Subscriber {
 
 /**
  * Gives each partition of each subscribed topic to exactly one of its subscribers.
- * @param partitionCounts by topic id
- * @returns the target of each member, in their order
+ * @param partitionCounts the number of partitions of each topic, keyed by topic id
+ * @returns the target assignment of each member, in the order of `members`
  */
 export type Assignor = (members: readonly Subscriber[], partitionCounts: ReadonlyMap<string, number>) => Partitions[]
 
-/** Returns for each topic the indexes in `members` of its subscribers. */
+/** Returns the subscribers of each topic, as indexes into `members`. */
 export function subscribersByTopic(members: readonly Subscriber[]): Map<string, readonly number[]> {
   const bySubscription = new Map<readonly string[], number[]>()
   for (const [index, { topicIds }] of members.entries()) append(bySubscription, topicIds, index)

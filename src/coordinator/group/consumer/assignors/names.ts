@@ -8,12 +8,16 @@ export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
 ])
 
 /**
- * Returns the short name of an assignor. An entry of group.consumer.assignors may also name a class of Apache Kafka.
+ * Converts an entry of group.consumer.assignors to the assignor's short name, such as `range`. The entry is either that
+ * name or the name of the assignor's Java class in Apache Kafka.
  */
 export const assignorName = (entry: string): string =>
   /^org\.apache\.kafka\.coordinator\.group\.assignor\.(\w+)Assignor$/.exec(entry)?.[1]?.toLowerCase() ?? entry
 
-/** Returns the names of the configured assignors that exist here, or all names if none does. The first is the default. */
+/**
+ * Returns the names of the configured assignors that this broker implements. If it implements none of them, the names
+ * of all its assignors are returned. The first name in the result is the default assignor.
+ */
 export function offeredAssignors(configured: readonly string[]): string[] {
   const names = new Set(configured.map(assignorName).filter((name) => ASSIGNORS.has(name)))
   return [...(names.size > 0 ? names : ASSIGNORS.keys())]

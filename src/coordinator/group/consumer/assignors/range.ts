@@ -1,8 +1,9 @@
 import { type Assignor, type Subscriber, subscribersByTopic } from './assignor.ts'
 
 /**
- * Gives the subscribers of each topic consecutive ranges. Members with the same topics get the same partition numbers of
- * topics with equal partition counts, as joins of two topics need.
+ * Gives each subscriber of a topic a consecutive range of its partitions. If two topics have the same subscribers and
+ * the same partition count, each member gets the same partition numbers in both. Applications that join two topics rely
+ * on this.
  */
 export const rangeAssignor: Assignor = (members, partitionCounts) => {
   const sorted = members.toSorted(byIdentity)

@@ -7,7 +7,10 @@ const NO_OWNER = -1
  */
 const MAX_PASSES = 16
 
-/** A topic during an assignment. Its subscribers and owners are indexes in the list of members. */
+/**
+ * The assignor's working state for one topic. It refers to the topic's subscribers and partition owners by their
+ * indexes in the list of members.
+ */
 interface Topic {
   readonly topicId: string
   readonly subscribers: readonly number[]
@@ -115,7 +118,10 @@ function balance({ owners, subscribers }: Topic, loads: number[]): number {
   return moves
 }
 
-/** Yields the member with the lowest load again and again. The caller must raise that load before it takes the next. */
+/**
+ * Endlessly yields the member that has the fewest partitions. The caller must increase that member's entry in `loads`
+ * before it asks for the next member.
+ */
 function* leastLoaded(members: readonly number[], loads: readonly number[]): Generator<number, never> {
   for (;;) {
     const lowest = members.reduce((load, member) => Math.min(load, loads[member]!), Number.POSITIVE_INFINITY)
