@@ -16,7 +16,8 @@ export interface ListenerSpec {
   /** The port to listen on. With 0 the operating system chooses a free port. */
   readonly port: number
   /**
-   * The address from `advertised.listeners`. Port 0 stands for the bound port, an empty host for this machine's name.
+   * The address from `advertised.listeners`. Port 0 stands for the port that was bound, and an empty host stands for
+   * this machine's host name.
    */
   readonly advertised?: HostPort
 }
@@ -28,8 +29,8 @@ export interface ListenerTexts {
 }
 
 /**
- * Returns the protocol that listener.security.protocol.map gives a listener of this or another node. Returns PLAINTEXT
- * if the map lacks the listener, which is the default for controller listeners.
+ * Looks up the security protocol of a listener in listener.security.protocol.map. The listener may belong to another
+ * node. If the map has no entry for it, the result is PLAINTEXT, as Kafka assumes for controller listeners.
  */
 export function securityProtocolOf(map: string, name: string): SecurityProtocol {
   return parseProtocolMap(map, []).get(normalName(name)) ?? 'PLAINTEXT'
@@ -80,7 +81,7 @@ export function parseListeners(
   return { listeners, errors }
 }
 
-/** Returns whether the host means all interfaces. */
+/** Returns whether the host is a wildcard address, which makes a listener bind all network interfaces. */
 export function isWildcard(host: string): boolean {
   return host === '' || host === '0.0.0.0' || host === '::'
 }

@@ -12,7 +12,10 @@ const SMALL_FLUSH_BYTES = 32768
 export class Outbox {
   readonly #socket: Socket
   #chunks: Chunk[] = []
-  /** The writes with file ranges that the socket has not finished. Their files must be released if it closes. */
+  /**
+   * The unfinished socket writes that send bytes straight from a file. If the socket closes, those files must be
+   * released.
+   */
   readonly #writesWithFiles = new Set<Chunk[]>()
   /** Bytes not passed to the socket yet. */
   pendingBytes = 0

@@ -19,8 +19,9 @@ export class PeerPool {
   }
 
   /**
-   * Sends a request in the newest version that both sides support. Rejects after `timeoutMs` or without a connection, and
-   * with ProtocolError UNSUPPORTED_VERSION if no common version can carry the request.
+   * Sends a request in the newest API version that both sides support. Rejects if the connection fails or no response
+   * arrives within `timeoutMs`. Rejects with a ProtocolError (UNSUPPORTED_VERSION) if the request cannot be encoded in
+   * a version that both sides support.
    */
   async send<Key extends ApiKey>(
     address: HostPort,

@@ -14,17 +14,17 @@ import { formatHostPort } from './listener.ts'
 import { Outbox } from './outbox.ts'
 import { authenticate, type SaslClientAuthenticator } from './sasl-client-authenticator.ts'
 
-/** Maximum number of requests without a response; further ones wait in this process. */
+/** The maximum number of requests in flight on one connection. Further requests are queued until responses arrive. */
 const MAX_IN_FLIGHT = 256
 /** While the connection has more unsent bytes than this, further requests wait. */
 const MAX_BYTES_UNSENT = 4 * 1024 * 1024
-/** Maximum number of waiting requests; further ones fail. */
+/** The maximum number of requests that are queued for sending. Further requests fail with EOVERLOAD. */
 const MAX_WAITING = 10_000
 const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
 /** The first two bytes of the alert with which a TLS listener answers a client that does not use TLS. */
 const TLS_ALERT_START = 0x1503
 const TLS_ALERT_BYTES = 7
-/** Part of the SASL session lifetime after which this client authenticates again (KIP-368). */
+/** The fraction of the SASL session lifetime after which this client authenticates again (KIP-368). */
 const REAUTHENTICATE_AFTER = 0.85
 
 export interface PeerOptions {
@@ -91,7 +91,7 @@ export class Peer {
   #nextCorrelationId = 0
   #flushScheduled = false
   #closed: PeerError | undefined
-  /** True during authentication, when other requests wait. */
+  /** Whether a SASL exchange is in progress. Other requests are held back until it ends. */
   #authenticating = false
   #authenticationTimer: Timer | undefined
 
@@ -197,7 +197,7 @@ export class Peer {
     else this.#closeHooks.push(hook)
   }
 
-  /** Closes at once; requests without a response fail. */
+  /** Closes the connection immediately. Requests that have no response yet are rejected. */
   close(): void {
     this.#socket.destroy()
     this.#fail(new PeerError('ECLOSED', `the connection to ${formatHostPort(this.address)} was closed by this client`))
@@ -306,7 +306,10 @@ export class Peer {
     }
   }
 
-  /** Calls `send` as soon as the limits allow it, in the order of the calls. */
+  /**
+   * Calls `send` now, or queues it until the connection is below its limits for requests in flight and unsent bytes.
+   * Queued requests are sent in order.
+   */
   #whenRoom(send: () => void, reject: (error: unknown) => void): void {
     if (this.#closed !== undefined) {
       reject(this.#closed)

@@ -8,7 +8,10 @@ const MAX_TOKENS = 10
 export interface SaslClientAuthenticator {
   readonly mechanism: string
   begin(): SaslClientExchange
-  /** Advice for the user if the listener does not use SASL. Default: advice for client properties. */
+  /**
+   * The hint in the error message when the listener turns out not to use SASL. The default hint is about Kafka client
+   * properties.
+   */
   readonly adviceWithoutSasl?: string
 }
 

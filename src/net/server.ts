@@ -21,7 +21,7 @@ import { formatHostPort, isWildcard, type ListenerSpec, type SecurityProtocol, u
 
 /** The maximum number of attempts to find a port that is free on both loopback addresses. */
 const MAX_PORT_TRIES = 20
-/** Error codes for a loopback address that the machine does not have. */
+/** The error codes with which binding fails if the machine lacks a loopback address, such as ::1 without IPv6. */
 const MISSING_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL']
 /** Maximum number of warnings about clients in one period, so that a client cannot fill the disk with log messages. */
 const MAX_WARNINGS = 20
@@ -31,12 +31,15 @@ const WARNING_PERIOD_MS = 10_000
  * 32,767 bytes long.
  */
 const MAX_CLIENT_TEXT = 300
-/** Maximum number of checks for idle connections within connections.max.idle.ms. */
+/** Limits how often the server looks for idle connections: at most this many times per connections.max.idle.ms. */
 const IDLE_CHECKS = 64
 
 export interface ListenerTls {
   readonly server: TlsServer
-  /** Returns the principal of a client with this certificate, or why it has none. */
+  /**
+   * Returns the principal of a client that presents this certificate. If no principal can be derived, returns a string
+   * with the reason.
+   */
   principalOf(certificate: Buffer | undefined): Readonly<DefaultPrincipalData> | string
 }
 
@@ -50,7 +53,7 @@ export interface NetServerOptions {
    * connection limit, so that clients cannot lock out other brokers.
    */
   interBroker?: string
-  /** Default advertised host of listeners on all interfaces. */
+  /** The host name to advertise for a listener that binds all interfaces and has no advertised host of its own. */
   hostName: string
   /** Principal of clients on listeners without authentication. */
   principal: Readonly<DefaultPrincipalData>
@@ -79,10 +82,8 @@ export interface OpenListener {
 }
 
 /**
- * Opens listeners, accepts connections and enforces their limits.
- *
- * `open` binds the ports; connections accepted before `serve` wait. Later errors of a client close its connection and
- * do not throw.
+ * Opens the listeners, accepts connections and enforces the connection limits. `open` binds the ports, but no request
+ * is read until `serve` is called. An error on a client's connection closes that connection and is not thrown.
  */
 export class NetServer {
   readonly #options: NetServerOptions

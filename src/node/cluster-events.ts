@@ -5,7 +5,10 @@ import type { MetadataDelta } from '../metadata/delta.ts'
 import { type MetadataImage, NO_LEADER, type PartitionImage } from '../metadata/image.ts'
 import type { TopicDelta } from '../metadata/topics-delta.ts'
 
-/** Changes within this time are logged in one line. A change that is undone within it is not logged. */
+/**
+ * Cluster changes are collected for this long and then logged together. A change that is undone in the meantime is not
+ * logged.
+ */
 const GATHER_MS = 1000
 /** A warning is logged if there is no active controller for this long. An election takes a fraction of this time. */
 const NO_CONTROLLER_MS = 5000
@@ -49,7 +52,7 @@ export class ClusterEvents {
   /** Whether the broker of this node has been unfenced since the process started. */
   #hasStarted = false
   #isClosed = false
-  /** Whether a broker was live when it was last looked at, by broker id. */
+  /** The last known state of each broker, by broker id. True means that the broker was live. */
   readonly #live = new Map<number, boolean>()
 
   constructor(options: ClusterEventsOptions) {

@@ -44,8 +44,8 @@ function warnOccasionally({ clock }: System, logger: Logger): (reason: string) =
 }
 
 /**
- * Returns the TLS settings and the login of a client, from the properties that Apache Kafka's tools take as
- * --command-config. Ignores keys that do not concern security. Throws ConfigError.
+ * Returns a client's TLS settings and SASL login. They are read from Kafka client properties, like those in the
+ * --command-config file of Apache Kafka's tools. Keys that do not concern security are ignored. Throws ConfigError.
  */
 export async function clientSecurity(
   system: Pick<System, 'random' | 'disk'>,

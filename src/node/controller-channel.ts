@@ -23,7 +23,8 @@ export interface ChannelOptions {
   readonly clientId: string
   readonly connector: Connector
   /**
-   * Returns the leader of the metadata quorum as this node knows it, which is the active controller; id -1 if unknown.
+   * Returns the active controller, which is the leader of the metadata quorum. The id is -1 if this node knows no
+   * leader.
    */
   leader(): { readonly id: number; readonly endpoint: HostPort | undefined }
   /** Sends a request to the controller in this process, without the network. */
@@ -31,9 +32,9 @@ export interface ChannelOptions {
 }
 
 /**
- * Sends requests to the active controller and follows it when it changes. Repeats a request until the active controller
- * answers or its time is over. A controller may therefore handle a request twice, so requests must be idempotent, as
- * all requests between brokers and controllers are.
+ * Sends requests to whichever node is currently the active controller. A request is retried until it is answered or
+ * times out, so a controller may handle it twice. Requests must therefore be idempotent, as all requests between
+ * brokers and controllers are.
  */
 export class ControllerChannel {
   readonly #options: ChannelOptions

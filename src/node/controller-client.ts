@@ -70,7 +70,10 @@ export class ControllerClient {
     await this.#watch.until(({ cluster }) => cluster.brokers.size >= count, timeoutMs)
   }
 
-  /** Creates a topic. Resolves when this node's metadata image has it, or with the error of the controller. */
+  /**
+   * Creates a topic. Resolves when the topic appears in this node's metadata image. If the controller refuses the
+   * topic, the result holds its error.
+   */
   async createTopic(topic: TopicOnDemand, timeoutMs = TOPIC_CREATION_MS): Promise<TopicOutcome> {
     const wanted = { ...topic, configs: [...topic.configs], assignments: [] }
     const request = { topics: [wanted], timeoutMs, validateOnly: false }

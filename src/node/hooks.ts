@@ -22,12 +22,20 @@ export interface NodeHooks {
    * of records without expiring the sessions of group members.
    */
   readonly groupTime: AdjustableTime
-  /** Replaces `openAdmin` when the HTTP server must stay open while the node is down. */
+  /**
+   * Overrides how the node opens its HTTP server for metrics and health. A test uses it to keep that server open while
+   * the node is down.
+   */
   readonly openAdmin?: (options: AdminOptions) => Promise<OpenAdmin | undefined>
-  /** All nodes in a test share this object, so that it outlives the restart of a node. */
+  /**
+   * Tracks the records that were acknowledged before they were replicated. All nodes in a test share this object, so
+   * that it outlives the restart of a node.
+   */
   readonly earlyAcks: EarlyAcks
   readonly onAppend: AppendListener
   onGroupEvent(event: GroupEvent): void
-  /** Loads the HTTP routes of the test controls. @param token each request must carry it, unless it is null */
+  /**
+   * Loads the HTTP routes through which a test controls the node. Unless `token` is null, each request must carry it.
+   */
   loadControls(token: string | null): Promise<RouteTable>
 }

@@ -38,7 +38,7 @@ export interface NodeComponents {
   readonly broker: BrokerPart | undefined
 }
 
-/** Creates the parts for the roles in `process.roles`, without starting them. */
+/** Creates the broker, the controller or both, as `process.roles` says. It does not start them. */
 export function createComponents(resources: NodeResources): NodeComponents {
   const { system, live, logs, quorum } = resources
   const { loader } = quorum
@@ -57,8 +57,8 @@ export function createComponents(resources: NodeResources): NodeComponents {
   let isCaughtUp = false
   void quorum.caughtUp().then(() => {
     isCaughtUp = true
-    // The subscription begins only now, because earlier metadata records date from before this start of the node, and
-    // must not be counted or logged as new events.
+    // Count and log metadata changes only after the node has caught up. The records that it replays before that are
+    // old, and must not be reported as new events.
     loader.subscribe((delta, image) => {
       measurements.controller.count(delta)
       events.apply(delta, image)

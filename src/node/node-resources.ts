@@ -31,8 +31,8 @@ export interface NodeResources {
   readonly logs: LogManager
   readonly quorum: MetadataQuorum
   /**
-   * The bound controller listeners. The list is empty on a node that is only a broker, and on a single controller that
-   * only its own process uses.
+   * The controller listeners that have been bound. The list is empty on a node that is only a broker. It is also empty
+   * in a single-node cluster that has no controller listener and calls its controller in-process.
    */
   readonly controllerListeners: readonly OpenListener[]
   onFatal(cause: unknown): void

@@ -30,7 +30,10 @@ import { noteVersion } from './sent-versions.ts'
 import { metadataDirOf, SeparateMetadataDir } from './storage/data-dirs.ts'
 import type { NodeTls } from './tls.ts'
 
-/** How long a node whose disks have failed still answers requests with the error, before it halts. */
+/**
+ * The delay between a fatal disk failure and the halt of the node. During that time, the node answers requests with the
+ * disk error.
+ */
 const DISKS_FAILED_MS = 1000
 /** A node that has not caught up with the quorum logs a warning at this interval. */
 const STILL_WAITING_MS = 5000
@@ -141,8 +144,9 @@ export class Node {
   }
 
   /**
-   * Opens the log directories and binds the controller ports. `start` does this too. A cluster in one process calls it
-   * first, because the operating system may choose the ports, and each node needs the ports of all nodes at its start.
+   * Opens the log directories and binds the controller ports. `start` calls this if it has not been called yet. When a
+   * whole cluster runs in one process, all nodes bind before any starts. The operating system may choose the ports, and
+   * each node needs to know the ports of the others in order to start.
    */
   async bind(): Promise<void> {
     if (this.#logs) return
@@ -179,8 +183,8 @@ export class Node {
       onRequest: noteVersion,
       authenticator: (listener) => this.#saslServer?.authenticator(listener),
       tls: (listener) => this.#tls?.listener(listener),
-      // These requests are pipelined, because a broker sends them for all its clients on one connection, and each waits
-      // for a commit of the quorum.
+      // Envelope and CreateTopics requests on one connection are handled concurrently. A broker sends them for all its
+      // clients on a single connection, and each of them waits for a commit of the quorum.
       pipelined: (apiKey) => apiKey === API_KEY.ENVELOPE || apiKey === API_KEY.CREATE_TOPICS,
     })
     await this.#controllerServer.open()
@@ -305,8 +309,9 @@ export class Node {
     }
     await this.#controllerServer?.close()
     await this.#quorum?.close()
-    // The log directories close last, because that unlocks them and the metadata log for other processes. A broker that
-    // never registered keeps the epoch that the previous run stored with its clean shutdown.
+    // The log directories close last, because closing unlocks them and the metadata log for other processes. The broker
+    // epoch is stored with the clean shutdown. If the broker never registered in this run, the epoch of the previous
+    // run is stored again.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
     await this.#logs?.shutdown(epoch < 0n ? this.#logs.lastBrokerEpoch : epoch)
     this.#separateDir?.release()

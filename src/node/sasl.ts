@@ -90,7 +90,8 @@ export function nodeSasl(
 }
 
 /**
- * Refuses a mechanism for connections between nodes that the listener does not enable: all nodes would retry forever.
+ * Throws if the SASL mechanism for connections between nodes is not enabled on the listener that they use. With such a
+ * configuration, the nodes would reject each other and retry forever.
  */
 function requireEnabled(
   { mechanism }: OwnCredentials,
@@ -157,7 +158,10 @@ export async function warnOfKeySets(system: System, { listeners }: NodeSasl, log
 
 type ScramRecord = RecordValue<'UserScramCredentialRecord'>
 
-/** Returns a look-up of SCRAM credentials. Each user's credential is derived from the password at the first login. */
+/**
+ * Returns a function that looks up the SCRAM credential of a user. The credential is derived from the user's password
+ * at the first login.
+ */
 function credentialsOf(passwords: Readonly<Record<string, string>>, random: Random) {
   const derived = new Map<string, ScramRecord>()
   return (mechanism: ScramMechanism, name: string): ScramRecord | undefined => {

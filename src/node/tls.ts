@@ -28,7 +28,7 @@ const DISTRUST = 'the trust store does not trust the certificate in the key stor
 
 type Texts = ReadonlyMap<string, string>
 
-/** The settings and stores that a listener uses until the next reload. */
+/** The TLS settings, key store and trust store that are currently loaded for one listener. */
 interface Loaded {
   readonly config: TlsConfig
   readonly stores: Stores
@@ -50,16 +50,17 @@ export interface NodeTlsOptions {
 }
 
 /**
- * Holds the TLS settings for a node's listeners and for its connections to other nodes. Reloads a store when its file
- * or its dynamic config changes (KIP-226). A reload keeps connections open, and keeps the old store if a check fails.
+ * Holds the TLS settings for a node's listeners and for its connections to other nodes. A key store or trust store is
+ * reloaded when its file or its dynamic config changes (KIP-226). Existing connections stay open. If the new store is
+ * invalid, the old one stays in use.
  */
 export class NodeTls {
   readonly #options: NodeTlsOptions
   readonly #reader: StoreReader
   readonly #loaded = new Map<string, Loaded>()
   /**
-   * For each listener, a stamp of its key store and trust store files from the last attempt to read them. A different
-   * stamp shows that the files have changed.
+   * For each listener, a fingerprint of its key store and trust store files, taken at the last attempt to read them.
+   * When the fingerprint changes, the files are reloaded.
    */
   readonly #stamps = new Map<string, string>()
   /** For each listener whose new certificate is not valid yet: the time at which to load that certificate again. */
@@ -121,8 +122,8 @@ export class NodeTls {
   }
 
   /**
-   * Returns the user name that other nodes with the same settings derive from this node's certificate, or undefined if
-   * they derive none.
+   * Returns the user name under which other nodes see this node when it authenticates with its certificate. This
+   * assumes that they have the same TLS settings. Returns undefined if the certificate gives no user name.
    */
   ownUser(name: string | undefined): string | undefined {
     const loaded = this.#loaded.get(name ?? '')
@@ -133,7 +134,7 @@ export class NodeTls {
     return loaded.rules(subjectOf(certificate))
   }
 
-  /** Makes a server of src/http serve HTTPS. Returns a function that cancels the pending handshakes. */
+  /** Adds TLS to an HTTP server, so that it serves HTTPS. Returns a function that cancels the pending handshakes. */
   secureHttp(http: Server): () => void {
     return serveHttps(http, this.listener(ADMIN_LISTENER)!.server, (from, problem) =>
       // The client's port is left out of the warning, so that the logger recognizes repeated failures from one host as

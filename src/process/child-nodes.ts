@@ -19,8 +19,8 @@ export interface ChildReport {
 }
 
 /**
- * The child processes of `start --processes`. A child stops when its IPC channel closes. Unlike a signal, this works on
- * Windows, and also when the parent is killed.
+ * Starts and stops the child processes of `start --processes`. A child is stopped by closing its IPC channel. Unlike a
+ * signal, that works on Windows, and it happens automatically if the parent is killed.
  */
 export class ChildNodes {
   readonly #children = new Map<ChildProcess, Promise<void>>()

@@ -52,8 +52,8 @@ export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags)
 }
 
 /**
- * Adds the listener on which the processes of this machine reach each other. Refuses a quorum with other machines,
- * which would generate different secrets.
+ * Adds a loopback listener through which the broker processes on this machine reach each other. Throws if the quorum
+ * has nodes on other machines, because --tls and --sasl would generate different secrets there.
  */
 function listenerForProcesses(options: ProcessOptions): { listeners: string } {
   const { values } = resolveConfig(withContainerDefaults(options, false))

@@ -16,8 +16,9 @@ const loggerOf = ({ logLevel, logFormat, config }: NodeSetup) =>
   createLogger({ level: logLevel, format: logFormat }).child({ node: config.values['node.id'] })
 
 /**
- * Runs the configured node as this process, and further brokers as child processes. If any of these processes ends, all
- * stop, so that a service manager sees one service. The children stop first: they may need this process's controller.
+ * Runs the configured node in this process, and further brokers in child processes. If any of the processes ends, all
+ * of them stop, so that they behave as one service. The children stop first, because their shutdown may need the
+ * controller in this process.
  */
 export async function startProcesses(options: ProcessOptions, count: number): Promise<void> {
   const end = new ProcessShutdown(options)

@@ -24,7 +24,7 @@ export function onNpmExit(onGone: () => void): void {
 }
 
 /**
- * Returns the pid of npm if it started this process, directly or through its shell, but not through another program.
+ * Returns the pid of npm if npm started this process, either directly or through a shell. Returns undefined otherwise.
  */
 function npmAncestor(parent: number): number | undefined {
   const { command, ppid } = lookUp(parent)

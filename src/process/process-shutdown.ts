@@ -2,15 +2,18 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { onNpmExit } from './npm-parent.ts'
 
-/** Signals within this time count as one: the terminal and npm both pass on Ctrl+C, and a closed terminal sends two. */
+/**
+ * Stop signals that arrive within this time count as a single signal. One Ctrl+C can arrive twice, from the terminal
+ * and from npm, and closing a terminal also sends two signals.
+ */
 const REPEATED_SIGNAL_MS = 500
 
-/** How long a stop waits for an unfinished start. */
+/** If a shutdown is requested while the node is still starting, it waits at most this long for the start to finish. */
 const START_WITHIN_MS = 2000
 
 /**
- * Stops the process cleanly after a signal, or when its terminal, the program that owns it, or the npm that runs it has
- * ended.
+ * Shuts the process down cleanly when it gets a signal or its terminal closes. It does the same when npm, or another
+ * program that launched and owns the process, has exited.
  */
 export class ProcessShutdown {
   /**
@@ -69,7 +72,10 @@ export class ProcessShutdown {
   }
 }
 
-/** Watches standard input. The operating system closes the owner's end of that pipe even when the owner is killed. */
+/**
+ * Calls `callback` when standard input ends. This detects the exit of the parent program, because the operating system
+ * closes the parent's end of the pipe even if the parent is killed.
+ */
 function onInputEnd(callback: () => void): void {
   const input = process.stdin.once('end', callback).on('error', callback).resume()
   // Standard input must not keep the process alive after a failed start. A file has no `unref`, and ends anyway.
@@ -106,8 +112,9 @@ async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>
 }
 
 /**
- * Returns whether the process runs under nohup. A shell puts the program that it starts into the variable `_`, and
- * nohup makes standard input write-only.
+ * Returns whether the process runs under nohup. Either of two signs counts. The environment variable `_`, in which a
+ * shell names the program that it has started, may name nohup. Or standard input may be write-only, which is how nohup
+ * leaves it.
  */
 function isUnderNohup(): boolean {
   if (basename(process.env._ ?? '') === 'nohup') return true

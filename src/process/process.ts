@@ -35,7 +35,7 @@ export interface ProcessOptions extends StartOptions {
   readonly clientDir?: string
 }
 
-/** Time limit for the clean stop of a node without other nodes. The process exits after it. */
+/** The time limit for the clean shutdown of a single-node cluster. When it expires, the process exits anyway. */
 const STOP_WITHIN_MS = 2000
 
 /** Time limit for the clean stop of a node that hands over leadership. */
@@ -140,7 +140,7 @@ export async function startClusterProcess(options: ProcessOptions & { brokers: n
   announce(options.owned ? readyLine(clusterId, nodes, options.clientDir) : clusterBanner(clusterId, nodes, data))
 }
 
-/** A cluster of this process that has not been started yet. */
+/** A cluster that has been set up to run inside this process, but has not been started yet. */
 export interface PreparedCluster {
   readonly cluster: Cluster
   readonly data: { readonly dataDirs: string[]; readonly temporary: boolean; readonly clientDir: string | undefined }

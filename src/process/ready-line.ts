@@ -27,7 +27,10 @@ export function nodeAddresses(node: Node, config: BrokerConfig, consoleUrl?: str
   }
 }
 
-/** Returns the one line that `start --owned` prints. Programs read it: fields may be added, but not changed. */
+/**
+ * Returns the line of JSON that `start --owned` prints when the cluster is ready. Other programs parse it, so new
+ * fields may be added, but existing fields must not change.
+ */
 export function readyLine(clusterId: string, nodes: readonly NodeAddresses[], clientDir?: string): string {
   const ready = {
     bootstrap: nodes.flatMap(({ bootstrap }) => bootstrap ?? []).join(',') || null,

@@ -44,7 +44,10 @@ export function refuseRemoteSeeds(setup: NodeSetup): void {
     )
 }
 
-/** Warns if a topic to create at the start exists already with another number of partitions or replicas. */
+/**
+ * Warns if a topic that was to be created at startup already exists with a different partition count or replication
+ * factor.
+ */
 export function warnOfOtherTopics(node: Node, topics: readonly TopicToCreate[], logger: Logger): void {
   for (const wanted of topics) {
     const partitions = node.components?.quorum.loader.image.topics.byName.get(wanted.name)?.partitions

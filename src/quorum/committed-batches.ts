@@ -15,7 +15,10 @@ export class CommittedBatches {
   readonly loader = new MetadataLoader()
   readonly #log: MetadataLog
   readonly #listeners: CommitListener[] = []
-  /** Batches that this node appended as the leader, so that they need not be read from the log. */
+  /**
+   * The batches that this node has appended as the leader. They are kept in memory, so that they need not be read back
+   * from the log when they are committed.
+   */
   #own: DataBatch[] = []
   #nextOffset: Offset = 0
   #lastTimestamp = 0
@@ -49,7 +52,10 @@ export class CommittedBatches {
     this.#own.push(batch)
   }
 
-  /** Called when this node stops leading: its uncommitted batches may be truncated. */
+  /**
+   * Drops the in-memory copies of the batches that this node has appended. It is called when the node loses leadership,
+   * because the uncommitted batches may then be truncated.
+   */
   forgetAppended(): void {
     this.#own = []
   }
@@ -70,7 +76,9 @@ export class CommittedBatches {
     this.#lastTimestamp = this.#log.snapshots.timestampOf(id)
   }
 
-  /** Starts from the latest snapshot, so that the log below it is not read. */
+  /**
+   * Initializes the metadata image from the latest snapshot, so that the log records before it need not be replayed.
+   */
   #start(): void {
     const { latest } = this.#log.snapshots
     if (!this.#isStarted && latest) this.reload(latest)

@@ -9,9 +9,10 @@ import { metadataLogDir } from './metadata-log.ts'
 import { encodeSnapshot, snapshotName } from './snapshot.ts'
 
 /**
- * The files that `kafka-storage format` writes. bootstrap.checkpoint has the records with which the first controller
- * begins the metadata log. With -s or -I, the command also writes the initial voters into a snapshot with offset 0 and
- * epoch 0, called "the checkpoint (0, 0)". These files are never sent to other nodes.
+ * The epoch of the two snapshot files that `kafka-storage format` writes. One is bootstrap.checkpoint, which has the
+ * records with which the first controller begins the metadata log. The other has the initial voters, and is written
+ * only with --standalone or --initial-controllers. It has offset 0 and epoch 0, and is called "the checkpoint (0, 0)".
+ * Neither file is ever sent to other nodes.
  */
 
 const FORMAT_EPOCH = 0
@@ -76,8 +77,9 @@ export function readBootstrap(disk: Disk, dir: string): MetadataRecord[] {
 }
 
 /**
- * Parses the voters of `-I`, each as `id@host:port:directoryId`.
- * @returns a sentence if the text is invalid
+ * Parses the value of --initial-controllers (`-I`), a comma-separated list of `id@host:port:directoryId`.
+ *
+ * @returns the voters, or an error message if the text is invalid
  */
 export function parseInitialControllers(text: string, listenerName: string): VoterSet | string {
   const voters: Voter[] = []

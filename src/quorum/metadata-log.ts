@@ -23,7 +23,7 @@ const MAX_BATCH_BYTES = 8 * 1024 * 1024
 /** Returns the directory of the metadata log, below metadata.log.dir. */
 export const metadataLogDir = (dir: string): string => fileIn(dir, `${METADATA_TOPIC}-0`)
 
-/** Thrown if the log starts above 0 and no snapshot covers what is missing. */
+/** Thrown if the metadata log starts after offset 0 and no snapshot contains the earlier records. */
 export class MissingSnapshotError extends Error {
   override name = 'MissingSnapshotError'
 }
@@ -36,9 +36,9 @@ interface MetadataLogOptions {
 }
 
 /**
- * The metadata log with its snapshots. The Raft state machine only reads it, and `RaftDriver` changes it. Unless the
- * log starts at offset 0, a snapshot ends at or above its start offset. Appended batches are written at once, but only
- * the records below `syncedOffset` are synced.
+ * The metadata log and its snapshots. The Raft state machine only reads it; all changes are made by `RaftDriver`.
+ * Records before the log's start offset are always covered by a snapshot. Appended batches are written to the file at
+ * once, but only the records below `syncedOffset` are known to be on disk.
  */
 export class MetadataLog implements LogView {
   readonly log: Log
@@ -67,9 +67,10 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Repairs the log at startup. If a power failure has left a hole near the end, the records after it are removed: they
-   * were not synced, so the quorum has not counted them. A log that ends below the latest snapshot is reset, as is
-   * needed after a crash during the installation of that snapshot.
+   * Repairs the log at startup. A power failure can leave a gap in the offsets near the end of the log. The records
+   * after the gap are removed, which is safe because they were never synced and so never counted towards a commit. A
+   * crash during the installation of a snapshot can leave a log that ends before that snapshot. Such a log is emptied
+   * and restarts at the snapshot's end.
    */
   #reconcile(): void {
     const { latest } = this.snapshots
@@ -78,7 +79,7 @@ export class MetadataLog implements LogView {
     if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
       this.log.truncateFullyAndStartAt(latest.offset)
     } else if (latest && this.log.holeOffset !== undefined) {
-      // The snapshot covers the records that are missing in the remaining holes.
+      // The log still has gaps in its offsets, but they all lie before the end of the snapshot. Start the log there.
       this.startAt(latest.offset)
     }
     if (this.startOffset > (latest?.offset ?? 0)) {
@@ -182,7 +183,10 @@ export class MetadataLog implements LogView {
     this.#voters.add(records, this.#append(batch, leaderEpoch))
   }
 
-  /** Appends the leader's batches unchanged. Batches of a higher epoch and incomplete ones are skipped. */
+  /**
+   * Appends batches that were fetched from the leader, without changing them. Batches with an epoch above `leaderEpoch`
+   * are skipped, and so are incomplete batches.
+   */
   appendFromLeader(records: Buffer, leaderEpoch: number): void {
     ensureSupported(records)
     const from = this.endOffset
@@ -223,7 +227,10 @@ export class MetadataLog implements LogView {
     for (const bytes of this.log.batches(offset)) yield* decodeBatches(bytes)
   }
 
-  /** Moves the log start to the end of a snapshot. Removes older snapshots, and segments that are wholly below. */
+  /**
+   * Advances the log start offset to `offset`, which is the end of a snapshot. Deletes older snapshots, and the
+   * segments that lie entirely before that offset.
+   */
   startAt(offset: Offset): void {
     this.log.advanceLogStart(offset)
     this.snapshots.removeBelow(offset)

@@ -45,8 +45,8 @@ export interface QuorumOptions {
   /** Returns the records to write into bootstrap.checkpoint when a directory without metadata is formatted. */
   readonly freshRecords: () => readonly MetadataRecord[]
   /**
-   * True if the node has partitions. If its metadata log is empty nevertheless, the node has lost an earlier metadata
-   * log.
+   * Whether the node has partition data on disk. If it does and the metadata log is empty, the node must have lost its
+   * metadata log.
    */
   readonly hasPartitions?: boolean
   /** Called if the disk has failed or the log is damaged. The node must stop. */
@@ -91,8 +91,8 @@ export class MetadataQuorum {
   readonly #leaderListeners: ((leader: QuorumLeader) => void)[] = []
   readonly #loaded: (() => void)[] = []
   /**
-   * True once this node has caught up: its metadata image has all records below a high watermark that a leader has sent
-   * since startup. Until then, the log on disk may be out of date.
+   * Whether this node has caught up with the quorum since it started. It has caught up once it has received a high
+   * watermark from a leader and applied all records below it. Until then, its metadata may be out of date.
    */
   #isLoaded = false
   readonly #appends: Append[] = []
@@ -178,7 +178,8 @@ export class MetadataQuorum {
       },
       onTurn: (raft) => {
         this.#maybeClaim(raft)
-        // The metadata image counts as loaded only when it is complete, since missing topics would look deleted.
+        // Mark the metadata image as loaded only when it has all committed records. In a partial image, topics that
+        // have not been replayed yet would look deleted.
         if (!this.#isLoaded && raft.hasAllCommitted) this.#noteLoaded()
       },
       onFailure,
@@ -386,8 +387,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Calls the `onClaim` listeners when a record of the current epoch is committed and in the metadata image. A sole
-   * voter need not wait for the commit, as no other node can truncate its log.
+   * Tells the `onClaim` listeners that this node is now the leader, once a record of the current epoch has been
+   * committed and applied. A sole voter need not wait for the commit, because no other node can truncate its log.
    */
   #maybeClaim(raft: Raft): void {
     const { role, epoch, epochStartOffset } = raft.leadership

@@ -6,9 +6,9 @@ type ResponseOf<Key extends SentApi['apiKey']> = Extract<SentApi, { readonly api
 /** Connections to the other nodes of the quorum. */
 export interface QuorumPeers {
   /**
-   * Sends a request in the highest version that both sides support, and resolves with the response. Rejects after
-   * `timeoutMs` or without a connection: with ProtocolError UNSUPPORTED_VERSION if no common version can express the
-   * request, with NetworkError ECONNREFUSED if the port refuses connections.
+   * Sends a request in the highest version that both sides support, and resolves with the response. Rejects if the
+   * connection fails or no response arrives within `timeoutMs`. A refused connection gives a NetworkError with
+   * ECONNREFUSED. A request that no common version can express gives a ProtocolError with UNSUPPORTED_VERSION.
    */
   send<Key extends SentApi['apiKey']>(
     to: Peer,

@@ -34,7 +34,7 @@ export interface DriverOptions {
   readonly onHighWatermark: (offset: Offset) => void
   /** Called after the log was reset to this snapshot. */
   readonly onInstalled: (id: SnapshotId) => void
-  /** Called after Raft has handled an input, and the driver has carried out all resulting actions. */
+  /** Called each time the Raft state machine has handled an input and all resulting actions have been carried out. */
   readonly onTurn: (raft: Raft) => void
   readonly onFailure: (cause: unknown) => void
 }
@@ -240,8 +240,8 @@ export class RaftDriver {
   }
 
   /**
-   * Carries out a step of a snapshot download. Returns the snapshot to which the log was reset, or 'damaged' if the
-   * downloaded one was damaged.
+   * Carries out one step of downloading a snapshot from the leader. If the step installs the snapshot, returns its id.
+   * Returns 'damaged' if the downloaded snapshot is corrupt, and undefined otherwise.
    */
   #download({ snapshot }: Ready): SnapshotId | 'damaged' | undefined {
     const { log, onInstalled } = this.#options
@@ -259,7 +259,10 @@ export class RaftDriver {
     return installed
   }
 
-  /** Stores data from the leader. Returns false if it is damaged, and Raft then fetches it again. */
+  /**
+   * Calls `take`, which stores data that was fetched from the leader. If the data is corrupt, logs a warning and
+   * returns false, so that Raft fetches it again.
+   */
   #unlessDamaged(what: string, take: () => void): boolean {
     try {
       take()

@@ -42,7 +42,10 @@ export class SnapshotGenerator {
     this.#lastMs = this.#options.environment.clock.monotonicMs()
   }
 
-  /** Starts a snapshot if one is due. Call it only between batches. */
+  /**
+   * Starts to write a snapshot if one is due. It must not be called while a batch is only partly applied to the
+   * metadata image.
+   */
   maybeGenerate(): void {
     if (this.#running || this.#closed || !this.#isDue()) return
     const { loader } = this.#options.committed

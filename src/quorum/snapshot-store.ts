@@ -19,7 +19,10 @@ const isFormatting = ({ offset }: SnapshotId): boolean => offset === 0
 
 const sameId = (one: SnapshotId, other: SnapshotId): boolean => one.offset === other.offset && one.epoch === other.epoch
 
-/** A snapshot that is being written. The next start removes it if it is not complete. */
+/**
+ * A snapshot file that is still being written. If the node stops before the file is complete, the file is removed at
+ * the next startup.
+ */
 interface Partial {
   readonly id: SnapshotId
   readonly path: string
@@ -37,8 +40,8 @@ export interface SnapshotWriter {
 }
 
 /**
- * The snapshots next to the metadata log. They include the bootstrap checkpoint with offset 0 and epoch 0, which
- * formatting writes and which is never sent to other nodes.
+ * Manages the snapshot files in the directory of the metadata log. They include the snapshot with offset 0 and epoch 0,
+ * which is written when the directory is formatted and is never sent to other nodes.
  */
 export class SnapshotStore {
   readonly #disk: Disk
@@ -236,7 +239,10 @@ export class SnapshotStore {
   }
 }
 
-/** Checks all checksums, and that there is a header at the start and a footer at the end. */
+/**
+ * Verifies that a snapshot is intact: all batch checksums are right, and it begins with a header record and ends with a
+ * footer record.
+ */
 function checkWhole(batches: Iterable<MetadataBatch>): void {
   let first: MetadataBatch | undefined
   let last: MetadataBatch | undefined

@@ -15,7 +15,10 @@ const LEFTOVER = /^\d{20}-\d{10}.*\.checkpoint\.(part|deleted)$/
 const stemOf = ({ offset, epoch }: SnapshotId): string =>
   `${String(offset).padStart(20, '0')}-${String(epoch).padStart(10, '0')}`
 
-/** Returns the file name, with the end offset (exclusive) and the epoch of the last record. */
+/**
+ * Returns the file name of a snapshot. The name consists of the snapshot's end offset (exclusive) and the epoch of its
+ * last record.
+ */
 export const snapshotName = (id: SnapshotId): string => `${stemOf(id)}.checkpoint`
 
 /** Returns the file name of an incomplete snapshot. The random part keeps two downloads of the same snapshot apart. */
@@ -44,7 +47,10 @@ const BATCH_RECORDS = 10_000
 
 export interface SnapshotContent {
   readonly records: Iterable<MetadataRecord>
-  /** The voters; undefined under kraft.version 0. */
+  /**
+   * The voters to store in the snapshot. It is undefined under kraft.version 0, where the voters come from the
+   * configuration.
+   */
   readonly voters: VoterSet | undefined
   /** Time of the last record in the snapshot, in ms. */
   readonly lastTimestamp: number

@@ -13,7 +13,7 @@ export function ensureSupported(bytes: Buffer): void {
   for (const batch of batches(bytes)) ensureBatchSupported(batch)
 }
 
-/** Like `ensureSupported`, for one batch. */
+/** Throws if the batch sets a feature level that this release does not support. */
 export function ensureBatchSupported(batch: BatchView): void {
   if (batch.isControl) return
   batch.ensureValid()

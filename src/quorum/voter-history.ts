@@ -5,8 +5,8 @@ import type { LogView, VoterSet } from '../raft/types.ts'
 import { votersIn } from '../raft/voters.ts'
 
 /**
- * The voter sets and levels of kraft.version in the log, by offset. The newest set and level are in force even before
- * they are committed. Truncating the log restores the earlier set and level.
+ * Tracks each change of the voter set and of kraft.version in the metadata log, together with its offset. The newest
+ * values take effect even before they are committed. Truncating the log restores the earlier values.
  */
 export class VoterHistory {
   #sets: { readonly offset: Offset; readonly voters: VoterSet }[] = []

@@ -4,7 +4,10 @@ import type { MapIndex } from '../metadata/map-follower.ts'
 
 const IP_QUOTA = 'connection_creation_rate'
 
-/** The connection rates that quotas allow, by canonical address. The default for all addresses has the key null. */
+/**
+ * Indexes the connection rate quotas by the canonical form of their IP address. The default quota, which applies to all
+ * addresses, has the key null.
+ */
 export class AddressLimits implements MapIndex<ReadonlyMap<string, number>> {
   /**
    * Maps each canonical IP address to the limits of all quotas that name it. An address can have several quotas,

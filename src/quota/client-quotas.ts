@@ -23,7 +23,9 @@ interface Resolved {
   readonly limits: Limits | undefined
 }
 
-/** Measures the users and client ids of one node against their quotas in the metadata image. */
+/**
+ * Tracks how much each user and client id uses on this node, and compares that with the quotas in the metadata image.
+ */
 export class ClientQuotas {
   readonly meters: ClientMeters
   readonly #options: ClientQuotasOptions

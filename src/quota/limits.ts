@@ -29,9 +29,9 @@ const MAX_NAME_LENGTH = 200
 type Part = string | null | undefined
 
 /**
- * Returns the quotas of a client; undefined if it has none. For each quota, the most specific entity counts (KIP-55).
- * That entity also decides which clients share a meter: all clients of a user share the quota of that user, and a
- * default quota gives each user or client id a meter of its own.
+ * Returns the quotas that apply to a client, or undefined if there are none. For each kind of quota, the most specific
+ * matching entity wins (KIP-55). That entity also determines which clients are measured together. All clients of a user
+ * share that user's quota, whereas a default quota applies to each user or client id separately.
  */
 export function limitsOf(quotas: SecurityImage['quotas'], user: string, clientId: string): Limits | undefined {
   let limits: Partial<Record<QuotaName, Limit>> | undefined
@@ -64,8 +64,8 @@ const shortName = (name: string): string =>
 const meterKey = (user: string, clientId: string): string => JSON.stringify([shortName(user), shortName(clientId)])
 
 /**
- * Returns the user and the client id of a meter. A name is empty if the meter is shared by all users or by all client
- * ids.
+ * Extracts the user name and the client id from the key of a rate meter. A name is empty if the meter is shared by all
+ * users or by all client ids.
  */
 export function namesOfMeter(key: string): { user: string; clientId: string } {
   const [user, clientId] = JSON.parse(key) as [string, string]

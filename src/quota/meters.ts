@@ -35,7 +35,10 @@ export class RateMeter {
   }
 }
 
-/** Meter of controller mutations: a token bucket that one operation can overdraw (KIP-599). */
+/**
+ * Measures partition creations and deletions against the controller mutation quota (KIP-599). It is a token bucket, and
+ * a single operation may take the balance below zero.
+ */
 export class MutationMeter extends RateMeter {
   readonly #burstSeconds: number
   #tokens = Number.POSITIVE_INFINITY
@@ -63,21 +66,24 @@ export class MutationMeter extends RateMeter {
     this.record(count, nowMs)
   }
 
-  /** Returns how long it will take until the token bucket has refilled to a balance of zero, in ms. */
+  /**
+   * Returns the time in ms until an overdrawn token bucket is back at a balance of zero. Returns 0 if it is not
+   * overdrawn.
+   */
   override excessMs(limit: number, nowMs: number): number {
     return Math.max(0, Math.round((-this.tokens(nowMs, limit) * 1000) / limit))
   }
 }
 
 /**
- * The most meters that a node keeps for one kind of quota. Clients choose their own ids, so there can be any number of
- * names.
+ * The maximum number of rate meters that a node keeps for one kind of quota. A limit is needed because each client id
+ * can get its own meter, and clients may invent any number of ids.
  */
 export const MAX_METERS = 10_000
 /** Time after which an unused meter is dropped, as in Apache Kafka. */
 const IDLE_MS = 3_600_000
 
-/** Meters by key. When the table is full, the meter that was unused for the longest time is dropped. */
+/** A bounded table of rate meters, indexed by key. When it is full, the least recently used meter is dropped. */
 export class MeterTable<Meter> {
   /** The meters, with the least recently used first. */
   readonly #entries = new Map<string, { readonly meter: Meter; usedMs: number }>()

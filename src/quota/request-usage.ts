@@ -10,7 +10,10 @@ export interface ClientMeters {
   readonly windows: Windows
   readonly produce: MeterTable<RateMeter>
   readonly fetch: MeterTable<RateMeter>
-  /** Measures the time that the event loop works for requests, in percent of a second. */
+  /**
+   * The meters for the request quota. They measure the percentage of time that the event loop spends on a client's
+   * requests.
+   */
   readonly request: MeterTable<RateMeter>
   readonly mutation: MeterTable<MutationMeter>
 }
@@ -18,17 +21,26 @@ export interface ClientMeters {
 /** Largest value of the field ThrottleTimeMs. */
 const MAX_THROTTLE_MS = 2 ** 31 - 1
 
-/** Charges one request to the quotas of its client, and finds its throttle time: the longest of all quotas. */
+/**
+ * Charges one request to the quotas of its client, and computes its throttle time. If several quotas are exceeded, the
+ * longest throttle time applies.
+ */
 export class RequestUsage {
   #limits: Limits
   readonly #meters: ClientMeters
   readonly #clock: Clock
   #throttleMs = 0
-  /** When the event loop began its current work for the request; undefined while the request waits. */
+  /**
+   * The time at which the event loop started or resumed work on the request. It is undefined while the request is
+   * waiting.
+   */
   #workBeganMs: number | undefined
-  /** The time that the event loop has already spent on the request, without its current work. */
+  /**
+   * The time that the event loop has spent on the request in earlier periods of work. A period that is still running is
+   * not included.
+   */
   #workedMs = 0
-  /** Bytes that `admitFetch` has charged. */
+  /** The number of record bytes of this Fetch response that have already been charged to the fetch quota. */
   #fetchedBytes: number | undefined
 
   constructor(limits: Limits, meters: ClientMeters, clock: Clock) {
@@ -73,8 +85,8 @@ export class RequestUsage {
     const bytes = bytesOf(records)
     const wasQuiet = meter.used(nowMs) < limit.perSecond
     meter.record(bytes, nowMs)
-    // Apache Kafka never delivers a batch that is larger than the quota of all windows together. Here the client gets
-    // the batch, and is throttled afterwards.
+    // A batch can be larger than the fetch quota allows over the whole measuring period. Apache Kafka never delivers
+    // such a batch. Here a client that has fetched little recently gets the batch, and is throttled afterwards.
     const isOversized = bytes > this.maxFetchBytes && wasQuiet
     const throttleMs = isOversized
       ? Math.round((bytes * 1000) / limit.perSecond)
@@ -116,7 +128,10 @@ export class RequestUsage {
     this.#workedMs += durationMs
   }
 
-  /** Runs `work`, and counts its time unless the time of the request is already being counted. */
+  /**
+   * Runs `work`, and adds its duration to the request's processing time. If that time is already being measured, the
+   * duration is not added twice.
+   */
   during<T>(work: () => T): T {
     if (this.#workBeganMs !== undefined) return work()
     this.#workBeganMs = this.#clock.monotonicMs()

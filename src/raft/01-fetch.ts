@@ -20,7 +20,9 @@ type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
 
 /** First version whose response has the leader's endpoints. */
 const ENDPOINTS_VERSION = 17
-/** Limit of one read, even if the request allows more; the same as in Apache Kafka. */
+/**
+ * The maximum number of bytes in one Fetch response, even if the request allows more. Apache Kafka has the same limit.
+ */
 const MAX_READ_BYTES = 8 * 1024 * 1024
 const NO_EPOCH = { epoch: -1, endOffset: -1 }
 

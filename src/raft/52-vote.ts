@@ -126,9 +126,9 @@ export function handleVoteResponse(
 }
 
 /**
- * Brings the next election forward after a rejected vote, if the leader is unreachable. The voter that rejected it
- * either has not noticed the leader's failure yet, or is a candidate itself. Neither lasts as long as an election
- * timeout, so an early retry can succeed (ADR 10).
+ * Schedules the next election earlier than usual, when a vote was rejected although the leader is unreachable. The
+ * rejecting voter has probably not noticed the failure yet, or is a candidate itself. Both conditions pass well within
+ * an election timeout, so an early retry can succeed (ADR 10).
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
   if (role.attempts > 0) role.electionAtMs = Math.min(role.electionAtMs, quorum.drawAttemptAtMs(role.attempts))

@@ -37,7 +37,10 @@ export function handleEndQuorumEpochRequest(
 
 const refusal = (errorCode: ErrorCode): EndQuorumEpochResponse => ({ errorCode, topics: [], nodeEndpoints: [] })
 
-/** Schedules an election; the delay depends on this node's place among the successors. */
+/**
+ * Schedules an election after the leader has resigned. The earlier this node is in the leader's list of preferred
+ * successors, the shorter the delay.
+ */
 function scheduleElection(quorum: QuorumState, body: EndQuorumEpochRequest, partition: Partition): ErrorCode {
   const { leaderId, leaderEpoch } = partition
   const errorCode = voterRequestError(quorum, leaderEpoch, leaderId)

@@ -101,6 +101,9 @@ function accept(quorum: QuorumState): boolean {
   return true
 }
 
-/** Treats UNSUPPORTED_VERSION as success: a leader without UpdateRaftVoter needs no report. */
+/**
+ * Handles a failed UpdateRaftVoter request. UNSUPPORTED_VERSION counts as success, because a leader that lacks this API
+ * has no use for the update.
+ */
 export const handleUpdateRaftVoterError = (quorum: QuorumState, errorCode: ErrorCode): boolean =>
   errorCode === ErrorCode.UNSUPPORTED_VERSION && accept(quorum)

@@ -21,8 +21,9 @@ export const isWon = ({ granted, voters }: Tally): boolean => voters > 0 && gran
 export const isLost = ({ rejected, voters }: Tally): boolean => voters - rejected < majorityOf(voters)
 
 /**
- * Returns how long a follower waits before it starts an election after its leader resigned. `place` is its index among
- * the `candidates` successors that the leader named, -1 if it is none of them.
+ * Returns how long a follower waits before it starts an election, after the leader has resigned. `candidates` is the
+ * length of the leader's list of preferred successors. `place` is the follower's index in that list, or -1 if it is not
+ * listed.
  */
 export function successionDelayMs(place: number, candidates: number, maxMs: number): number {
   if (candidates === 0 || place === 0) return 0

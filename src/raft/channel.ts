@@ -50,7 +50,10 @@ export class Channel {
     this.#effects.request({ requestId, to, apiKey, body, timeoutMs: this.#timeoutMs } as OutgoingRequest)
   }
 
-  /** Removes and returns a request that has a result; undefined if `reset` has dropped it. */
+  /**
+   * Removes a request from the requests in flight when its response or error arrives, and returns it. Returns undefined
+   * if the request was already dropped by a change of role.
+   */
   settle(requestId: number): InFlight | undefined {
     const request = this.#inFlight.get(requestId)
     this.#inFlight.delete(requestId)

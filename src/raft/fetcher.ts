@@ -11,7 +11,10 @@ import { METADATA_PARTITION, METADATA_TOPIC_ID } from './partition.ts'
 import type { QuorumState } from './quorum-state.ts'
 import type { EpochEnd, Peer, SnapshotId } from './types.ts'
 
-/** Fetches the metadata log: one request at a time, from the leader or from a node that may know the leader. */
+/**
+ * This file sends the Fetch requests that replicate the metadata log. They go out one at a time, to the leader or to a
+ * node that may know the leader.
+ */
 
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
 
@@ -43,9 +46,9 @@ export function fetchFromAnyNode(quorum: QuorumState): number {
 }
 
 /**
- * Pauses fetching from all nodes after damaged data has arrived, since a bootstrap server may be the same leader. The
- * pause doubles each time, so that a large damaged snapshot is not downloaded constantly. It stays below half the fetch
- * timeout, so that neither leader nor follower times out.
+ * Pauses fetching after corrupt data has arrived. The pause covers the bootstrap servers too, because one of them may
+ * be the leader that sent the data. It doubles each time, so that a large corrupt snapshot is not downloaded over and
+ * over. It is capped at half the fetch timeout, so that neither the leader nor the follower times out.
  */
 export function pauseFetches(quorum: QuorumState, role: Follower): void {
   const { retryBackoffMs, fetchTimeoutMs } = quorum.config
@@ -148,7 +151,7 @@ function accept(
   return true
 }
 
-/** Truncates the log to the part that the leader has too. */
+/** Truncates this follower's log at the point where it diverges from the leader's log. */
 function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
   const offset = truncationPoint(quorum.log, end)
   assert(

@@ -33,7 +33,10 @@ export class Follower implements RoleState {
   hasReported = false
   /** The snapshot that is being downloaded, and the byte position from which to fetch next. */
   download: { readonly id: SnapshotId; readonly position: number } | undefined
-  /** How many times the records fetched from this log end offset have arrived damaged. */
+  /**
+   * Counts repeated fetches that returned corrupt data. `endOffset` is the offset from which they fetched, and `times`
+   * is their number.
+   */
   damage: { readonly endOffset: Offset; readonly times: number } | undefined
   #leaderHighWatermark: Offset = UNKNOWN_OFFSET
 
@@ -78,8 +81,9 @@ export class Follower implements RoleState {
   }
 
   /**
-   * Schedules an election soon, because the leader's port refuses connections. From then on this node grants pre-votes
-   * again (ADR 10). Apache Kafka waits for the fetch timeout. Until the election the node keeps fetching.
+   * Schedules an early election, because the leader's port refuses connections (ADR 10). Apache Kafka would wait for
+   * the fetch timeout instead. This node grants pre-votes again from now on, but keeps trying to fetch until the
+   * election starts.
    */
   leaderUnreachable(quorum: QuorumState): void {
     if (this.isLeaderUnreachable || !quorum.mayStartElection) return

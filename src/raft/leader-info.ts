@@ -3,7 +3,7 @@ import type { QuorumState } from './quorum-state.ts'
 import { NO_NODE } from './role.ts'
 import type { VoterEndpoint } from './types.ts'
 
-/** Leader and epoch as a request or response names them. */
+/** The leader id and epoch that another node has reported in a request or response. */
 export interface LeaderInfo {
   readonly epoch: number
   readonly leaderId: number
@@ -32,7 +32,11 @@ export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: 
   return role.leaderId === NO_NODE && leaderId !== local.id
 }
 
-/** Moves to a higher epoch, or follows the leader of the current epoch if the leader or its endpoints were unknown. */
+/**
+ * Updates this node's role from the leader and epoch that another node has reported. If the epoch is higher, the node
+ * moves to it. If it is the current epoch and the node did not know the leader or its endpoints, the node starts to
+ * follow that leader.
+ */
 export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
   const { role } = quorum
   const { epoch, leaderId } = info

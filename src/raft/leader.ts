@@ -39,7 +39,10 @@ export class Leader implements RoleState {
   readonly reported = new Map<number, Voter>()
   highWatermark: Offset = UNKNOWN_OFFSET
   change: VoterChange | undefined
-  /** Voter being added, until its ApiVersions response arrives. */
+  /**
+   * The pending request to add a voter. It is kept here until the new voter has answered the leader's ApiVersions
+   * request.
+   */
   candidate: { readonly request: AddRaftVoterRequest; isSent: boolean } | undefined
   #voters: VoterSet
   #checkQuorumAtMs: number
@@ -135,7 +138,7 @@ export class Leader implements RoleState {
     )
   }
 
-  /** Returns how many other voters make a majority together with this node. */
+  /** Returns the number of other voters that this leader needs in order to have a majority. */
   #requiredVoters(quorum: QuorumState): number {
     return majorityOf(this.#voters.length) - (isVoter(this.#voters, quorum.local) ? 1 : 0)
   }
@@ -170,7 +173,10 @@ export class Leader implements RoleState {
     return this.replicas.voters.find(({ key }) => key.id === id)?.lastFetchMs ?? NEVER
   }
 
-  /** Handles new or newly synced records, which may change the voters. */
+  /**
+   * Reacts to records that were appended or synced: picks up a changed voter set, advances the high watermark, and
+   * answers the fetches that wait for those records.
+   */
   logChanged(quorum: QuorumState): void {
     if (this.#voters !== quorum.voters) {
       this.#voters = quorum.voters

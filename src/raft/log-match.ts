@@ -33,7 +33,10 @@ export function truncationPoint(log: LogView, { epoch, endOffset }: EpochEnd): O
   return own.epoch === epoch ? Math.min(own.endOffset, endOffset) : own.endOffset
 }
 
-/** Returns whether a log with this end is at least as complete as `log`. The epoch of the last record decides first. */
+/**
+ * Returns whether another node's log, given by its last epoch and end offset, is at least as up to date as `log`. The
+ * epochs are compared first, and the offsets only if the epochs are equal.
+ */
 export function isUpToDate(log: LogView, { epoch, endOffset }: EpochEnd): boolean {
   return epoch > log.lastEpoch || (epoch === log.lastEpoch && endOffset >= log.endOffset)
 }

@@ -33,7 +33,8 @@ function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
 }
 
 /**
- * Adds this controller to the voters. If its disk was replaced, it first removes the entry with the old directory id.
+ * Asks the leader to add this controller to the voters. If the controller's disk was replaced, it first asks the leader
+ * to remove the voter entry with the old directory id.
  */
 function join(quorum: QuorumState, leader: Peer): boolean {
   const { clusterId, config } = quorum.options

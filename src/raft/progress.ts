@@ -43,7 +43,9 @@ export function recordFetch(progress: Progress, endOffset: Offset, leaderEndOffs
   progress.leaderEndOffset = leaderEndOffset
 }
 
-/** Returns whether a replica has reached the end of the log once and still fetches. */
+/**
+ * Returns whether a replica has caught up with the leader's log at some point, and has fetched within the last hour.
+ */
 export const hasCaughtUp = (progress: Progress | undefined, nowMs: number): boolean =>
   progress !== undefined && progress.lastCaughtUpMs !== NEVER && nowMs - progress.lastFetchMs < CAUGHT_UP_MS
 
@@ -70,7 +72,10 @@ export class Replicas {
     return this.#observers
   }
 
-  /** Sets the voters, without the leader. A replica that becomes a voter or an observer keeps its progress. */
+  /**
+   * Replaces the tracked voters with `voters`, which must not include the leader. A replica that changes from observer
+   * to voter, or back, keeps its recorded progress.
+   */
   update(voters: VoterSet): void {
     const known = [...this.#voters, ...this.#observers]
     this.#voterSet = voters

@@ -56,7 +56,7 @@ export class QuorumState {
   readonly channel: Channel
   readonly parked: ParkedFetches
   role: Role
-  /** True while a change of the log that Raft has requested has not been carried out by the driver. */
+  /** True while the Raft state machine has requested a change of the log that `RaftDriver` has not carried out yet. */
   isLogPending = false
   /**
    * True while the log may lack records that this voter acknowledged before it lost its disk. The voter then refuses to
@@ -66,7 +66,7 @@ export class QuorumState {
    * then never form a majority. And in a quorum of two, no leader could be elected without this vote.
    */
   mayHaveLostLog: boolean
-  /** What the file quorum-state will contain once the driver has carried out the pending actions. */
+  /** The election state that the quorum-state file will contain once all requested writes have been carried out. */
   #persisted: ElectionState | undefined
   #shutdownAtMs: number | undefined
 
@@ -95,7 +95,10 @@ export class QuorumState {
     return this.options.clock.monotonicMs()
   }
 
-  /** The newest voter set of the log, committed or not, otherwise the configured voters. */
+  /**
+   * The current voters. They are the newest voter set in the log, even if it is not committed. If the log has no voter
+   * set, they are the configured voters.
+   */
   get voters(): VoterSet {
     return this.log.voterSet?.voters ?? this.options.staticVoters
   }
@@ -105,8 +108,9 @@ export class QuorumState {
   }
 
   /**
-   * Whether this node may start an election. Voters may, and so may a removed voter whose removal may not be committed
-   * yet: if its log is the longest, the old voter set can elect no other node (section 4.2.2 of Ongaro's thesis).
+   * Whether this node may start an election. Every voter may. So may a former voter, until its removal is known to be
+   * committed. It may have the longest log, and then no other node could be elected (section 4.2.2 of Ongaro's Raft
+   * thesis).
    */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
@@ -131,7 +135,10 @@ export class QuorumState {
     return { ...this.local, endpoints: this.options.endpoints, kRaftVersionFeature: KRAFT_VERSIONS }
   }
 
-  /** Whether the node may fetch. The fetch of a voter acknowledges its log, which must be synced before. */
+  /**
+   * Whether the local log is ready for the next fetch. A voter must have synced its log first, because its fetch
+   * acknowledges all the records in that log.
+   */
   get isLogReady(): boolean {
     if (this.isLogPending) return false
     return this.log.syncedOffset >= this.log.endOffset || !(this.options.controllerRole || this.isVoter)

@@ -72,7 +72,7 @@ export class Raft {
     this.#poll()
   }
 
-  /** Acts on the timeouts that have expired. The driver calls it at `nextDeadlineMs`. */
+  /** Acts on the timeouts that have expired. It must be called at the time that `nextDeadlineMs` gives. */
   tick(): void {
     const quorum = this.#quorum
     completeFetches(quorum, quorum.parked.takeExpired())
@@ -154,7 +154,10 @@ export class Raft {
     return this.#quorum.leadership
   }
 
-  /** Whether this node follows a leader that has not answered within the fetch timeout. An observer keeps such a leader. */
+  /**
+   * Whether this node follows a leader that has not answered within the fetch timeout. This state can last for an
+   * observer, because an observer starts no elections.
+   */
   get isLeaderSilent(): boolean {
     const { role, options } = this.#quorum
     return role.name === 'follower' && role.fetchAtMs <= options.clock.monotonicMs()

@@ -18,13 +18,19 @@ export function nodeEndpoints(quorum: QuorumState, listener: string, hasField: b
   return endpoint ? [{ nodeId: quorum.role.leaderId, host: endpoint.host, port: endpoint.port }] : []
 }
 
-/** Returns the error for a request that a voter has sent in `epoch`, or NONE. */
+/**
+ * Validates the epoch and node id in a request from a voter. Returns an error code if the epoch is outdated or the id
+ * is negative, and NONE otherwise.
+ */
 export function voterRequestError(quorum: QuorumState, epoch: number, id: number): ErrorCode {
   if (epoch < quorum.role.epoch) return ErrorCode.FENCED_LEADER_EPOCH
   return id < 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE
 }
 
-/** Returns the error for a request that only the leader of `epoch` serves, or NONE. */
+/**
+ * Checks that this node is the leader of `epoch` and is not shutting down. Returns NONE if so, and otherwise the error
+ * code for the response.
+ */
 export function leaderRequestError(quorum: QuorumState, epoch: number): ErrorCode {
   if (epoch < quorum.role.epoch) return ErrorCode.FENCED_LEADER_EPOCH
   if (epoch > quorum.role.epoch) return ErrorCode.UNKNOWN_LEADER_EPOCH

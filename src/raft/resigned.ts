@@ -4,7 +4,8 @@ import { type RoleState, UNKNOWN_OFFSET } from './role.ts'
 import type { ReplicaKey, VoterEndpoint } from './types.ts'
 
 /**
- * Role of a former leader in the epoch that it led. Sends EndQuorumEpoch to the other voters. Has no high watermark.
+ * The role of a leader that has resigned but is still in the epoch that it led. In this role, the node sends
+ * EndQuorumEpoch to the other voters and reports no high watermark.
  */
 export class Resigned implements RoleState {
   readonly name = 'resigned'

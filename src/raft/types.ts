@@ -16,12 +16,12 @@ import type { Random } from '../base/random.ts'
 import type { Clock } from '../base/time.ts'
 
 /**
- * This file defines the inputs and outputs of the Raft state machine, which does no I/O itself. After each input, the
- * driver (src/quorum) calls `ready()` and carries out the returned actions in the order of the fields of `Ready`. Only
- * then does it give the next input. The driver calls `receive` for a request, `handleResult` for a response, `tick` at
- * `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are `snapshotInstalled`,
- * `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, it calls `appendFailed` instead
- * of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`.
+ * This file defines the inputs and outputs of the Raft state machine, which does no I/O itself. `RaftDriver` in
+ * src/quorum does the I/O. After each input, it calls `ready()` and carries out the returned actions in the order of
+ * the fields of `Ready`. Only then does it give the next input. It calls `receive` for a request, `handleResult` for a
+ * response, `tick` at `nextDeadlineMs`, and `logChanged` after an append, truncation or sync. The other inputs are
+ * `snapshotInstalled`, `resign`, `shutdown` and `upgradeKRaftVersion`. If data from the leader is damaged, it calls
+ * `appendFailed` instead of `logChanged`, and `snapshotFailed` instead of `snapshotInstalled`.
  */
 
 /**
@@ -66,20 +66,29 @@ export interface EpochEnd {
   readonly endOffset: Offset
 }
 
-/** Content of quorum-state. A leader and a vote may both be set. leaderId is -1 if there is none. */
+/**
+ * The election state that is stored in the quorum-state file. It can name both a leader and a vote. `leaderId` is -1 if
+ * no leader is known.
+ */
 export interface ElectionState {
   readonly epoch: number
   readonly leaderId: number
   readonly votedKey: ReplicaKey | undefined
 }
 
-/** The current metadata log. It belongs to the driver; raft reads it while it handles an input. */
+/**
+ * A read-only view of the metadata log. The Raft state machine reads it while handling an input, and `RaftDriver` makes
+ * all changes to the log.
+ */
 export interface LogView {
   readonly startOffset: Offset
   readonly endOffset: Offset
   /** The offset below which all records are synced to disk. It is never above endOffset. */
   readonly syncedOffset: Offset
-  /** Epoch of the last record, otherwise of the latest snapshot, otherwise 0. */
+  /**
+   * The epoch of the last record. If the log is empty, it is the epoch of the latest snapshot, or 0 if there is no
+   * snapshot either.
+   */
   readonly lastEpoch: number
   /**
    * Returns the largest epoch of the log that is not above `epoch`, with its end offset. If `epoch` is below all known
@@ -176,7 +185,10 @@ export type ServedApi =
 /** APIs that a node of the quorum sends to others. */
 export type SentApi = Exclude<ServedApi, DescribeQuorumApi> | ApiVersionsApi
 
-/** A decoded request. The reply to it has the same `token`, which the driver chooses. */
+/**
+ * A decoded request that is passed to the Raft state machine. The caller chooses a `token`, and the reply carries the
+ * same token so that the two can be matched.
+ */
 export type RaftRequest = {
   [A in ServedApi as A['apiKey']]: {
     readonly token: number
@@ -190,15 +202,18 @@ export type RaftRequest = {
 export type RaftRequestOf<Key extends ServedApi['apiKey']> = Extract<RaftRequest, { readonly apiKey: Key }>
 
 /**
- * Describes the range of the log that the driver must read into the `records` field of a Fetch response. At least one
- * batch is always read.
+ * A range of the metadata log to send in a Fetch response. The Raft state machine does no I/O, so its caller reads the
+ * range into the response's `records` field. At least one batch is always read.
  */
 export interface LogRead {
   readonly offset: Offset
   readonly maxBytes: number
 }
 
-/** Part of a snapshot that the driver reads into `unalignedRecords` of a FetchSnapshot response. */
+/**
+ * A byte range of a snapshot file to send in a FetchSnapshot response. The Raft state machine does no I/O, so its
+ * caller reads the bytes into the response's `unalignedRecords` field.
+ */
 export interface SnapshotRead {
   readonly id: SnapshotId
   readonly position: number
@@ -226,8 +241,8 @@ export interface Peer {
 }
 
 /**
- * A request to send once. The driver calls `handleResult` with its response, or with an error after `timeoutMs` at the
- * latest.
+ * A request that the Raft state machine wants sent to another node, without retries. The sender must pass the response,
+ * or an error, to `handleResult` within `timeoutMs`.
  */
 export type OutgoingRequest = {
   [A in SentApi as A['apiKey']]: {
@@ -254,8 +269,9 @@ export type SnapshotStep =
   | { readonly step: 'begin'; readonly id: SnapshotId }
   | { readonly step: 'write'; readonly id: SnapshotId; readonly position: number; readonly bytes: Buffer }
   /**
-   * Checks the complete file, puts it in place, resets the log to start and end at its offset, and loads it. The driver
-   * then calls `snapshotInstalled`, or removes a damaged file and calls `snapshotFailed`.
+   * Verifies the downloaded file, gives it its final name, empties the log so that it restarts at the snapshot's end
+   * offset, and loads the snapshot. `RaftDriver` then calls `snapshotInstalled`. If the file is damaged, it removes the
+   * file and calls `snapshotFailed`.
    */
   | { readonly step: 'install'; readonly id: SnapshotId }
   /** Removes the partial file: the leader no longer has this snapshot, or there is another leader. */
@@ -279,9 +295,9 @@ export interface Leadership {
 }
 
 /**
- * The actions that the driver must carry out, in the order of these fields. An undefined field or an empty list needs
- * no action. The driver must call `logChanged` after each action that changes the log (truncateTo, beginEpoch, append,
- * controls), after each append of its own, and after each sync.
+ * The I/O actions that the Raft state machine asks its caller to carry out, in the order of these fields. An undefined
+ * field or an empty list needs no action. The caller must call `logChanged` after each action that changes the log
+ * (truncateTo, beginEpoch, append, controls), after each append of its own, and after each sync.
  */
 export interface Ready {
   /** The new content of the quorum-state file. It must be written and synced before any other action. */
@@ -294,18 +310,18 @@ export interface Ready {
   /** Set if the leader has changed. Pending appends fail when this node loses leadership. */
   readonly leadership: Leadership | undefined
   /**
-   * The offset to which the driver must truncate the log. Voter sets and kraft.version levels in the removed records
-   * are discarded too.
+   * The offset to which the log must be truncated. Voter sets and kraft.version levels in the removed records are
+   * discarded too.
    */
   readonly truncateTo: Offset | undefined
   /**
-   * The new epoch in which this node has become the leader. The driver must record in the log's epoch history that it
-   * starts at the current end of the log, before it appends anything.
+   * The new epoch in which this node has become the leader. Before anything is appended, the log's epoch history must
+   * record that this epoch starts at the current log end offset.
    */
   readonly beginEpoch: number | undefined
   /**
-   * Batches fetched from the leader, which the driver must append to the log unchanged. It skips batches whose epoch is
-   * above `leaderEpoch`.
+   * Batches fetched from the leader, which must be appended to the log unchanged. Batches with an epoch above
+   * `leaderEpoch` must be skipped.
    */
   readonly append: { readonly records: Buffer; readonly leaderEpoch: number } | undefined
   /** Control records to append at the end of the log; each list is one batch of the current epoch. */

@@ -41,7 +41,10 @@ export class VoterChange {
   }
 }
 
-/** Returns why this node does not serve a request to add or remove a voter; undefined if it does. */
+/**
+ * Checks that a request to add or remove a voter has reached the leader of the right cluster. Returns the error result
+ * if not, and undefined otherwise.
+ */
 export function receiverRefusal(quorum: QuorumState, clusterId: string | null): ChangeResult | undefined {
   if (isOfOtherCluster(quorum, clusterId)) {
     const message = `the request is for cluster ${clusterId}, but this is cluster ${quorum.options.clusterId}`
@@ -51,7 +54,7 @@ export function receiverRefusal(quorum: QuorumState, clusterId: string | null): 
   return errorCode === ErrorCode.NONE ? undefined : changeResult(errorCode)
 }
 
-/** Returns the refusal of a request that lacks the id or the directory id of the voter; otherwise undefined. */
+/** Returns an error result if the request lacks the voter's node id or directory id, and undefined otherwise. */
 export function keyRefusal({ id, directoryId }: ReplicaKey): ChangeResult | undefined {
   if (id >= 0 && directoryId !== ZERO_UUID) return undefined
   return changeResult(ErrorCode.INVALID_REQUEST, 'the request needs the node id and the directory id of the voter')

@@ -9,7 +9,7 @@ export const KRAFT_VERSIONS: KRaftVersionRange = { minSupportedVersion: 0, maxSu
 export const includes = ({ minSupportedVersion, maxSupportedVersion }: KRaftVersionRange, level: number): boolean =>
   minSupportedVersion <= level && level <= maxSupportedVersion
 
-/** Returns the control records for kraft.version 1 and these voters. */
+/** Returns the control records that set kraft.version to 1 and store the given voter set in the log. */
 export const votersRecords = (voters: VoterSet): ControlRecord[] => [
   { type: ControlType.KRAFT_VERSION, value: { version: 0, kRaftVersion: 1 } },
   votersRecord(voters),

@@ -8,7 +8,7 @@ import type { Printed } from './jobs/jobs.ts'
 import { type JobRunner, textsIn } from './jobs/runner.ts'
 import type { RegistryState, Version } from './state.ts'
 
-/** A schema in a request. */
+/** A schema as a client sends it to the REST API, together with the options for processing it. */
 export interface SchemaRequest extends Contract, Omit<SchemaSource, 'schema'> {
   /** The schema text. It is undefined if the request only changes the metadata or rules of the latest version. */
   readonly schema: string | undefined
@@ -25,7 +25,7 @@ export interface SchemaRequest extends Contract, Omit<SchemaSource, 'schema'> {
  * work.
  */
 export class JobResults {
-  /** The comparisons that have found no problem. */
+  /** The keys of the compatibility checks that have already passed for this request. A retry skips these checks. */
   readonly passed = new Set<string>()
   lastPrint: { readonly input: object; readonly result: Printed } | undefined
 }
@@ -100,8 +100,8 @@ export class Candidate {
   }
 
   /**
-   * How the client numbers a Protobuf schema's nested messages in the message indexes of its records. It is undefined
-   * if all ways of numbering give the same result for this schema.
+   * The convention by which this client numbers nested Protobuf messages, when it writes the index of a message type in
+   * front of a record. It is undefined if all conventions give the same numbers for this schema.
    */
   get counting(): ClientCounting | undefined {
     const { printed, request } = this.#options
@@ -143,8 +143,8 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // An older record may store the schema with rounded numbers. Compare that text as it is stored, because printing
-      // it again would reorder numeric keys such as "404" in Avro.
+      // A version that was stored earlier may have its numbers rounded to doubles. Compare its stored text directly,
+      // because parsing and printing it again would reorder numeric keys, such as "404", in an Avro schema.
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
@@ -183,7 +183,10 @@ export class Candidate {
     })
   }
 
-  /** Returns the versions that the compatibility level compares a new version with, the newest first. */
+  /**
+   * Returns the existing versions that a new version must be compatible with, newest first. The subject's compatibility
+   * level determines which they are.
+   */
   predecessors(): Version[] {
     const { compatibilityLevel: level, compatibilityGroup: group } = this.#options.state.settingsOf(
       this.#options.subject,
@@ -222,8 +225,8 @@ export class Candidate {
   }
 
   /**
-   * Runs a job on a stored schema. Returns the error if the schema is invalid here, which can happen if another
-   * registry has stored it.
+   * Calls `use` with the text of a stored schema and its references. If this registry finds the schema invalid, the
+   * error is returned instead of thrown. That can happen with a schema that another registry implementation has stored.
    */
   async #withStored<T>(version: Version, use: (schema: SchemaTexts) => Promise<T>): Promise<T | RegistryError> {
     try {
@@ -238,7 +241,10 @@ export class Candidate {
 const sorted = (references: readonly SchemaReference[]): SchemaReference[] =>
   references.toSorted((one, other) => (one.name < other.name ? -1 : 1))
 
-/** Replaces the version -1 by the number of the latest version. @throws RegistryError */
+/**
+ * Resolves a schema reference. The version -1 means "latest", and is replaced by the number of the subject's latest
+ * version. Throws a RegistryError if the reference is invalid.
+ */
 function resolved(state: RegistryState, { name, subject: given, version }: SchemaReference): SchemaReference {
   const subject = state.unqualified(given)
   const found = state.find(subject, version === -1 ? 'latest' : version, version !== -1)

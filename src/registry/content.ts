@@ -4,7 +4,10 @@ import type { SchemaReference, SchemaType } from './formats/schema.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
-/** A data contract. The registry only stores it: clients execute the rules. */
+/**
+ * The metadata and rules that can be attached to a schema, which Confluent calls a data contract. The registry only
+ * stores the rules; clients execute them.
+ */
 export interface Contract {
   readonly metadata?: JsonObject | undefined
   readonly ruleSet?: JsonObject | undefined
@@ -17,7 +20,10 @@ export interface Content extends Contract {
   readonly references: readonly SchemaReference[]
 }
 
-/** Returns the JSON for records and responses. It omits the default type AVRO, and an empty list of references. */
+/**
+ * Returns the JSON form of a schema as it appears in `_schemas` records and in REST responses. The type is omitted if
+ * it is the default, AVRO, and the references are omitted if there are none.
+ */
 export const contentJson = ({ schemaType, references, metadata, ruleSet, schema }: Content): JsonObject => ({
   ...(schemaType !== 'AVRO' && { schemaType }),
   ...(references.length > 0 && { references }),
@@ -36,13 +42,16 @@ export function fingerprintOf({ schemaType, schema, references, metadata, ruleSe
     .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5')
 }
 
-/** Returns JSON that does not depend on the order of keys. */
+/** Serializes a value as JSON with its object keys sorted, so that equal values give equal text. */
 export const sortedJson = (json: unknown): string =>
   JSON.stringify(json, (_, value) =>
     isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value,
   )
 
-/** Merges metadata or rule sets. A later layer wins: by key in objects, and by name in lists of rules. */
+/**
+ * Merges several metadata objects or rule sets into one. Later arguments override earlier ones. Object properties are
+ * matched by key, and rules in a list are matched by name.
+ */
 export function merged(...layers: readonly (JsonObject | undefined)[]): JsonObject | undefined {
   return layers.reduce(mergedPair as (base: unknown, layer: unknown) => JsonObject | undefined, undefined)
 }

@@ -1,6 +1,8 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
 
-/** The values of `error_code`. The HTTP status is their first three digits. */
+/**
+ * The values of `error_code` in the REST API's error responses. The first three digits of a code are its HTTP status.
+ */
 export const CODE = {
   SUBJECT_NOT_FOUND: 40401,
   VERSION_NOT_FOUND: 40402,

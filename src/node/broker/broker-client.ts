@@ -19,7 +19,10 @@ export interface BrokerClientOptions {
 export class BrokerClient {
   readonly #options: BrokerClientOptions
   readonly #pool: PeerPool
-  /** Additional connection pools for `sendAlone`. `busy` has the brokers whose connection has a request in flight. */
+  /**
+   * The extra connection pools that `sendAlone` uses to give a request a connection of its own. `busy` holds the ids of
+   * the brokers to which the pool has a request in flight.
+   */
   readonly #lanes: { readonly pool: PeerPool; readonly busy: Set<number> }[] = []
   #isClosed = false
 
@@ -28,7 +31,10 @@ export class BrokerClient {
     this.#pool = new PeerPool(options.connector, { clientId: options.clientId })
   }
 
-  /** Sends a request to a broker. Rejects if the broker is not registered, and in the cases of `PeerPool.send`. */
+  /**
+   * Sends a request to a broker. Rejects if the broker is not registered, cannot be reached, does not respond in time,
+   * or supports no suitable API version.
+   */
   send<Key extends ApiKey>(
     brokerId: number,
     key: Key,

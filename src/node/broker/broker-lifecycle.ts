@@ -18,9 +18,9 @@ const LAST_REGISTRATION_RETRY_MS = 1000
 /** A controlled shutdown is given up if no controller answers for this long. */
 const NO_CONTROLLER_MS = 3000
 /**
- * The first and the last heartbeat interval of a controlled shutdown. Short intervals let the broker stop soon after
- * the controller allows it. The interval doubles with each heartbeat, because the controller searches all partitions
- * for each of them. Apache Kafka returns to broker.heartbeat.interval.ms after the first 50 ms.
+ * The initial and the maximum heartbeat interval during a controlled shutdown. A short interval lets the broker stop
+ * soon after the controller allows it. The interval doubles each time, because every such heartbeat makes the
+ * controller scan all partitions. Apache Kafka returns to broker.heartbeat.interval.ms after the first 50 ms.
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
 const LAST_SHUTDOWN_INTERVAL_MS = 500
@@ -89,7 +89,10 @@ export class BrokerLifecycle {
   #shutdownIntervalMs = FIRST_SHUTDOWN_INTERVAL_MS
   /** Error of the last heartbeat. */
   #lastError: number = ErrorCode.NONE
-  /** During a controlled shutdown: whether a controller has answered in the current period of NO_CONTROLLER_MS. */
+  /**
+   * Whether a controller has answered a heartbeat recently. A controlled shutdown checks and resets this flag
+   * periodically, and gives up if it is false.
+   */
   #isAnswered = false
   /**
    * Whether the broker may be unfenced: it has applied the metadata log, and is not stopping as the last live broker.
@@ -118,8 +121,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Registers the broker. Resolves when its metadata image has the registration: an older image may name this broker as
-   * leader of partitions that others lead now. Rejects if the cluster does not accept this broker.
+   * Registers the broker with the controller. Rejects if the cluster does not accept the broker. Resolves only when the
+   * registration appears in the broker's metadata image, because an older image may still name this broker as the
+   * leader of partitions that it has lost.
    */
   async register(listeners: readonly OpenListener[]): Promise<void> {
     this.#state = BROKER_STATE.STARTING
@@ -169,7 +173,10 @@ export class BrokerLifecycle {
     this.stop()
   }
 
-  /** Ends the controlled shutdown if no controller answers: nothing else can move leadership. */
+  /**
+   * Starts a periodic check that abandons the controlled shutdown if no controller answers. Without a controller,
+   * leadership cannot move to other brokers, so waiting is pointless.
+   */
   #endUnlessAnswered(): void {
     this.#isAnswered = false
     this.#options.system.timers.after(NO_CONTROLLER_MS, () => {

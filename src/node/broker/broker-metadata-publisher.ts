@@ -16,7 +16,10 @@ const NO_CONFIGS: ReadonlySet<string> = new Set()
 export interface BrokerMetadataPublisherOptions {
   readonly nodeId: number
   readonly system: Pick<System, 'clock' | 'timers'>
-  /** Creates, changes and deletes replicas. `configs` has the resources whose overrides changed. */
+  /**
+   * Creates, changes and deletes replicas. `configs` names the resources, such as topics, that have changed dynamic
+   * configs.
+   */
   applyToReplicas(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void
   /**
    * Returns a promise while directories of deleted replicas wait to be renamed. New replicas are created only after it

@@ -75,7 +75,7 @@ export class BrokerPart {
   readonly #resources: NodeResources
   readonly #client: ControllerClient
   readonly #api: Dispatcher
-  /** Connections to other brokers for transactions. */
+  /** The client that sends transaction requests, such as WriteTxnMarkers, to other brokers. */
   readonly #peers: BrokerClient
   readonly #transactionCoordinators: TransactionCoordinators
   /** Whether metadata images are applied to the replicas of this broker. */
@@ -189,7 +189,10 @@ export class BrokerPart {
     return (await this.#api.call(key, request, version)) as ApiOf<Key>['response']['T']
   }
 
-  /** Sends a request to the active controller as this node, and repeats the request while the controller moves. */
+  /**
+   * Sends a request to the active controller on behalf of this node. The request is retried if the active controller
+   * changes.
+   */
   askController<Key extends ApiKey>(key: Key, request: ApiOf<Key>['request']['Input'], timeoutMs: number) {
     return this.#client.channel('admin').send(key, request, { timeoutMs })
   }
@@ -226,8 +229,8 @@ export class BrokerPart {
   reconfigured(): void {
     const { live, system } = this.#resources
     this.server.reconfigure(live.values)
-    // The heartbeat is deferred, because a controller in this process would otherwise publish its decision while this
-    // image is still being published.
+    // Send a heartbeat, but not synchronously. A controller in the same process could otherwise publish a new metadata
+    // image while the current image is still being applied.
     system.timers.soon(() => this.lifecycle.reportNow())
   }
 
@@ -243,7 +246,8 @@ export class BrokerPart {
     if (atOnce) {
       // The fetchers close first, or they would log errors about the leaders that are stopping at the same time.
       replicas.fetchers?.close()
-      // No other broker can take over, so the connections close before clients see partitions without a leader.
+      // No other broker can take over the partitions. Close the client connections first, so that clients never see
+      // partitions without a leader.
       await server.close()
       this.#close()
     } else {
@@ -299,8 +303,8 @@ export class BrokerPart {
     const image = this.#placed(log)
     const home = image?.directories[image.replicas.indexOf(live.values['node.id'])]
     if (home === undefined || dirId === undefined) return false
-    // Without directory assignments (before KIP-858), this log is accepted only if all directories are online. Then no
-    // other copy can exist in an offline directory.
+    // Metadata from before KIP-858 does not say which directory holds a replica. In that case the log is accepted only
+    // if all directories are online, because an offline directory could hold another copy.
     const isComplete = logs.dirs.filter(({ isOnline }) => isOnline).length === setup.dataDirs.length
     return home === dirId || (home === DIRECTORY.MIGRATING && isComplete)
   }

@@ -4,7 +4,10 @@ import type { Leadership } from '../../coordinator/runtime/ports.ts'
 import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
 
-/** Starts and stops coordinators as this broker gains and loses their partitions, and tells groups of topic changes. */
+/**
+ * Starts a coordinator when this broker becomes the leader of a partition of its internal topic, and stops it when the
+ * leadership is lost. Also tells the group coordinator about created and deleted topics.
+ */
 export class CoordinatorElections {
   readonly #groups: GroupCoordinator
   /** The coordinators, by the name of their internal topic. */

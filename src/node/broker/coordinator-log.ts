@@ -12,7 +12,10 @@ const NEWEST_PRODUCE_VERSION = 13
 /** Appends have no timeout here, because the coordinator runtime has its own. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1
 
-/** Returns a coordinator's internal topic as a log. Appends use acks=all and skip the checks for clients. */
+/**
+ * Returns the interface through which a coordinator reads and appends to its internal topic. Appends use acks=all and
+ * skip the checks that apply to writes from clients.
+ */
 export function coordinatorLog(replicas: ReplicaManager, topic: string): CoordinatorLog {
   return {
     append(partition, batch, proof = {}) {

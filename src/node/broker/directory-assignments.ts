@@ -14,7 +14,10 @@ export interface DirectoryAssignmentsOptions {
   readonly nodeId: number
   readonly timers: Timers
   readonly channel: ControllerChannel
-  /** Returns the id of the directory to report for a replica; undefined if this broker does not have it. */
+  /**
+   * Returns the id of the log directory to report to the controller for a replica. Returns undefined if this broker
+   * does not host the replica.
+   */
   directoryOf(topic: string, index: number): string | undefined
   brokerEpoch(): bigint
 }

@@ -10,7 +10,10 @@ import type { BrokerClient } from './broker-client.ts'
 
 /** The request timeout, which equals the default request.timeout.ms that Apache Kafka's partition leaders use. */
 const TIMEOUT_MS = 30_000
-/** Limit for the requests in flight to one broker. It is above 1 because each waits for the coordinator's replicas. */
+/**
+ * The maximum number of requests in flight to one broker. Several are allowed because each request is slow: it waits
+ * until the coordinator's write is replicated.
+ */
 const MAX_IN_FLIGHT = 4
 
 type Codes = readonly ErrorCode[]
@@ -89,8 +92,8 @@ export class TransactionCoordinators implements TransactionPartitions {
       const response = await this.#options.client.sendAlone(brokerId, API_KEY.ADD_PARTITIONS_TO_TXN, body, TIMEOUT_MS)
       for (const { request, resolve } of batch) resolve(codesFor(request, response))
     } catch (error) {
-      // A coordinator of Apache Kafka before 3.5 lacks the request version for brokers, so it cannot verify a
-      // partition.
+      // Apache Kafka before 3.5 does not support the version of AddPartitionsToTxn that brokers send. Such a
+      // coordinator cannot verify that a partition belongs to a transaction.
       const isOld = error instanceof ProtocolError && error.code === ErrorCode.UNSUPPORTED_VERSION
       for (const { request, resolve, reject } of batch) {
         if (isOld) resolve(sameFor(request, ErrorCode.NONE))

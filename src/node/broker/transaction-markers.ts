@@ -42,7 +42,8 @@ const encoded = (marker: TransactionMarkers) => ({
 })
 
 /**
- * Returns the error codes of all markers in a response. Apache Kafka puts all results of a producer into one element.
+ * Returns the error codes in a WriteTxnMarkers response, keyed by producer id and partition. They cannot be matched to
+ * the request by position, because Apache Kafka merges all results of a producer into one element.
  */
 function codesIn({ markers }: WriteTxnMarkersResponse): Map<string, ErrorCode> {
   const codes = new Map<string, ErrorCode>()

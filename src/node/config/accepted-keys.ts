@@ -13,7 +13,7 @@ import {
   string,
 } from '../../base/config.ts'
 
-/** Returns the properties that all keys without effect share. */
+/** Returns the fields that mark a config key as accepted but ignored. `why` becomes part of the key's documentation. */
 const inert = (why: string) => ({ inert: true, doc: `Accepted without effect: ${why}.` }) as const
 const THREADS = inert('one event loop does the work of those threads')
 const TLS = inert('TLS is that of OpenSSL, not of a Java provider')

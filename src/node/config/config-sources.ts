@@ -20,7 +20,8 @@ export interface ConfigSources {
 }
 
 /**
- * Variables of the apache/kafka and bitnami images that are no configuration keys: options of the JVM and of scripts.
+ * Environment variables of the apache/kafka and bitnami Docker images that do not map to config keys. They configure
+ * the JVM or the start scripts.
  */
 const NOT_SETTINGS = new Set([
   'KAFKA_CREATE_TOPICS',
@@ -78,8 +79,8 @@ export interface TopicToCreate {
 }
 
 /**
- * Reads `name:partitions[:replication factor[:cleanup policy]]`, the form of `--topic` and, comma-separated, of
- * KAFKA_CREATE_TOPICS. Throws a ConfigError.
+ * Parses a topic description of the form `name:partitions[:replication factor[:cleanup policy]]`. `--topic` takes one
+ * such description, and KAFKA_CREATE_TOPICS takes a comma-separated list of them. Throws a ConfigError.
  */
 export function parseTopicSpec(spec: string): TopicToCreate {
   const [name = '', partitions = '1', replicationFactor = '-1', cleanupPolicy] = spec.trim().split(':')

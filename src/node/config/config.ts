@@ -106,9 +106,14 @@ export type BrokerConfig = ConfigOf<typeof brokerConfig>
 
 export interface ResolvedConfig {
   readonly values: BrokerConfig
-  /** Settings of file, environment and flags, as text: the static broker configs that DescribeConfigs shows. */
+  /**
+   * The unparsed settings from the properties file, the environment and the flags. DescribeConfigs shows them as static
+   * broker configs.
+   */
   readonly given: ReadonlyMap<string, string>
-  /** Keys that start with `listener.name.`, as text. Contains secrets. */
+  /**
+   * The unparsed settings for individual listeners, which have the prefix `listener.name.`. They may contain secrets.
+   */
   readonly ofListeners: ReadonlyMap<string, string>
   /** Keys whose values come from a config provider. These values may be secrets. */
   readonly provided: ReadonlySet<string>
@@ -137,7 +142,8 @@ export function resolveConfig(sources: {
   const nodeId = settings.get('node.id') ?? settings.get(FORMER_NODE_ID)
   if (nodeId !== undefined) settings.set('node.id', nodeId)
 
-  // An unknown Kafka release is treated as unset here. `parseConfig` reports it as an error below.
+  // Find the Kafka release that the broker is to imitate. An unknown release is treated as unset here, and
+  // `parseConfig` reports it as an error below.
   const release = KAFKA_RELEASES.find((known) => known === settings.get('odradek.as.version')) ?? null
   const table = withDefaultsOf(release, brokerConfig)
   const { values, errors, unknown } = parseConfig(table, Object.fromEntries(settings))

@@ -6,8 +6,9 @@ const JAAS_PROPERTY = 'java.security.auth.login.config'
 const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)["']?(?=\s|$))/g
 
 /**
- * Reads the JAAS file that the options of a JVM name. Returns undefined if they name none. A file that cannot be used
- * is not an error yet, since the settings may not need it.
+ * Reads the JAAS file that is named in a string of JVM options. Returns undefined if no file is named. An unusable file
+ * does not throw here, because the configuration may turn out not to need it.
+ *
  * @param javaOptions the variable KAFKA_OPTS
  */
 export function jaasFileIn(javaOptions = ''): JaasFile | undefined {

@@ -19,8 +19,8 @@ const OVERRIDABLE: Readonly<Record<number, { readonly kind: string; readonly tab
 }
 
 /**
- * The current configuration of this node. `values` stays the same object, and its dynamic keys follow the metadata
- * image (KIP-226). Code that reads a key each time it needs it gets the current value.
+ * Holds the current configuration of this node. When a dynamic broker config changes (KIP-226), the `values` object is
+ * updated in place. Code that reads a key from it on every use therefore always gets the current value.
  */
 export class LiveConfig {
   readonly values: BrokerConfig

@@ -9,8 +9,8 @@ import { isBroker, nodeListeners } from './listeners.ts'
 import { type NodeSetup, type StartOptions, setUp } from './options.ts'
 
 /**
- * The ids and ports of the nodes on one machine differ by these steps. The gaps leave room for the ids of other
- * machines and the ports of other listeners.
+ * When several nodes run on one machine, each node's id and ports are higher than those of the previous node by these
+ * amounts. The gaps leave room for the node ids of other machines and the ports of other listeners.
  */
 const ID_STEP = 1000
 const PORT_STEP = 100

@@ -61,9 +61,14 @@ export interface NodeSetup {
   readonly logFormat: 'text' | 'json'
   /** Feature levels that the node supports. Default: those of this release. Tests set it. */
   readonly features?: ReadonlyMap<string, VersionRange>
-  /** The hooks through which the test controls inject faults and set the clock. Undefined without test controls. */
+  /**
+   * The hooks through which a test injects faults and sets the clock. Undefined unless the node was started with these
+   * testing features.
+   */
   readonly hooks?: NodeHooks
-  /** The most bytes of recent batches that the node keeps in memory. The default is MAX_TAIL_BYTES. */
+  /**
+   * The size limit, in bytes, of the node's in-memory cache of recently written batches. The default is MAX_TAIL_BYTES.
+   */
   readonly maxTailBytes?: number | undefined
   /** Runs when the broker has created `topics`, before it serves clients. */
   beforeServing?(node: NodeComponents): Promise<void>

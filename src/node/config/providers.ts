@@ -28,7 +28,10 @@ type Provider = (
 ) => string
 
 const PACKAGE = 'org.apache.kafka.common.config.provider'
-/** `${provider:path:key}` or `${provider:key}`. The path may begin with a drive letter of Windows. */
+/**
+ * Matches a reference to a config provider: `${provider:path:key}` or `${provider:key}`. The path may begin with a
+ * Windows drive letter.
+ */
 const REFERENCE = /\$\{([^${}:]*):(?:((?:[A-Za-z]:[\\/])?[^}:]*):)?([^}]*)\}/g
 const PROVIDER_KEY = /^config\.providers\.(.+)\.(?:class|param\.(?:allowed\.paths|allowlist\.pattern))$/
 
@@ -56,8 +59,9 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
 }
 
 /**
- * Returns the resolved value of each setting that refers to a provider. Apache Kafka leaves a reference that it cannot
- * resolve in the value, where it may become a password; here such a reference is an error.
+ * Returns the resolved value of each setting that refers to a config provider. A reference that cannot be resolved is
+ * an error. Apache Kafka instead keeps the reference as literal text, which could then be used as a password.
+ *
  * @param environment variables that take precedence over those of the process
  * @throws ConfigError
  */
@@ -86,7 +90,10 @@ const providerNames = (settings: Settings): string[] =>
 export const refersToProvider = (text: string, names: readonly string[]): boolean =>
   names.length > 0 && [...text.matchAll(REFERENCE)].some(([, name]) => names.includes(name!))
 
-/** Returns whether a setting is the class or a parameter of a supported provider that config.providers names. */
+/**
+ * Returns whether a setting configures a config provider, by giving its class or one of its parameters. Only providers
+ * that are supported and listed in config.providers count.
+ */
 export function isProviderSetting(settings: Settings, setting: string): boolean {
   const name = PROVIDER_KEY.exec(setting)?.[1]
   return (
@@ -95,8 +102,8 @@ export function isProviderSetting(settings: Settings, setting: string): boolean 
 }
 
 /**
- * Marks the keys whose values come from a provider as sensitive, so that DescribeConfigs leaves the values out. Numbers,
- * booleans and fixed words cannot be secrets, and stay visible: clients read them, also as defaults of topics.
+ * Marks the keys that get their values from a config provider as sensitive, so that DescribeConfigs hides those values.
+ * Numbers, booleans and enum values stay visible, because they cannot be secrets and clients need them.
  */
 export function withHiddenValues(table: ConfigTable, provided: ReadonlySet<string>): ConfigTable {
   const isFreeText = ({ type, values }: ConfigKey) => ['string', 'list', 'class'].includes(type) && values === undefined

@@ -2,8 +2,8 @@ import { formerDefaultsOf, type KafkaRelease } from '../../../protocol/kafka-rel
 import type { ConfigTable } from '../../base/config.ts'
 
 /**
- * Returns the table with the defaults of a release of Apache Kafka (`odradek.as.version`). Null means the newest
- * release.
+ * Returns the table of config keys with the default values of the given Apache Kafka release, which
+ * `odradek.as.version` selects. A null release means the newest one.
  */
 export function withDefaultsOf<Table extends ConfigTable>(release: KafkaRelease | null, table: Table): Table {
   if (release === null) return table

@@ -8,8 +8,8 @@ import { isProviderSetting } from './providers.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * An unknown key that may belong to another program or a plug-in counts as a typo only within this edit distance of a
- * known key.
+ * The largest edit distance from a known key at which an unknown key is reported as a typo. This limit applies to keys
+ * that might be meant for a plug-in or another program.
  */
 const MAX_TYPO_EDITS = 2
 
@@ -61,7 +61,10 @@ export function settingWarnings(
   return warnings
 }
 
-/** Returns whether the setting is a known key with the prefix of a listener, and has no effect there. */
+/**
+ * Returns whether the setting applies a known key to one listener (`listener.name.<listener>.<key>`), although that key
+ * has no effect when it is set for a listener.
+ */
 function isIgnoredForListener(name: string, value: string, keyOf: (name: string) => ConfigKey | undefined): boolean {
   return [LISTENER_PREFIX, OF_LISTENER].some((prefix) => {
     const own = name.replace(prefix, '')

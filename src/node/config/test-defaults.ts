@@ -1,9 +1,10 @@
 import type { BrokerConfig, ResolvedConfig } from './config.ts'
 
 /**
- * Shorter group intervals for a node that a test controls. A member of a consumer or streams group learns of a
- * rebalance only with its next heartbeat, which takes up to 5 seconds in Apache Kafka. An interval must stay within its
- * configured minimum and maximum, so each set of related defaults applies only if the user has set none of its keys.
+ * The shorter group intervals that are the default when a test controls the node. They speed up rebalances, which a
+ * member of a consumer or streams group notices only at its next heartbeat (up to 5 seconds in Apache Kafka). Each
+ * array element holds related keys, such as an interval and its minimum. An element applies only if the user has set
+ * none of its keys, so that the values stay consistent.
  */
 const TEST_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.consumer.heartbeat.interval.ms': 200, 'group.consumer.min.heartbeat.interval.ms': 200 },

@@ -13,9 +13,9 @@ const LAST_RETRY_MS = 30_000
 /** After a connection has lasted this long, the reconnect delay starts again at FIRST_RETRY_MS. */
 const STABLE_MS = 1000
 /**
- * For this long after a broker's first refused connection, refusals are taken as a sign that its process has ended. A
- * broker that is still unfenced afterwards has kept sending heartbeats, so it is alive. The time is long enough to
- * elect another controller.
+ * When a broker starts to refuse connections, the refusals are reported as a crash for this long. That is enough time
+ * to elect a new controller, if one is needed. Later refusals are ignored: a broker that is still unfenced by then must
+ * be alive and sending heartbeats.
  */
 const REFUSAL_COUNTS_MS = 2000
 
@@ -33,8 +33,8 @@ export interface BrokerWatchOptions {
 
 /**
  * Detects that a broker's process has ended (ADR 11). It keeps an idle connection to each unfenced broker, and
- * reconnects when that connection closes: a refused connection is the sign. It runs on standby controllers too, because
- * the process that ends may be the active controller.
+ * reconnects when that connection closes. If the reconnect is refused, the process is taken to have ended. Standby
+ * controllers watch too, because the active controller may have been running in that same process.
  */
 export class BrokerWatch {
   readonly #options: BrokerWatchOptions
@@ -73,7 +73,10 @@ export class BrokerWatch {
   }
 }
 
-/** The connection to one broker, from its unfencing until it is fenced or registers again. */
+/**
+ * Keeps the monitoring connection to one broker. An instance is created when the broker is unfenced, and is closed when
+ * the broker is fenced or registers again.
+ */
 class WatchedBroker {
   readonly broker: BrokerImage
   readonly #address: HostPort

@@ -122,8 +122,8 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
     // A node that is only a controller has no inter-broker listener, so the name comes from its configuration.
     listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
     onRefused: (broker, askedMs) => {
-      // Errors are ignored here, because the controller reports its own failures. If its term has ended, the next
-      // controller checks the broker again.
+      // Ask the controller to fence the broker. Errors are ignored, because the controller reports its own failures. If
+      // this node has lost leadership meanwhile, the next active controller checks the broker again.
       if (role.isActive) role.controller.fenceEndedBroker(broker, askedMs).catch(() => {})
     },
   })

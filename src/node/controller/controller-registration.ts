@@ -31,7 +31,10 @@ export class ControllerRegistration {
     this.#incarnationId = randomUuid(options.system.random)
   }
 
-  /** Must be called with every metadata image. Registers this controller unless the image has its incarnation id. */
+  /**
+   * Registers this controller, unless the metadata image already has a registration with the incarnation id of this
+   * process. Must be called with every new image.
+   */
   apply({ cluster, features }: MetadataImage): void {
     const { nodeId } = this.#options
     if (features.metadataVersion < METADATA_VERSION.CONTROLLER_REGISTRATION) return

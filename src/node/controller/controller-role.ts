@@ -10,7 +10,9 @@ export interface ControllerRoleOptions {
    * Activates a new controller, which appends the metadata records with which its term as the active controller begins.
    */
   activate(controller: Controller): Promise<void>
-  /** Starts the rebalancer, which runs until the end of the term. */
+  /**
+   * Starts the task that rebalances replicas across brokers. It runs until this node stops being the active controller.
+   */
   startRebalancing(controller: Controller): { stop(): void }
   /** Called if the metadata log has failed, so that the node must stop. */
   onFault(cause: unknown): void

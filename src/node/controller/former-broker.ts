@@ -8,9 +8,9 @@ const CONNECT_MS = 500
 const ANSWER_MS = 300
 
 /**
- * Returns whether the process behind a registration has ended: no broker serves clients at any of its addresses. The
- * restarted broker may have bound the port already, but it accepts connections without serving them until it is
- * registered. An unreachable address does not count as ended.
+ * Returns whether the broker process that made a registration has ended. It has ended if each registered address either
+ * refuses connections, or accepts them but does not answer. The second case occurs when the restarted broker has bound
+ * the port and is still waiting to register. If an address is unreachable, the result is false.
  */
 export async function hasEnded(
   system: Pick<System, 'network' | 'timers'>,

@@ -11,7 +11,10 @@ export interface RebalancingOptions extends ReplicaSizesOptions {
   readonly logger: Logger
 }
 
-/** Starts the rebalancer of one controller term if `odradek.rebalance.enable` is set. */
+/**
+ * Starts the task that rebalances replicas across brokers, if `odradek.rebalance.enable` is set. The caller stops it
+ * when this node is no longer the active controller.
+ */
 export function rebalancing(controller: Controller, options: RebalancingOptions): { stop(): void } {
   const { config, system, logger } = options
   if (!config['odradek.rebalance.enable']) return { stop: () => {} }

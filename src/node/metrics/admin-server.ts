@@ -11,7 +11,8 @@ import type { NodeComponents } from '../node-components.ts'
 import type { NodeTls } from '../tls.ts'
 
 /**
- * Returns the settings of the HTTP listeners for another node on this machine, with the addresses that `move` chooses.
+ * Returns the HTTP listener settings for an additional node on this machine. `move` maps each address of the first node
+ * to the address that the additional node is to use.
  */
 export function movedAdminListeners(config: BrokerConfig, move: (first: HostPort) => string): Record<string, string> {
   const moved = (
@@ -35,7 +36,10 @@ export function problemOfControls(config: BrokerConfig): string | undefined {
   return `odradek.controls.enable needs odradek.controls.token, since others reach odradek.admin.listener at ${listener.host}`
 }
 
-/** Returns a warning if the test controls let any local program bypass the ACLs. */
+/**
+ * Returns a warning if ACLs are in use and the HTTP endpoints for tests are enabled without a token. Any local program
+ * could then bypass the ACLs through those endpoints.
+ */
 export function warningOfControls(config: BrokerConfig): string | undefined {
   const isOpen = config['odradek.controls.enable'] && !config['odradek.controls.token']
   if (!isOpen || config['authorizer.class.name'] === '') return undefined

@@ -7,7 +7,7 @@ const STATS = 'kafka_controller_controllerstats'
 
 export interface ControllerState {
   readonly isActive: boolean
-  /** How often this node has become the active controller. */
+  /** The number of times that this node has become the active controller. */
   readonly claims: number
   readonly counters: ControllerCounters
   readonly image: MetadataImage

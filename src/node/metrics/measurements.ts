@@ -7,7 +7,10 @@ import type { QuorumTimes } from './quorum.ts'
 import { RequestMetrics } from './requests.ts'
 import { EventLoopIdle } from './saturation.ts'
 
-/** Counts and times that must be recorded when they happen. Other metrics are read from the parts of the node. */
+/**
+ * Records the counters and durations that have to be captured when an event happens. All other metrics are read from
+ * the node's components when they are requested.
+ */
 export class Measurements implements QuorumTimes {
   readonly requests: RequestMetrics
   readonly controller = new ControllerCounters()

@@ -3,7 +3,7 @@ import type { ClientTraffic } from '../../replica/serve/client-traffic.ts'
 
 const TRAFFIC = 'kafka_server_brokertopicmetrics'
 
-/** Returns the metrics of client traffic: totals, which have no label, and values by topic. */
+/** Returns the metrics of client traffic. Each is reported per topic, and as a total without a topic label. */
 export function trafficMetrics(traffic: ClientTraffic): Metric[] {
   const byTopic = (of: 'messagesIn' | 'bytesIn' | 'bytesOut') => [
     { value: traffic[of] },

@@ -4,11 +4,12 @@ import type { PartitionImage } from '../../metadata/image.ts'
 export type EpochAnswer = 'newer' | 'notNewer' | 'unknown'
 
 /**
- * Asks a partition's followers for their leader epoch, to confirm that the leader has not been replaced. The caller
- * asks the leader itself. The promise resolves once no newer leader can have acknowledged a write before this call,
- * which is certain in either of two cases: (1) Fewer than `minIsr` replicas could still know a newer epoch. An
- * acknowledged write needs at least `minIsr` replicas. (2) All ISR followers and eligible leader replicas know no newer
- * epoch. Any next leader would be one of them.
+ * Confirms that a partition's leader has not been replaced, by asking its followers whether they know a newer leader
+ * epoch. The caller must query the leader separately. The promise resolves as soon as it is certain that no newer
+ * leader acknowledged a write before this call. That is certain once fewer than `minIsr` followers remain unconfirmed,
+ * because an acknowledged write needs `minIsr` replicas. It is also certain once all followers in the ISR and all
+ * eligible leader replicas have confirmed, because a new leader would be one of them. The promise rejects if a follower
+ * knows a newer epoch, or if too few confirm.
  */
 export function confirmEpoch(
   { leader, replicas, isr, elr }: Pick<PartitionImage, 'leader' | 'replicas' | 'isr' | 'elr'>,

@@ -32,7 +32,7 @@ export interface NodeRegistry {
   readonly table: RouteTable
   readonly valueCheck: ValueCheck | undefined
   /**
-   * Registers the schemas that the start options give.
+   * Registers the schemas that were passed in the node's start options.
    *
    * @param isComplete whether all brokers are there, so that the topic can be created with its replicas. Otherwise the
    *   first change creates the topic.

@@ -19,7 +19,10 @@ const FETCH_BYTES = 256 * 1024
 const PRODUCE_VERSION = 13
 const TIMESTAMP = { LATEST: -1n, EARLIEST: -2n }
 const REPLICATION_FACTOR = 3
-/** The largest batch in `_schemas`. It fits the largest schema, or the tombstones of a subject with many versions. */
+/**
+ * The size limit of a record batch in the `_schemas` topic. It is large enough for the largest schema, and for the
+ * tombstones of a subject with many versions.
+ */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024
 
 /** The error codes for which an append is not retried, because the retry would fail in the same way. */

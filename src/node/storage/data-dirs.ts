@@ -13,12 +13,13 @@ export const nodeDirectory = (dir: string, nodeId: number): string => join(dir, 
 
 export const isFormatted = (dir: string): boolean => existsSync(join(dir, META_FILE))
 
-/** Returns the names of the directories of nodes in `dir`. */
+/** Returns the names of the per-node subdirectories of `dir`, such as `node-1`. */
 export const nodesIn = (dir: string): string[] =>
   namesIn(dir).filter((name) => /^node-\d+$/.test(name) && isFormatted(join(dir, name)))
 
 /**
- * Refuses a directory that holds several nodes: a single node would mistake `node-1` for a partition of a topic `node`.
+ * Throws if a single node is given a directory that holds the subdirectories of several nodes. It would mistake the
+ * subdirectory `node-1` for partition 1 of a topic named `node`.
  */
 export function refuseShared(dir: string): void {
   const nodes = nodesIn(dir)
@@ -29,8 +30,8 @@ export function refuseShared(dir: string): void {
 }
 
 /**
- * Refuses a single broker's data directory for a cluster. The cluster would start empty, and the single broker could
- * not start on the directory again.
+ * Throws if a cluster is started in a directory that holds the data of a single broker. The cluster would ignore that
+ * data, and the single broker could no longer start in the directory.
  */
 export function refuseSingleNode(dir: string): void {
   if (isFormatted(dir) && nodesIn(dir).length === 0)

@@ -69,9 +69,10 @@ export function storageInfo({ disk }: Pick<System, 'disk'>, config: BrokerConfig
 }
 
 /**
- * Formats directories as `kafka-storage format` does, and returns the directories that it has formatted. Each gets a
- * meta.properties. It also writes bootstrap.checkpoint, which holds the first records that the cluster's first
- * controller appends, and a checkpoint with the initial voters into the metadata directory. Throws ConfigError.
+ * Formats directories as `kafka-storage format` does, and returns those that it has formatted. Each directory gets a
+ * meta.properties file. The function also writes bootstrap.checkpoint, which holds the initial metadata records of the
+ * cluster. If there are initial voters, a checkpoint that lists them is written to the metadata directory. Throws
+ * ConfigError.
  */
 export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>, options: FormatOptions): string[] {
   const { config, clusterId, ignoreFormatted } = options

@@ -7,7 +7,10 @@ import type { KillableApplication } from '../../chaos/failures.ts'
 import { type ProcessTree, processTree } from './process-tree.ts'
 
 const LOOK_AGAIN_MS = 50
-/** How long to wait for killed processes to disappear. A process of another user, such as root, cannot be killed. */
+/**
+ * How long to wait for processes to disappear after SIGKILL. The wait needs a limit, because a process that belongs to
+ * another user, such as root, cannot be killed.
+ */
 const KILLED_WITHIN_MS = 5000
 /** How many characters of the newest output of the command are kept for the report. */
 const KEPT_OUTPUT = 10_000
@@ -73,7 +76,10 @@ export class Application implements KillableApplication {
     for (const stream of [child.stdout, child.stderr]) (stream as unknown as { unref(): void }).unref()
   }
 
-  /** Sends SIGTERM, and kills what is left after `graceMs`. Resolves with false if something had to be killed. */
+  /**
+   * Sends SIGTERM to the command and its child processes, and SIGKILL to any that still run after `graceMs`. Resolves
+   * with false if SIGKILL was needed.
+   */
   async stop(graceMs: number): Promise<boolean> {
     if (await this.#end('SIGTERM', graceMs)) return true
     await this.kill()
@@ -84,7 +90,9 @@ export class Application implements KillableApplication {
     await this.#end('SIGKILL', KILLED_WITHIN_MS)
   }
 
-  /** Kills all processes without waiting, for the moment when this process exits. */
+  /**
+   * Kills the command and its child processes, without waiting for them to end. It is called when this process exits.
+   */
   readonly killNow = (): void => this.#tree?.signal('SIGKILL')
 
   async #end(signal: 'SIGTERM' | 'SIGKILL', withinMs: number): Promise<boolean> {

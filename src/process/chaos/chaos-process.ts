@@ -1,4 +1,5 @@
-// Runs `odradek chaos`: for each seed a new cluster in this process, and the user's command as a child process.
+// Implements `odradek chaos`. For each random seed, it starts a new cluster in this process and runs the user's command
+// against it as a child process.
 import { removeTemporaryDirectory } from '../../base/system/temporary-directory.ts'
 import type { ChaosOptions, ChaosReport } from '../../chaos/controls.ts'
 import { ChaosError } from '../../chaos/disrupted-cluster.ts'
@@ -30,7 +31,7 @@ export interface ChaosCommand {
   /** The program to run, and its arguments. */
   readonly command: readonly string[]
   readonly cluster: ProcessOptions & { readonly brokers: number }
-  /** The options of the first run. Each further run takes the next seed. */
+  /** The options of the first chaos run. Each further run uses the same options with the next random seed. */
   readonly options: ChaosOptions & { readonly seed: number }
   /**
    * The number of random seeds to try, with one run for each. No further seed is tried once a run has found a problem

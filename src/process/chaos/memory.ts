@@ -1,12 +1,18 @@
-// Keeps the memory of `odradek chaos` close to what its nodes and its history really use.
+// Limits the memory use of `odradek chaos`, with smaller caches and earlier garbage collection.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** Each node caches at most this many bytes of recent batches. A reader that lags further is served from the files. */
 export const CHAOS_TAIL_BYTES = 2 * 1024 * 1024
-/** The garbage is collected when the heap and the buffers together have grown by this many bytes. */
+/**
+ * A garbage collection is forced only after the heap and the off-heap buffers together have grown by at least this many
+ * bytes.
+ */
 const MIN_GROWTH_BYTES = 12 * 1024 * 1024
-/** A large heap may grow by this fraction of its size instead, since its collection takes longer. */
+/**
+ * The fraction by which a large heap may grow before a garbage collection is forced. A large heap takes longer to
+ * collect, so it is collected less often.
+ */
 const HEAP_GROWTH = 0.4
 const CHECK_MS = 200
 
@@ -15,7 +21,7 @@ const CHECK_MS = 200
  * them late. This affects the whole process, so the library must not call it.
  */
 export function collectGarbageEarly(): void {
-  // The young generation keeps its present size.
+  // Stop V8 from growing the young generation of its heap, which holds newly allocated objects.
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--expose-gc')
   const collect: (() => void) | undefined = runInNewContext('globalThis.gc')

@@ -32,17 +32,17 @@ const windowsTree = (pid: number, hasExited: () => boolean): ProcessTree => ({
 })
 
 /**
- * Returns the process tree of a child on Unix. It tracks process groups: that of the child, and those that its
- * descendants have created. A group is remembered as long as it has members, because a process whose parent has exited
- * can no longer be found through that parent.
+ * Returns the process tree of a child on Unix. It tracks the child's process group and any groups that the child's
+ * descendants create. Each group is remembered while it has members, because an orphaned process can no longer be found
+ * through its parent.
  */
 function unixTree(pid: number): ProcessTree {
   let groups = new Set([pid])
   const livingGroups = (): Set<number> => {
     const all = livingProcesses()
     const members = new Set(all.filter(({ group }) => groups.has(group)))
-    // Adds the children of each process and the other processes of its group. Iterating over a Set also visits the
-    // entries that are added meanwhile, so this finds all descendants.
+    // Find all descendants: for each process found so far, add its children and the other members of its process group.
+    // The loop also visits the entries that are added to the Set while it runs.
     for (const member of members)
       for (const other of all) if (other.parent === member.pid || other.group === member.group) members.add(other)
     groups = new Set([...members].map(({ group }) => group))
@@ -57,7 +57,8 @@ function unixTree(pid: number): ProcessTree {
         try {
           process.kill(-group, name)
         } catch {
-          // The group has ended in the meantime, or belongs to another user.
+          // Ignore a failure to send the signal. The process group has ended in the meantime, or it belongs to another
+          // user.
         }
       }
     },
@@ -77,8 +78,8 @@ function livingProcesses(): LivingProcess[] {
 }
 
 /**
- * Reads /proc/NAME/stat and removes the command name, so that the line begins with the pid, the state, the parent and
- * the process group. Returns the line in a list, which is empty if `name` is not a readable process.
+ * Reads /proc/<name>/stat and removes the command name, so that the line begins with the pid, the state, the parent pid
+ * and the process group id. Returns an array with that one line, or an empty array if `name` is not a readable process.
  */
 function statLine(name: string): string[] {
   if (!/^\d+$/.test(name)) return []

@@ -1,4 +1,5 @@
-// Turns the key stores, password files and users of other Kafka images into configuration keys.
+// Other Kafka Docker images have their own conventions for key stores, password files and SASL users. This file
+// translates them into config keys.
 import { posix } from 'node:path'
 import { securityProtocolOf, usesSasl, usesTls } from '../../net/listener.ts'
 import { ConfigError } from '../../node/config/config-sources.ts'

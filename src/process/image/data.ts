@@ -4,7 +4,10 @@ import { decodeMetaProperties } from '../../../protocol/checkpoint/meta-properti
 import { ConfigError } from '../../node/config/config-sources.ts'
 import type { ContainerFiles } from './files.ts'
 
-/** The paths at which compose files mount the volume of other Kafka images, each with the data directory in it. */
+/**
+ * The data locations of other Kafka Docker images. Each entry has the path at which Compose files usually mount the
+ * volume, and the data directory inside that volume.
+ */
 const OTHER_VOLUMES: readonly (readonly [mountPoint: string, dataDir: string])[] = [
   ['/var/lib/kafka/data', '/var/lib/kafka/data'],
   ['/var/lib/kafka', '/var/lib/kafka/data'],
@@ -48,8 +51,9 @@ export function defaultDataDir(own: string, files: ContainerFiles): { dataDir: s
 }
 
 /**
- * Refuses the data of a broker that ran with ZooKeeper. Its topics are defined in ZooKeeper, so a KRaft node would take
- * all its partitions for strays.
+ * Throws if a directory holds the data of a broker that ran with ZooKeeper. The topics of such a broker are defined in
+ * ZooKeeper, so a KRaft node would treat all the partitions as belonging to no topic.
+ *
  * @throws ConfigError
  */
 export function refuseZooKeeperData(dirs: readonly string[], files: ContainerFiles): void {

@@ -17,7 +17,7 @@ import { cleanVariables, entriesOf, type Setting, variableWarnings } from './var
  */
 export const DEFAULT_ADDRESS = '://localhost:0'
 
-/** The images of Apache and Bitnami read a configuration file that is mounted at one of these paths. */
+/** The paths at which users of Apache's and Bitnami's Docker images mount a configuration file. */
 const MOUNTED_CONFIGS = [
   '/mnt/shared/config/server.properties',
   '/bitnami/kafka/config/server.properties',
@@ -69,8 +69,8 @@ function withDataDir<T extends StartOptions>(options: T, { volume, files, isStar
   const { dataDir, warnings } = given === undefined ? defaultDataDir(volume, files) : { dataDir: given, warnings: [] }
   const dirs = entriesOf(dataDir)
   refuseZooKeeperData(dirs, files)
-  // CLUSTER_ID is ignored if a start script has run and a directory already has data, because Testcontainers for Go
-  // sets that variable but formats the directory with a different, random id.
+  // Ignore CLUSTER_ID if the node was launched by a start script and its directory is already formatted. Testcontainers
+  // for Go sets that variable, but formats the directory with a different, random id.
   const hasOwnId = isStartedByScript && dirs.some((dir) => hasData(dir, files))
   return {
     ...withFallbacks(options, given === undefined ? { 'log.dirs': dataDir } : {}),
@@ -102,8 +102,8 @@ function withAddresses<T extends StartOptions>(options: T): T {
 }
 
 /**
- * Returns the default of advertised.listeners. It is empty for a node of a cluster across containers, which advertises
- * its host name as Apache Kafka does.
+ * Returns the default value of advertised.listeners in the Docker image. If the cluster spans several containers, the
+ * default is empty, so that the node advertises its host name as Apache Kafka does.
  */
 function defaultAddresses(config: BrokerConfig): string {
   const quorum = [...config['controller.quorum.voters'], ...config['controller.quorum.bootstrap.servers']]
@@ -123,8 +123,9 @@ function withConsoleDefault<T extends StartOptions>(options: T): T {
 }
 
 /**
- * Binds the registry to all interfaces if only its port is given, since a published port does not reach loopback. The
- * registry requires no login if every Kafka client may write to `_schemas` anyway.
+ * Binds the schema registry to all network interfaces if only its port is configured, since a published Docker port
+ * does not reach loopback. If every Kafka client may write to the `_schemas` topic anyway, the registry requires no
+ * login.
  */
 function withRegistryDefaults<T extends StartOptions>(options: T): T {
   const key = 'odradek.schema.registry.listener'

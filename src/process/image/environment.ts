@@ -1,4 +1,5 @@
-// The variables with which the image tells the program that it runs in a container.
+// This file reads the environment variables through which the Docker image tells the program that it runs in a
+// container.
 
 /** Returns the path of the Docker image's data volume, or undefined if the program does not run in that image. */
 export const imageVolume = (): string | undefined => process.env.ODRADEK_CONTAINER_DATA || undefined

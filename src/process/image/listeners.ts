@@ -1,4 +1,4 @@
-// Derives the listeners from the other settings, as the other Kafka images do.
+// Derives a default for `listeners` from other settings, such as advertised.listeners, as other Kafka Docker images do.
 import { DEFAULT_PORT } from '../../node/config/options.ts'
 import { entriesOf, type Setting } from './variables.ts'
 

@@ -1,4 +1,4 @@
-// Changes how a node in a container accepts connections.
+// Adapts a node's listeners to Docker networking, so that clients on the host and in other containers can both connect.
 import type { Logger } from '../../base/logger.ts'
 import { isLoopback } from '../../base/loopback.ts'
 import type { Network, Socket } from '../../base/network.ts'
@@ -10,8 +10,9 @@ import { imageVolume } from './environment.ts'
 import { isSibling } from './siblings.ts'
 
 /**
- * Makes the image's default address work for two kinds of clients. Clients on the host are sent to `localhost`, where
- * the port is published. Clients in other containers are sent to the address that they have connected to.
+ * Makes the Docker image's default advertised address depend on the client. A client on the host is told to connect to
+ * `localhost`, where the port is published. A client in another container is told the address through which it has
+ * reached the broker.
  */
 export function inContainer(system: System, config: BrokerConfig, logger: Logger): System {
   const hasDefaults = config['advertised.listeners']?.every((entry) => entry.endsWith(DEFAULT_ADDRESS))

@@ -1,4 +1,5 @@
-// Tells the health check of the image, and programs that read the log of a container, that the node is ready.
+// Announces that the node is ready, both to the Docker image's health check and to programs that watch the container's
+// log.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Logger } from '../../base/logger.ts'
@@ -45,9 +46,9 @@ export function noteListener(
 }
 
 /**
- * Returns imitations of the startup lines in Apache Kafka's log, from which Testcontainers learns that the broker is
- * ready. Returns an empty string unless the program was started through another Kafka image's start script, as
- * Testcontainers does it.
+ * Returns log lines that look like Apache Kafka's startup messages. Testcontainers waits for these lines to learn that
+ * the broker is ready. The result is empty unless the program was launched the way Testcontainers launches it: through
+ * the start script path of another Kafka image.
  */
 export const awaitedLogLines = (nodeId: number): string =>
   isStartedByScript()

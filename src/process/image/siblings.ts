@@ -3,9 +3,9 @@ import { BlockList, isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
 /**
- * Returns whether an IPv4 address belongs to another container in one of this container's networks. A connection
- * through a published port does not: it comes from a gateway, from outside these networks, or in a rootless container
- * from the container's own address.
+ * Returns whether an IPv4 address belongs to another container on one of this container's networks. The result is false
+ * for a client that connects through a published port. Such a client appears to come from a gateway, from an outside
+ * network or, in a rootless container, from the container's own address.
  */
 export function isSibling(host: string): boolean {
   if (!isIPv4(host)) return false
@@ -18,7 +18,10 @@ export function isSibling(host: string): boolean {
   return networks.check(host) && !gateways().includes(host)
 }
 
-/** The third column of /proc/net/route is the gateway, hexadecimal and little-endian. */
+/**
+ * Returns the addresses of this container's gateways. They are in the third column of /proc/net/route, as little-endian
+ * hexadecimal numbers.
+ */
 function gateways(): string[] {
   const rows = readFileSync('/proc/net/route', 'latin1').trim().split('\n').slice(1)
   return rows.map((row) => Buffer.from(row.split('\t')[2]!, 'hex').reverse().join('.'))

@@ -1,4 +1,4 @@
-// Translates the variables of other Kafka images that are not simply the name of a configuration key.
+// Handles the environment variables of other Kafka Docker images that do not map directly to a config key.
 import { isLoopback } from '../../base/loopback.ts'
 import { keyOfVariable } from '../../node/config/config-sources.ts'
 

@@ -16,7 +16,10 @@ const AVRO_ONLY_TYPES: readonly unknown[] = [
 ]
 const JSON_SCHEMA_ONLY_TYPES: readonly unknown[] = ['object', 'integer', 'number']
 
-/** Returns the format that a text looks like. Returns undefined if that is unclear, as it is for `{"type":"string"}`. */
+/**
+ * Guesses from a schema's text whether it is Avro, Protobuf or JSON Schema. Returns undefined if the text is ambiguous,
+ * such as `{"type":"string"}`.
+ */
 export function apparentType(text: string): SchemaType | undefined {
   const code = withoutLeadingComments(text)
   if (/^(?:syntax|edition|package|import|option|message|enum)\b/.test(code)) return 'PROTOBUF'
@@ -24,8 +27,8 @@ export function apparentType(text: string): SchemaType | undefined {
   try {
     return typeOfJson(parseAvroJson(code))
   } catch {
-    // A text that is not plain JSON but declares a record is taken for Avro. Avro's parser allows comments, and so
-    // finds the real error.
+    // The text is not valid JSON. If it seems to declare a record, treat it as Avro, so that the Avro parser reports
+    // the syntax error.
     return /"type"\s*:\s*"record"/.test(code) ? 'AVRO' : undefined
   }
 }
@@ -38,7 +41,7 @@ function withoutLeadingComments(text: string): string {
 }
 
 function typeOfJson(json: Json | undefined): SchemaType | undefined {
-  // In a JSON Schema, the items of an array are never the bare name of a type.
+  // A plain string as the `items` of an array is an Avro type name. JSON Schema does not allow a string there.
   if (typeof json === 'string') return 'AVRO'
   if (isList(json)) return json.map(typeOfJson).find((type) => type !== undefined)
   if (!isObject(json)) return undefined

@@ -11,7 +11,10 @@ type Failure = JsonOptions['fail']
 export const parseJson = (text: string, fail: Failure, options?: Pick<JsonOptions, 'allowsComments' | 'lines'>): Json =>
   parseExactJson(text, { fail, maxDepth: MAX_DEPTH, ...options })
 
-/** Like `printJson`, but with a limit: a decoded value may repeat long names of its schema many times. */
+/**
+ * Serializes a value as JSON, and throws if the text exceeds a length limit. A small record can decode to a huge text,
+ * because the long field names of its schema may be repeated many times.
+ */
 export function printBounded(json: Json, fail: Failure): string {
   let length = 0
   return printJson(json, (token) => {

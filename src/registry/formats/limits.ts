@@ -1,6 +1,9 @@
 // Limits on the size of schemas and values, and on the work that they cause. docs/schema-registry.md lists them.
 
-/** Size limit of a schema with its references, which is about that of a record in `_schemas`. */
+/**
+ * The maximum total size of a schema and the schemas that it refers to. It is about the maximum size of a record in the
+ * `_schemas` topic.
+ */
 export const MAX_SCHEMA_BYTES = 1_000_000
 export const MAX_REFERENCES = 200
 /** The maximum nesting depth of a schema or a value. */
@@ -20,8 +23,8 @@ export const MAX_JSON_LENGTH = 32 * 1024 * 1024
 export const MAX_INCOMPATIBILITIES = 20
 
 /**
- * Limit for the recursion of a task. It exceeds MAX_DEPTH, since named types and `$ref` lead deeper than the text
- * nests.
+ * The maximum recursion depth while parsing, comparing or validating. It is higher than the nesting limit for schema
+ * text, because following named types and `$ref` adds levels.
  */
 const MAX_RECURSION = 3 * MAX_DEPTH
 

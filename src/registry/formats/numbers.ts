@@ -23,7 +23,7 @@ export function scaled(number: JsonNumber | string): Scaled {
 
 export const digitCount = (digits: bigint): number => String(digits < 0n ? -digits : digits).length
 
-/** Returns the digits of both numbers, multiplied so that they have the same exponent. */
+/** Scales two decimal numbers by the same power of ten so that both are integers, and returns those integers. */
 export function aligned(one: JsonNumber | string, other: JsonNumber | string): [bigint, bigint] {
   const [a, b] = [scaled(one), scaled(other)]
   const least = Math.min(a.exponent, b.exponent)
@@ -50,8 +50,8 @@ export function wholeOf(json: Json | undefined): number | bigint | undefined {
 }
 
 /**
- * Tells whether the nearest double has all digits of a number. That is so for 0.1, and also for 0.10000000000000001,
- * which is how C prints the same double. It is not so for 1234567890123456.78.
+ * Returns whether a JSON number can be stored as a double without losing any of its written digits. It is true for 0.1,
+ * and for 0.10000000000000001, which is how C prints the same double. It is false for 1234567890123456.78.
  */
 export function fitsDouble(number: JsonNumber): boolean {
   if (typeof number === 'number') return true

@@ -60,8 +60,9 @@ export const sizeOf = ({ text, dependencies }: SchemaTexts): number =>
   dependencies.reduce((sum, each) => sum + Buffer.byteLength(each.text), Buffer.byteLength(text))
 
 /**
- * Estimates the heap memory of a parsed schema without parsing it. Each bracket or comma of JSON begins a value, each
- * semicolon of Protobuf ends a declaration, and an import may load a built-in file such as descriptor.proto.
+ * Estimates how much heap a schema will occupy once it is parsed, without parsing it. The estimate counts brackets and
+ * commas in JSON, and declarations and imports in Protobuf. An import weighs heavily, because it may load a large
+ * built-in file such as descriptor.proto.
  */
 export function memoryWhenParsed({ type, text, dependencies }: SchemaTexts): number {
   const all = [text, ...dependencies.map((each) => each.text)].join('')

@@ -6,7 +6,7 @@ import type { Timers } from '../../../base/time.ts'
  */
 const PAUSES_MS = [10, 30, 100, 200, 300, 500, 1000, 1000, 1000, 2000, 2000, 2000, 3000, 3000]
 
-/** Repeats requests to other brokers, until this broker stops. */
+/** Retries requests to other brokers, with growing pauses. When this broker stops, the retries end. */
 export class Retries {
   readonly #timers: Timers
   /** For each pause that is under way, a function that ends it early. */

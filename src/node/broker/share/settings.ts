@@ -4,7 +4,7 @@ import { durationMs, groupSetting } from '../../../metadata/group-config.ts'
 import { RESOURCE } from '../../../metadata/image.ts'
 import type { ShareSettings } from '../../../replica/share/ports.ts'
 
-/** Level of share.version with dead-letter topics (KIP-1191). */
+/** The lowest level of the feature share.version that supports dead-letter topics (KIP-1191). */
 const DEAD_LETTERS_SINCE = 2
 
 /** Returns the configs of a share group that the leaders of partitions use. */

@@ -17,8 +17,8 @@ import { shareSettings } from './settings.ts'
 import { ShareStateClient } from './state-client.ts'
 
 /**
- * How long pruning waits for the followers of `__share_group_state` to delete their records. A slower follower deletes
- * them after its next fetch.
+ * When obsolete records are deleted from `__share_group_state`, this is how long the leader waits for the followers to
+ * delete them too. A slower follower deletes them after its next fetch.
  */
 const PRUNE_TIMEOUT_MS = 30_000
 

@@ -31,14 +31,14 @@ const API_KEYS = {
 /** The request timeout. It is twice share.coordinator.write.timeout.ms, within which a coordinator always answers. */
 const TIMEOUT_MS = 10_000
 /**
- * The most requests in flight to one broker. Operations that wait meanwhile are sent together, in one request for each
- * group.
+ * The maximum number of requests in flight to one broker. Further operations are queued, and later sent in one request
+ * per share group.
  */
 const MAX_IN_FLIGHT = 4
 const MAX_PARTITIONS_IN_REQUEST = 500
 /**
- * Waiting writes of one share partition are merged up to this many state batches, which is far fewer than a record can
- * hold.
+ * The maximum number of state batches in a write that is merged from several queued writes of one share partition. A
+ * record of the share state topic can hold far more.
  */
 const MAX_MERGED_BATCHES = 5000
 
@@ -69,7 +69,10 @@ export interface ShareStateClientOptions {
   createTopic(): Promise<unknown>
 }
 
-/** Sends requests about share partitions to their coordinators, and repeats them while a coordinator moves. */
+/**
+ * Sends requests for the state of share partitions to the share coordinators. A request is retried if its coordinator
+ * is moving to another broker.
+ */
 export class ShareStateClient implements ShareStates {
   readonly initialize = this.#caller('initialize')
   readonly read = this.#caller('read')
@@ -130,7 +133,8 @@ export class ShareStateClient implements ShareStates {
       broker.waiting = rest
       const results = await this.#send(brokerId, batch).catch(() => undefined)
       for (const { key, resolve } of batch) resolve(results?.get(idOf(key)) ?? NO_RESPONSE)
-      // The waiting operations fail at once. Otherwise each of them would wait for a timeout of its own.
+      // If the request got no response, fail all operations that are queued for the same broker. Otherwise each of them
+      // would wait for a timeout of its own.
       if (!results) for (const { resolve } of broker.waiting.splice(0)) resolve(UNAVAILABLE)
     }
     broker.inFlight--
@@ -177,8 +181,8 @@ function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   const [one, other] = [earlier.request, later.request] as [StateRequests['write'], StateRequests['write']]
   if (one.stateEpoch !== other.stateEpoch || one.leaderEpoch !== other.leaderEpoch) return undefined
   if (one.stateBatches.length + other.stateBatches.length > MAX_MERGED_BATCHES) return undefined
-  // The merged write takes its progress from the write with the higher start offset. That is not always the later
-  // write, which may be the retry of an old write.
+  // The merged write takes all fields except the state batches from the write with the higher start offset. That is not
+  // always the later write, because the later write may be a retry of an old one.
   const newest = one.startOffset > other.startOffset ? one : other
   const stateBatches = combineBatches([...one.stateBatches, ...other.stateBatches], newest.startOffset)
   const resolve = (result: StateResult) => {

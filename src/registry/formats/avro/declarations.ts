@@ -3,10 +3,13 @@ import { SchemaError } from '../schema.ts'
 import { fullName, namespaceOf } from './types.ts'
 
 const NAMED_TYPES: readonly unknown[] = ['record', 'error', 'enum', 'fixed']
-/** The maximum length of a name. It is checked early, since a namespace is repeated in each full name inside it. */
+/**
+ * The maximum length of an Avro name or namespace. It is checked early, because a long namespace would be copied into
+ * the full name of every type that it contains.
+ */
 export const MAX_NAME_LENGTH = 1000
 
-/** The JSON that declares a named type, and the namespace around it. */
+/** The JSON that declares a named Avro type, together with the enclosing namespace. */
 export interface Declaration {
   readonly json: JsonObject
   readonly namespace: string

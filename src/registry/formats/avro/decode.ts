@@ -116,7 +116,8 @@ class Decoder {
   #blocks<T>(item: (index: number) => T): T[] {
     const items: T[] = []
     for (let count = this.#int(); count !== 0; count = this.#int()) {
-      // A negative count is followed by the size of the block in bytes.
+      // Avro writes arrays and maps in blocks. A negative item count means that the block's size in bytes follows,
+      // which is skipped here.
       if (count < 0) this.#long()
       for (let left = Math.abs(count); left > 0; left--) items.push(item(items.length))
     }
@@ -134,7 +135,8 @@ class Decoder {
   #string(): string {
     const start = this.#skip(this.#int())
     const text = this.#bytes.toString('utf8', start, this.#at)
-    // Invalid UTF-8 is decoded as U+FFFD, so only a text with that character needs the check.
+    // Invalid UTF-8 is decoded as U+FFFD, so the bytes need to be validated only if the decoded text contains that
+    // character.
     if (text.includes('\ufffd') && !isUtf8(this.#bytes.subarray(start, this.#at)))
       throw this.#error('a string is not UTF-8')
     return text

@@ -12,7 +12,8 @@ import { isAmbiguous, jsonKindOf } from './unions.ts'
 const FLOAT_WORDS = ['NaN', 'Infinity', '-Infinity']
 
 /**
- * Encodes a JSON value as Avro binary. Fields with a default may be absent, and a union's value may name its branch.
+ * Encodes a JSON value in Avro's binary format. Fields that have a default may be omitted. A union value may be given
+ * directly, or wrapped as `{"branch name": value}`.
  */
 export function encodeAvro(type: AvroType, value: Json): Buffer {
   const encoder = new Encoder()
@@ -21,7 +22,10 @@ export function encodeAvro(type: AvroType, value: Json): Buffer {
   throw new ValueError(`${shortened(simpleName(nameOf(type)) + misfit.path, 300)}: ${misfit.problem()}`)
 }
 
-/** Why a value does not fit its type. It is returned and not thrown, since a union tries one branch after the other. */
+/**
+ * Describes why a value cannot be encoded as a given Avro type. It is returned and not thrown, because such failures
+ * are routine while the branches of a union are tried in turn.
+ */
 interface Misfit {
   readonly path: string
   problem(): string
@@ -93,7 +97,7 @@ class Encoder {
     const time = timeTypeOf(type)
     if (typeof value !== 'number') this.#budget.spend(8)
     const whole = time !== undefined && typeof value === 'string' ? timeCount(value, time) : wholeOf(value)
-    // A JavaScript number beyond 2^53 may have been rounded already.
+    // Reject a JavaScript number beyond 2^53, because it may already have been rounded.
     const isExact = whole !== undefined && (typeof value !== 'number' || Number.isSafeInteger(value))
     if (isExact && BigInt.asIntN(type.kind === 'int' ? 32 : 64, BigInt(whole)) === BigInt(whole))
       return this.#long(whole)

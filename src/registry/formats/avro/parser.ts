@@ -36,20 +36,27 @@ const invalid = ({ path, line }: Place, problem: string) =>
   new SchemaError(atLine(line) + (path === '' ? problem : `${shortened(path, 300)}: ${problem}`))
 
 /**
- * Parses schemas by "Schema Declaration" of the Avro specification. A schema may use the types of the schemas that were
- * parsed before it. As in Apache Avro 1.12 for Java, it may also use a type that it declares further down. Defaults are
- * not checked against their types, since other registries hold schemas with wrong defaults.
+ * Parses Avro schemas, following the section "Schema Declaration" of the Avro specification. A schema may use types
+ * from the schemas that this parser has parsed earlier. As in Apache Avro 1.12 for Java, it may also use a type that it
+ * declares further down. Default values are not checked against their types, because other registries have accepted
+ * schemas with wrong defaults.
  */
 export class AvroParser {
   readonly #types = new Map<string, NamedType>()
   readonly #budget = declarationBudget()
   /** Maps each JSON array and object to its line number in the schema text. */
   readonly #lines = new Map<Json, number>()
-  /** The declarations that were parsed at their first use, before the parser reached their place in the text. */
+  /**
+   * The types that the schema uses before it declares them. Each was parsed at its first use, and is keyed by the JSON
+   * of its declaration.
+   */
   readonly #parsedEarly = new Map<Json, AvroType>()
-  /** The names that the current text has declared so far. Two texts may each declare the same type. */
+  /**
+   * The type names that the schema being parsed has declared so far. They are tracked per schema, because two schemas
+   * may declare the same type.
+   */
   #declared = new Set<string>()
-  /** All declarations of the current text. */
+  /** All named types that the schema being parsed declares, by full name. */
   #declarations = new Map<string, Declaration>()
 
   parse(text: string): { type: AvroType; declared: ReadonlySet<string> } {

@@ -28,7 +28,10 @@ const problem = (code: string, reason: string): Problems => [{ code, path: '', r
 const below = (step: string, problems: Problems): Problems =>
   problems.slice(0, MAX_INCOMPATIBILITIES).map((each) => ({ ...each, path: step + each.path }))
 
-/** Applies "Schema Resolution" of the Avro specification. The codes are those of Apache Avro's `SchemaCompatibility`. */
+/**
+ * Returns the reasons why data written with `writer` cannot be read with `reader`, by the "Schema Resolution" rules of
+ * the Avro specification. The reasons use the codes of Apache Avro's `SchemaCompatibility`.
+ */
 export function resolutionProblems(reader: AvroType, writer: AvroType, budget: Budget): Problems {
   return below(simpleName(nameOf(reader)), new Resolution(budget).problems(reader, writer))
 }

@@ -7,7 +7,10 @@ import { isAmbiguous, jsonKindOf } from './unions.ts'
 
 const EMPTY_VALUES: Readonly<Record<string, Json>> = { boolean: false, number: 0, string: '', object: {} }
 
-/** Returns an example of a type in the JSON form that `encodeAvro` reads. A recursive type ends with null or no items. */
+/**
+ * Returns an example value for an Avro type, in the JSON form that `encodeAvro` accepts. In a recursive type, the
+ * recursion is ended with null or an empty collection.
+ */
 export function avroSample(root: AvroType): Json {
   const budget = sampleBudget()
   const open = new Set<AvroType>()

@@ -53,14 +53,18 @@ export function timeCount(text: string, { form, digits }: TimeType): bigint | un
     TIMESTAMP.exec(completed) ?? []
   const ms = Date.parse(`${date}T${time}:${seconds}${zoneHours}:${zoneMinutes}`)
   if (Number.isNaN(ms) || /[^0]/.test(fraction.slice(digits))) return undefined
-  // Date.parse reads 31 February as a day in March, and 24:00 as the next day.
+  // Reject dates and times that do not exist. Date.parse accepts them: it reads 31 February as a day in March, and
+  // 24:00 as the next day.
   if (!new Date(`${date}T${time}Z`).toISOString().startsWith(date!)) return undefined
   const whole = BigInt(ms / 1000)
   if (form === 'date') return whole / DAY_SECONDS
   return whole * 10n ** BigInt(digits) + BigInt(fraction.slice(0, digits).padEnd(digits, '0'))
 }
 
-/** The reverse of `timeCount`. Returns undefined outside of the years 0 to 9999, and for a time outside of a day. */
+/**
+ * Converts the number that Avro stores for a date or time to ISO 8601 text. Returns undefined for a year outside 0 to
+ * 9999, and for a time of day that is out of range.
+ */
 export function timeText(count: number | bigint, { form, digits }: TimeType): string | undefined {
   if (form === 'date') return dateText(Number(count))
   const [seconds, fraction] = divided(count, UNITS_PER_SECOND[digits / 3]!)

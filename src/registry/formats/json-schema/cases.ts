@@ -5,12 +5,15 @@ import { isMultiple, isWithin, type Side, wholeBound } from './numbers.ts'
 import type { Validator } from './validator.ts'
 
 /**
- * How many levels of required properties `isEmpty` examines to prove that no value matches. The usual case, a property
- * that tells the branches of a union apart, needs only one level.
+ * How many levels of nested required properties are examined when trying to prove that no value can match a set of
+ * subschemas. One level is enough in the usual case, where a single property distinguishes the branches of a union.
  */
 const MAX_EMPTY_DEPTH = 3
 
-/** A set of values: those of one JSON type that match every subschema in `parts` and no subschema in `excluded`. */
+/**
+ * Describes a set of JSON values of one type. A value belongs to the set if it matches every subschema in `parts` and
+ * no subschema in `excluded`.
+ */
 export interface Case {
   readonly type: ValueType
   readonly parts: readonly Node[]
@@ -30,8 +33,8 @@ export function boundsOf({ type, parts }: Case, side: Side): Bound[] {
 }
 
 /**
- * Returns true if only the subschema's own keywords evaluate properties and items. `unevaluatedProperties` then means
- * the same as `additionalProperties`.
+ * Returns true if the subschema has no keyword, such as `allOf` or `if`, that applies further subschemas to the same
+ * value, and no `contains`. In such a subschema, `unevaluatedProperties` means the same as `additionalProperties`.
  */
 export const standsAlone = (node: Node): boolean =>
   !(node.allOf ?? node.anyOf ?? node.oneOf ?? node.condition ?? node.dependentSchemas ?? node.contains)
@@ -83,7 +86,7 @@ export class Cases {
     })
   }
 
-  /** Returns all values of a case if they can be listed, as for an `enum`. Otherwise it returns undefined. */
+  /** Lists all values in the given set, if it is a finite list such as an `enum`. Returns undefined otherwise. */
   values({ type, parts, excluded }: Case): Json[] | undefined {
     const listed =
       type === 'null'
@@ -114,7 +117,7 @@ export class Cases {
     })
   }
 
-  /** True if it is certain that no value fits all `nodes`. */
+  /** Returns true if it can prove that no JSON value matches all the subschemas in `nodes`. */
   allowNothing(nodes: readonly Node[], depth = 0): boolean {
     return this.of(nodes).every((each) => this.isEmpty(each, depth))
   }

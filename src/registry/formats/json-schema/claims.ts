@@ -26,7 +26,9 @@ export class Claims<Failure> {
   }
 }
 
-/** Tells whether two subschemas have the same assertions. */
+/**
+ * Compares subschemas structurally, to tell whether two of them have the same validation keywords with the same values.
+ */
 export class Sameness {
   readonly #budget: Budget
   readonly #claims = new Claims<true>()

@@ -17,7 +17,7 @@ interface Context {
   readonly document: string
 }
 
-/** A subschema that a URL names. */
+/** A subschema that has a URL, by which a `$ref` can point to it. */
 interface Resource extends Context {
   readonly json: Json
 }
@@ -79,11 +79,12 @@ class Documents {
     for (const anchor of anchorsOf(json, draft)) this.#resources.set(`${base}#${anchor}`, { ...context, json })
     const assertions = assertionsOf(json, draft, (each) => this.#node(each, context))
     checkPatterns(assertions, atLine(this.#lines.get(json)))
-    // Before draft 2019-09, the other keywords beside a `$ref` do not count.
+    // Before draft 2019-09, a subschema with `$ref` ignores all its other keywords.
     const node = draft < 2019 && json.$ref !== undefined ? {} : assertions
     this.#nodes.set(json, node)
     for (const keyword of draft < 2019 ? ['$ref'] : ['$ref', '$recursiveRef', '$dynamicRef']) {
-      // In the meta-schema of a vocabulary, `$dynamicRef` and `$recursiveRef` refer to the draft's whole meta-schema.
+      // Since draft 2019-09, the meta-schema is split into parts called vocabularies. Inside such a part, `$dynamicRef`
+      // and `$recursiveRef` point to the draft's complete meta-schema.
       const url = keyword !== '$ref' && json[keyword] && VOCABULARY.test(base) ? '../schema' : json[keyword]
       if (typeof url === 'string') this.#references.push({ ...context, node, url, json })
     }
@@ -93,8 +94,8 @@ class Documents {
 
   link(): void {
     const targets = new Map<Node, Node>()
-    // The list may grow during the loop: a target outside of the known keywords is parsed here, and may have a `$ref`
-    // too.
+    // The list of references may grow during this loop. A `$ref` can point to JSON that has not been parsed as a
+    // subschema yet, and parsing it here can reveal further references.
     for (const reference of this.#references) {
       const target = this.#target(reference)
       reference.node.allOf = [...(reference.node.allOf ?? []), target]
@@ -165,7 +166,7 @@ function absolute(name: string, base: string): string {
   return url
 }
 
-/** Returns the values that a JSON Pointer passes, from the root to its target. */
+/** Follows a JSON Pointer, and returns every value along the way, from the root to the target. */
 function pathTo(root: Json, pointer: string): (Json | undefined)[] {
   const path: (Json | undefined)[] = [root]
   for (const part of pointer.split('/').slice(1)) {

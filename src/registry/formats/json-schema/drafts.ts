@@ -4,7 +4,10 @@ import { isObject, type Json, type JsonObject, shortened, withNumbers } from '..
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020
 
-/** For each draft, the class of Ajv that knows it and the id of its meta-schema. Draft 7 only adds to draft 6. */
+/**
+ * For each JSON Schema draft, the module of the validator library Ajv that implements it, and the id of its
+ * meta-schema. Draft 7 is a superset of draft 6.
+ */
 const DRAFTS: Record<Draft, readonly [module: string, id: string]> = {
   4: ['ajv-draft-04', 'http://json-schema.org/draft-04/schema'],
   6: ['ajv', 'http://json-schema.org/draft-07/schema'],
@@ -26,8 +29,8 @@ export function draftOf(schema: Json): Draft {
 }
 
 /**
- * Checks a schema against the meta-schema of its draft. Ajv compiles only the meta-schema; `schema` is data to it.
- * Returns the first problem, with the JSON Pointer of its place.
+ * Validates a schema against the meta-schema of its draft, and returns the first problem with a JSON Pointer to its
+ * location. The validator library Ajv compiles only the meta-schema, and treats the user's schema as plain data.
  */
 export function draftProblem(schema: Json, draft: Draft): { pointer: string; message: string } | undefined {
   const check = ajvOf(draft).getSchema(DRAFTS[draft][1])!
@@ -37,7 +40,10 @@ export function draftProblem(schema: Json, draft: Draft): { pointer: string; mes
   return { pointer, message: `#${shortened(pointer, 300)} ${message}${allowed} (draft ${draft} of JSON Schema)` }
 }
 
-/** Returns the meta-schema or vocabulary with this URL. A `$ref` may name such a URL without a schema reference. */
+/**
+ * Returns the built-in JSON Schema meta-schema, or the part of one, that has this URL. A `$ref` may point to such a URL
+ * without the schema declaring it as a registry reference.
+ */
 export function metaSchemaAt(url: string): JsonObject | undefined {
   const [, root, name] = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+\/)(schema|meta\/[a-z-]+)$/.exec(url) ?? []
   const draft = draftOf({ $schema: url })

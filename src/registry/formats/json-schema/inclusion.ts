@@ -114,8 +114,9 @@ class Inclusion {
     return (
       overlaps.length === 0 ||
       writer.excluded.some((excluded) => this.problems(excluded, [node]).length === 0) ||
-      // An overlap does no harm if the writer excludes all its values. For example, two object branches of a `oneOf`
-      // may both allow `{}`, but the writer never writes that value, because it would match both branches.
+      // Values that seem to match both the writer's schema and `node` are harmless if the writer's schema excludes them
+      // in another way. For example, two object branches of a `oneOf` may both allow `{}`. That value is never written,
+      // because `oneOf` rejects a value that matches both branches.
       overlaps.every(isExcluded)
     )
   }
@@ -123,7 +124,8 @@ class Inclusion {
   #branches(branches: readonly Node[], writer: Case, keyword: 'anyOf' | 'oneOf'): Problems {
     let nearest: Problems | undefined
     const isDeep = (problems: Problems | undefined) => problems?.every(({ path }) => path !== '') === true
-    // If the reader has the writer's branch unchanged, the other branches need not be compared.
+    // If one of the reader's `anyOf` or `oneOf` branches is identical to a subschema of the writer, only that branch
+    // needs to be tried.
     const kept = branches.find((branch) => this.#isAmong(branch, writer.parts))
     for (const branch of kept === undefined ? branches : [kept]) {
       this.#budget.spend()
@@ -222,7 +224,8 @@ class Inclusion {
     const patterns = reader.patternProperties ?? new Map<string, Node>()
     const rest = reader.additionalProperties ?? reader.unevaluatedProperties ?? ANYTHING
     const accepts = (node: Node, pattern?: string) => {
-      // For each of the writer's subschemas, list the subschemas that could apply to such an unnamed property.
+      // For each of the writer's subschemas, list the subschemas that could apply to a property that is not listed
+      // under `properties`.
       const choices = writer.parts.map((part) => {
         if (pattern !== undefined && part.patternProperties?.has(pattern)) return [part.patternProperties.get(pattern)!]
         const possible = [...(part.patternProperties ?? [])].filter(

@@ -12,7 +12,10 @@ export interface Bound {
   readonly isExclusive: boolean
 }
 
-/** What a subschema asserts, in the same form for all drafts. It has no annotations, and `$ref` is a part of `allOf`. */
+/**
+ * The validation keywords of one subschema, normalized to the same form for all JSON Schema drafts. Annotations such as
+ * `title` are left out, and the target of a `$ref` becomes an element of `allOf`.
+ */
 export interface Node {
   types?: readonly ValueType[]
   /** The values that `enum` and `const` allow. The key is the `keyOf` of the value. */

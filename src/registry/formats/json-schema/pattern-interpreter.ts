@@ -1,7 +1,7 @@
-// Runs the patterns that RE2 cannot run, such as those with a lookahead or with `\p{Letter}`.
-//
-// It never backtracks. Each part of a pattern maps the set of positions at which it may begin to the set of positions at
-// which it may end. JavaScript's RegExp only tests single characters and anchors, which takes constant time.
+// This file interprets the regular expressions that the linear-time engine RE2 does not support, such as those with a
+// lookahead or with `\p{Letter}`. It never backtracks. Instead, each part of a pattern takes the set of text positions
+// at which it may begin, and returns the set of positions at which it may end. JavaScript's RegExp is used only to test
+// single characters and anchors, which takes constant time.
 import type { Budget } from '../limits.ts'
 
 type Positions = ReadonlySet<number>
@@ -12,7 +12,9 @@ const STEPS_PER_POSITION = 0.5
 const GROUP = /\((?:\?(?::|<?[=!]|<[^>]+>))?/y
 const QUANTIFIER = /(?:([*+?])|\{(\d+)(,?)(\d*)\})\??/y
 const BACKREFERENCE = /\\[1-9k]/y
-/** Matches a class, an escape, an anchor or one character. */
+/**
+ * Matches one element of a regular expression: a character class, an escape sequence, an anchor or a single character.
+ */
 const ATOM =
   /\[(?:\\.|[^\]\\])*\]|\\(?:[pPu]\{[^}]*\}|u[dD][89abAB]\w\w\\u\w{4}|u[\da-fA-F]{4}|x[\da-fA-F]{2}|c[A-Za-z]|.)|./suy
 

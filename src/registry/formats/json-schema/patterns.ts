@@ -10,9 +10,15 @@ import { interpret } from './pattern-interpreter.ts'
  * expression engine RE2.
  */
 const MAX_COMPILED_SIZE = 100_000
-/** A fixed size that is added to each pattern's instructions, so that the cache keeps at most 200 small patterns. */
+/**
+ * The overhead, in instructions, that each compiled pattern counts towards the size limit of the cache. It keeps the
+ * cache from holding more than 200 patterns, however small they are.
+ */
 const SIZE_PER_PATTERN = 500
-/** Running this many RE2 instructions on one character counts as one step towards the limit on work. */
+/**
+ * Converts the cost of a regular expression match to steps of the work budget. Running this many instructions of the
+ * RE2 engine on one character counts as one step.
+ */
 const INSTRUCTIONS_PER_STEP = 8
 const COMPILE_STEPS_PER_INSTRUCTION = 20
 

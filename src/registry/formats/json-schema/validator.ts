@@ -22,17 +22,17 @@ export interface Misfit {
 }
 
 /**
- * The keys or indexes of a value that a subschema has checked, which `unevaluatedProperties` and `unevaluatedItems`
- * skip.
+ * The property names or array indexes of a value that some subschema has already validated. `unevaluatedProperties` and
+ * `unevaluatedItems` apply only to the remaining ones.
  */
 type Evaluated = Set<string | number> | undefined
 
 const misfit = (problem: string): Misfit => ({ path: '', problem })
 
 /**
- * Validates values by interpreting a schema. No library is used, since Ajv compiles schemas to code, and other
- * validators run patterns with RegExp and cannot be interrupted. `format` is not checked, which is the specification's
- * default.
+ * Validates JSON values by interpreting a JSON Schema. It uses no library: Ajv compiles schemas to code, and other
+ * validators run patterns with RegExp, which cannot be interrupted. The keyword `format` is not checked, which is the
+ * specification's default.
  */
 export class Validator {
   readonly #budget: Budget
@@ -204,7 +204,8 @@ function branchesMisfit(misfits: readonly (Misfit | undefined)[], keyword: 'anyO
   const fitting = misfits.filter((each) => each === undefined).length
   if (fitting > 1 && keyword === 'oneOf') return misfit(`the value fits ${fitting} branches of "oneOf"`)
   if (fitting > 0) return undefined
-  // The branch that got furthest into the value is most likely the one that was meant.
+  // No branch matches. Report the error with the longest path, because that branch is most likely the one that the user
+  // meant.
   const nearest = misfits.reduce((best, each) => (each!.path.length > best!.path.length ? each : best))!
   return nearest.path === '' ? misfit(`the value fits no branch of "${keyword}"`) : nearest
 }

@@ -49,7 +49,10 @@ export interface OptionStatement {
 export interface ParsedFile {
   readonly file: FileDescriptorProto
   readonly options: readonly OptionStatement[]
-  /** The line of each declaration, by its full name without the package, and of each import, by its quoted path. */
+  /**
+   * Line numbers for error messages. A declaration is keyed by its full name without the package, and an import by its
+   * quoted path.
+   */
   readonly lines?: ReadonlyMap<string, number>
 }
 

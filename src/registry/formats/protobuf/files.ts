@@ -22,10 +22,16 @@ const FILE_NAME = 'default'
  */
 const STEPS_PER_DECLARATION = 40
 const META_FILE = 'confluent/meta.proto'
-/** The encoded tag of field 1088, which is the number of the options in confluent/meta.proto. */
+/**
+ * The Protobuf wire tag of field number 1088. Confluent's custom options, declared in confluent/meta.proto, use that
+ * number.
+ */
 const META_TAG = Buffer.from([0x82, 0x44])
 
-/** Tells a descriptor in Base64 from `.proto` text, which always has a character that Base64 lacks. */
+/**
+ * Returns whether a schema is a Base64-encoded file descriptor and not `.proto` text. The two cannot be confused,
+ * because `.proto` text always contains a character that Base64 does not use.
+ */
 export const isSerialized = (text: string): boolean => /^[A-Za-z0-9+/]+={0,2}$/.test(text.trim())
 
 export type LoadedFile = ParsedFile & LinkedFile & { readonly registry: FileRegistry }
@@ -42,7 +48,10 @@ export function loadFile(text: string, dependencies: readonly Dependency[]): Loa
   return { ...parsed, names, registry }
 }
 
-/** Kafka Connect's converter uses the options of confluent/meta.proto without importing that file. */
+/**
+ * Returns whether a schema uses the custom options of confluent/meta.proto. The imports do not show this, because Kafka
+ * Connect's converter uses the options without importing that file.
+ */
 const usesMetaOptions = (text: string, { options }: ParsedFile): boolean =>
   isSerialized(text)
     ? Buffer.from(text, 'base64').includes(META_TAG)

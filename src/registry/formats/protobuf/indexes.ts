@@ -1,5 +1,7 @@
-// A payload begins with the path to its message in the file: a count, and then one index for each level of nesting, all
-// as zigzag varints. Serializers differ in whether an index counts the hidden entry types of maps (`IndexCounting`).
+// This file reads and writes the message indexes that begin a Protobuf payload in Confluent's wire format. They
+// identify the message type within its `.proto` file: a count, then one index for each level of nesting, all as zigzag
+// varints. Protobuf generates a hidden nested type for each map field, and serializers differ in whether they count
+// those types (`IndexCounting`).
 import type { DescFile, DescMessage } from '@bufbuild/protobuf'
 import { type IndexCounting, ValueError } from '../schema.ts'
 import { isMapEntry, MAX_MESSAGE_NESTING } from './descriptors.ts'
@@ -13,7 +15,7 @@ const MAX_CANDIDATES = 16
 
 const siblingsOf = (type: DescMessage): readonly DescMessage[] => type.parent?.nestedMessages ?? type.file.messages
 
-/** Returns the indexes of a message, for each level of nesting. */
+/** Returns the position of a message type in its `.proto` file, as one index for each level of nesting. */
 export function indexesOf(type: DescMessage, counting: IndexCounting): number[] {
   const { parent, proto } = type
   const index =
@@ -21,7 +23,10 @@ export function indexesOf(type: DescMessage, counting: IndexCounting): number[] 
   return [...(parent ? indexesOf(parent, counting) : []), index]
 }
 
-/** Tells whether some nested message is declared after a map, so that the two ways of counting differ. */
+/**
+ * Returns whether any nested message is declared after a map field. Its index then depends on whether a serializer
+ * counts the hidden entry type that Protobuf generates for the map.
+ */
 export const hasShiftedIndexes = (messages: readonly DescMessage[]): boolean =>
   messages.some(
     ({ proto, nestedMessages }) =>
@@ -54,9 +59,9 @@ export function readIndexes(payload: Buffer): { indexes: number[]; bytes: Buffer
 }
 
 /**
- * Returns the message types that a record's indexes may stand for. An index may include any number of the map entry
- * types before its message, since the Go serializer takes the index from its descriptor, but registers a schema text
- * that declares the types in another order.
+ * Returns all message types that a record's message indexes could refer to. There can be several, because an index may
+ * count any number of the hidden entry types of map fields. For example, the Go serializer computes indexes from its
+ * descriptor, but registers a schema text that declares the types in a different order.
  */
 export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]): DescMessage[] {
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {
