@@ -12,7 +12,7 @@ import type { FailureKind, PlannedFailure } from './schedule.ts'
 
 /** How long the injection of a failure waits for a suitable request or group member to appear. */
 const TARGET_WITHIN_MS = 3000
-/** How long the schedule waits for traffic from an application that it has started again. */
+/** How long a chaos run waits for traffic from the application after restarting it. */
 const RESTART_WITHIN_MS = 30_000
 /** Lagging followers leave the ISR after this time, instead of after replica.lag.time.max.ms, which is 30 seconds. */
 const MAX_LAG_MS = 500

@@ -4,7 +4,7 @@ import { checkOptionNames } from '../instruments/waits.ts'
 import type { ChaosOptions } from './controls.ts'
 
 const MAX_SEED = 2 ** 31 - 1
-/** A seed that the user did not choose is below this bound, so that it is easy to type again. */
+/** The upper bound for randomly generated seeds. It is small, so that a seed is easy to type when repeating a run. */
 const RANDOM_SEEDS = 1_000_000
 
 /** The options of a chaos run, checked and with their defaults. */

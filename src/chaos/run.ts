@@ -12,11 +12,17 @@ const CATCH_UP_CHECK_MS = 250
 export interface RunHooks {
   /** If this is set, the schedule also kills the application and starts it again. */
   readonly application?: KillableApplication | undefined
-  /** Receives the line of the report for each failure, when the cluster has recovered from it. */
+  /**
+   * Called after the cluster has recovered from a failure, with the line of text that describes the failure in the
+   * report.
+   */
   readonly onFailure?: ((line: string) => void) | undefined
 }
 
-/** One chaos run: it waits for traffic, causes the failures of its seed, lets the application catch up, and judges. */
+/**
+ * Carries out one chaos run. It waits for traffic from the application, and injects the failures that the random seed
+ * selects. It then lets the application catch up, and checks what happened to the records.
+ */
 export class ChaosRun {
   readonly recorder: Recorder
   readonly #cluster: DisruptedCluster
@@ -25,7 +31,7 @@ export class ChaosRun {
   #failures: Promise<void> = Promise.resolve()
   #isCancelled = false
 
-  /** Begins to record. Create the run before the application connects. */
+  /** Begins to record the clients' requests. Create the run before the application connects. */
   constructor(target: ChaosTarget, options: ChaosOptions, hooks: RunHooks = {}) {
     const settings = chaosSettings(options, target.observed.system.random)
     this.#cluster = new DisruptedCluster(target)
@@ -46,7 +52,10 @@ export class ChaosRun {
     this.#failures.catch(() => {})
   }
 
-  /** Resolves with whether a client has produced, fetched or committed within `limitMs`, or before `cancel`. */
+  /**
+   * Waits until a client has produced, fetched or committed, and resolves with true. Resolves with false if `limitMs`
+   * passes or the run is cancelled first.
+   */
   async awaitTraffic(limitMs: number): Promise<boolean> {
     await this.#cluster.holdsWithin(limitMs, () => this.recorder.hasTraffic || this.#isCancelled)
     return this.recorder.hasTraffic
@@ -72,7 +81,9 @@ export class ChaosRun {
   }
 
   /**
-   * Judges the run. `notes` are added to the notes of the report.
+   * Checks the recorded traffic for faults of the application, and returns the report. `notes` are added to the notes
+   * of the report.
+   *
    * @throws ChaosError if nothing was found, but an expected input topic does not exist, as after a typing error
    */
   async report(notes: readonly string[] = []): Promise<ChaosReport> {
@@ -104,7 +115,7 @@ export class ChaosRun {
       if (leftMs <= 0 || this.#isCancelled) break
       if (!hasRested) await this.#cluster.pause(planned.quietMs)
       if (this.#isCancelled) break
-      // A failure that finds no target takes no time, so the next failure follows at once.
+      // If there was nothing for the failure to hit, the pause before the next failure is skipped.
       hasRested = !(await this.#cause(planned))
       if (!hasRested) leftMs -= planned.costMs
     }

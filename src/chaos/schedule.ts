@@ -29,7 +29,7 @@ export interface PlannedFailure {
   readonly quietMs: number
   /** How long the failure stays in effect after the cluster has noticed it. */
   readonly holdMs: number
-  /** How much of the duration of the run this failure uses up. */
+  /** The time that this failure is assumed to take. It is subtracted from the remaining duration of the run. */
   readonly costMs: number
   /** Chooses a target. The seed decides the choice, so the same list gives the same item in each run. */
   choose<Item>(items: readonly Item[]): Item | undefined

@@ -92,7 +92,9 @@ export function bindingsOf(args: EntryArguments): { resource: Resource; entries:
   })
 }
 
-/** Operations on a resource type that a producer or a consumer needs, the same as in kafka-acls. */
+/**
+ * Returns the operations that --producer or --consumer allows on a resource type. They are the same as in kafka-acls.
+ */
 function impliedOperations(type: ResourceType, { producer, consumer, idempotent }: EntryArguments): number[] {
   const needed: string[] = []
   if (producer && type === 'TOPIC') needed.push('WRITE', 'DESCRIBE', 'CREATE')

@@ -4,7 +4,7 @@ import { CommandError } from './command-error.ts'
 
 const NEGATIVE_DURATION = /^-[\d.]+[a-z]/i
 const OPTION_WITHOUT_VALUE = /^--?[a-z][\w-]*$/i
-/** The options whose numbers need not be whole. */
+/** The command-line options that accept fractional numbers. */
 const FRACTIONS: ReadonlySet<string> = new Set(['probability'])
 
 /**

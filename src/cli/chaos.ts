@@ -17,7 +17,9 @@ interface ChaosArguments extends StartArguments {
 
 const EXAMPLE = 'odradek chaos --topic orders:3 -- npm run worker'
 
-/** These flags of `start` do not apply to a cluster that runs in the process of this command. */
+/**
+ * These flags of `odradek start` do not apply to `odradek chaos`, which runs the whole cluster inside its own process.
+ */
 const OTHER_LAYOUTS = ['processes', 'owned', 'child', 'node-id']
 
 const CHAOS_OPTIONS = {

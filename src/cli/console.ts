@@ -78,7 +78,8 @@ async function serve(args: ConsoleArguments): Promise<void> {
   process.stdout.write(`console: ${url}\n`)
   // This interval keeps the process running, which neither the HTTP server nor its timers do.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
-  // In a compose file the cluster may start later, so a failure to connect only prints a warning.
+  // Checks the connection to the cluster. A failure only prints a warning, because under Docker Compose the cluster may
+  // start after the console.
   if (login === undefined)
     withClient(bootstrap, (client) => client.topics([])).catch((error: Error) =>
       process.stderr.write(`${error.message}\nThe console keeps trying.\n`),
@@ -91,7 +92,7 @@ async function serve(args: ConsoleArguments): Promise<void> {
 function registryAt(args: RegistryArguments): (() => Registry) | undefined {
   if (args.schemaRegistry === undefined && !process.env.ODRADEK_SCHEMA_REGISTRY_URL) return undefined
   const open = () => remoteRegistry(registryClient(args))
-  // Open the registry client once at the start, so that a wrong URL or file is reported at once.
+  // Creates a schema registry client now and discards it, so that an invalid URL or file is reported at startup.
   open()
   return open
 }

@@ -10,7 +10,7 @@ import type { Printer } from './consume-printer.ts'
 import { type Range, startPositions } from './consume-range.ts'
 import { stopSignal } from './stop-signal.ts'
 
-/** How long a member without partitions waits before it checks for a rebalance again. */
+/** How long a group member that has no assigned partitions sleeps before it checks for a rebalance again. */
 const IDLE_MS = 200
 
 interface Membership {

@@ -20,7 +20,10 @@ const value: Field = (record) => record.value
 const valueLength: Field = (record) => record.value?.length ?? -1
 const timestamp: Field = (record) => record.timestamp
 
-/** The record fields that a format string can print, by % token. The tokens are kcat's, plus rpk's `v`, `V` and `d`. */
+/**
+ * Maps each `%` token of a format string to the record field that it prints. The tokens are those of the Kafka client
+ * kcat, plus `v`, `V` and `d` from Redpanda's client rpk.
+ */
 const FIELDS: Readonly<Record<string, Field>> = {
   t: (_, { topic }) => topic,
   p: (_, { partition }) => partition,

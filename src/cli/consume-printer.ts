@@ -54,7 +54,10 @@ export class Printer {
     return this.left <= 0 || isIdle || (this.exit && reader.isAtEnd)
   }
 
-  /** Reads once, prints the records, and advances the positions past them. */
+  /**
+   * Fetches records once from `reader` and prints them. The reader's offsets are then advanced past the printed
+   * records.
+   */
   async print(reader: TopicReader): Promise<void> {
     for (const { position, records, next } of await reader.read(this.exit)) {
       const wanted = records.filter(({ offset }) => !this.exit || offset < position.end)

@@ -31,7 +31,9 @@ export interface RangeArguments {
   exit: boolean
 }
 
-/** Returns the range of records that the options select. Throws CommandError. */
+/**
+ * Returns the range of records that the command-line options select. Throws a CommandError if the options are invalid.
+ */
 export const rangeOf = (options: RangeArguments): Range => ({
   start: startOf(options),
   untilMs: options.until === undefined ? undefined : parseTime('until', options.until),
@@ -45,7 +47,10 @@ function startOf({ offset, fromBeginning, timestamp, exit }: RangeArguments): St
   return { kind: exit ? 'beginning' : 'end' }
 }
 
-/** Parses the value of --offset. It accepts the forms of kcat, and `@time` as rpk does. */
+/**
+ * Parses the value of --offset. It accepts the same forms as the tool kcat, and also `@` followed by a time, as
+ * Redpanda's tool rpk does.
+ */
 function parseOffset(text: string): Start {
   if (/^(?:beginning|earliest|start)$/.test(text)) return { kind: 'beginning' }
   if (/^(?:end|latest)$/.test(text)) return { kind: 'end' }

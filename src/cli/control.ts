@@ -58,7 +58,8 @@ const asHelp = (doc: string): string => doc[0]!.toLowerCase() + doc.slice(1).rep
 const kebab = (name: string): string => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 
 /**
- * Returns the base URL of the test controls. The address may be a port alone, as for --controls, or the start of a URL.
+ * Returns the base URL of a broker's HTTP API for test controls. `at` may be a port on localhost, a `host:port` pair,
+ * or a URL.
  */
 const originOf = (at: string): string =>
   at
@@ -66,7 +67,7 @@ const originOf = (at: string): string =>
     .replace(/^\d+$/, 'localhost:$&')
     .replace(/^(?!https?:\/\/)/, 'http://')
 
-/** Sends the request, and prints the response. */
+/** Sends the HTTP request for one test control to the broker, and prints the response. */
 async function ask(route: Route, args: ControlArguments): Promise<void> {
   const { method, path } = route
   const { query, body } = fieldsByPlace(route)

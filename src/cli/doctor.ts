@@ -7,7 +7,8 @@ import { parseDuration } from './times.ts'
 import { withClient } from './with-client.ts'
 
 /**
- * Brokers ignore requests with this client id when they look for problems, so that the doctor does not report itself.
+ * The client id of `odradek doctor`. Brokers ignore it when they look for misbehaving clients, so that the command does
+ * not report its own requests.
  */
 const CLIENT_ID = 'odradek-doctor'
 /** The exit code if there are findings. It differs from 1, which means that the command itself failed. */
@@ -15,8 +16,8 @@ const EXIT_WITH_FINDINGS = 2
 /** The exit code if there are no findings, but a check that should have worked has failed. */
 const EXIT_NOT_CHECKED = 3
 /**
- * The limits for the time to watch the cluster. The upper limit stays below the ten minutes after which brokers close
- * an idle connection.
+ * The shortest and the longest time for which `odradek doctor` may watch the cluster. The maximum is below the ten
+ * minutes after which brokers close an idle connection.
  */
 const WATCH_MS = { least: 1, most: 5 * 60_000 }
 
@@ -84,8 +85,8 @@ function reportText({ findings, unchecked, failures }: Report): string {
 }
 
 /**
- * Makes text safe to print. Client ids and reasons come from clients, and must not reach a terminal as control
- * sequences.
+ * Makes text safe to print on a terminal. Text that clients supply, such as a client id, could otherwise contain
+ * terminal control sequences.
  */
 const printable = (text: string): string =>
   text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`)

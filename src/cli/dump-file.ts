@@ -19,8 +19,8 @@ export interface DumpOptions {
 type Dump = (file: string, options: DumpOptions) => void
 
 /**
- * The function that prints each kind of file, by file name. A segment's file may have an extra suffix from deletion or
- * compaction.
+ * Pairs each file name pattern with the function that prints such files. A segment file's name may have an extra suffix
+ * that was added during deletion or compaction.
  */
 const KINDS: readonly [name: RegExp, dump: Dump][] = [
   [/^\d{20}\.log(\.(deleted|cleaned|swap))?$/, dumpSegment],
@@ -69,7 +69,10 @@ function dumpBatches(path: string, { disk, records, write }: DumpOptions): void 
   }
 }
 
-/** Prints the records of a batch. A damaged record ends only this batch, so that later batches are still printed. */
+/**
+ * Prints the records of a batch. After a damaged record, the rest of this batch is skipped, but later batches are still
+ * printed.
+ */
 function writeRecords(path: string, batch: BatchView, write: DumpOptions['write']): void {
   try {
     for (const line of recordLines(path, batch)) write(line)

@@ -28,7 +28,7 @@ export const bootstrapServer = {
   },
 } as const
 
-/** The option of the commands that can damage an internal topic. */
+/** Defines the command-line option that permits an operation which could damage an internal topic. */
 export const allowInternalOption = {
   'allow-internal': {
     type: 'boolean',
@@ -52,8 +52,8 @@ export interface BootstrapArguments {
 }
 
 /**
- * Replaces `args.bootstrapServer` by a `Bootstrap` made of the options above. Errors in the properties file are
- * reported before a connection is opened.
+ * Replaces the string in `args.bootstrapServer` by a `Bootstrap` object, built from --bootstrap-server,
+ * --command-config and --timeout. Errors in the properties file are thus reported before a connection is opened.
  */
 export async function readBootstrap(args: Record<string, unknown>): Promise<void> {
   const { bootstrapServer: servers, commandConfig, timeout } = args
@@ -71,7 +71,10 @@ function timeoutOf(text: unknown): number | undefined {
   return timeoutMs
 }
 
-/** Splits the `key=value` given to an option. Throws CommandError. */
+/**
+ * Splits an option's `key=value` argument into the key and the value. Throws a CommandError if it does not have that
+ * form.
+ */
 export function keyValue(option: string, pair: string): [key: string, value: string] {
   const equals = pair.indexOf('=')
   if (equals < 1) throw new CommandError(`--${option} ${pair}: write it as key=value.`)

@@ -12,7 +12,10 @@ export function planJson(moves: readonly Move[], side: 'from' | 'to'): string {
   return JSON.stringify({ version: 1, partitions })
 }
 
-/** Reads the JSON of kafka-reassign-partitions. Throws CommandError. */
+/**
+ * Reads a reassignment plan in the JSON format of kafka-reassign-partitions. Throws a CommandError if the file is
+ * invalid.
+ */
 export const readPlanFile = (path: string): (FilePartition & { replicas: number[] })[] =>
   readPartitionFile<{ replicas: number[] }>(path, 'is not a plan', {
     replicas: {

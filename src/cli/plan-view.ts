@@ -34,8 +34,8 @@ export async function planView(client: Client, { drain, topics: wanted }: ViewOp
     }),
   )
   const known = new Map(brokers.map((broker) => [broker.id, broker]))
-  // A broker to drain counts as unknown only if it has no replicas either, since an unregistered broker may still have
-  // some.
+  // Finds a broker id in `drain` that is not registered and holds no replicas. An unregistered broker that still holds
+  // replicas may be drained.
   const unknown = drain.find((id) => !known.has(id) && !partitions.some(({ replicas }) => replicas.includes(id)))
   if (unknown !== undefined) throw new CommandError(`Broker ${unknown} is not registered, and has no replicas.`)
   const ids = new Set([...known.keys(), ...drain])

@@ -17,9 +17,14 @@ import { messageOf, withClient } from './with-client.ts'
 
 /** Text input is sent once this many bytes have been read, which is enough for full batches in several partitions. */
 const HELD_TEXT_BYTES = 16 * BATCH_BYTES
-/** JSON is checked up to this size before the first record is sent, so that a broken file writes nothing. */
+/**
+ * Up to this many bytes of JSON input are read and validated before the first record is sent. An error within these
+ * bytes therefore leaves the topic unchanged.
+ */
 const HELD_JSON_BYTES = 64 * 1024 * 1024
-/** How long records wait for more input from a pipe, such as that of `tail -f`. */
+/**
+ * How long buffered records are held back while waiting for more input from a pipe, such as the output of `tail -f`.
+ */
 const LINGER_MS = 1000
 export const CODECS = {
   none: Codec.NONE,
@@ -174,8 +179,8 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
   const encoded = recordEncoder(options)
   const topics = new Map<string, TopicMetadata>()
   const lookUp = async (name: string): Promise<TopicMetadata> => {
-    // Check for an internal topic early: looking the topic up may create it, and no other record should be written
-    // first.
+    // Refuses an internal topic before the metadata request, which could create the topic. Refusing this early also
+    // avoids writing other records first.
     guardInternalTopics('produce', [name], options)
     const [topic] = await client.topics([name], { create: true })
     if (!topic) throw new CommandError(`Topic ${name} does not exist.`)

@@ -51,8 +51,8 @@ function statusText(clusterId: string, quorum: QuorumInfo): string {
 }
 
 /**
- * Returns the lag of the voter with the shortest log. `lagMs` is 0 if that is the leader, and -1 if the time is
- * unknown.
+ * Returns how far the voter with the shortest log is behind the leader, in offsets and in milliseconds. `lagMs` is 0 if
+ * that voter is the leader itself, and -1 if the time is unknown.
  */
 function furthestBehind({ leaderId, currentVoters }: QuorumInfo): { lag: number; lagMs: number } {
   const leader = currentVoters.find(({ replicaId }) => replicaId === leaderId)

@@ -4,7 +4,7 @@ import { readTextFile } from './text-input.ts'
 
 const DEFAULT_URL = 'http://localhost:8081'
 
-/** Options of the commands that ask a schema registry. */
+/** The command-line options shared by the commands that connect to a schema registry. */
 export const registryOptions = {
   'schema-registry': {
     type: 'string',
@@ -35,8 +35,8 @@ export function registryClient({ schemaRegistry, schemaRegistryCa }: RegistryArg
 }
 
 /**
- * Returns whether the text is an HTTP or HTTPS URL. A password with an unescaped character fails too, since part of it
- * would be read as the path.
+ * Returns whether the text is a valid HTTP or HTTPS URL. It also returns false if the password contains an unescaped
+ * character such as `/`, because the rest of the password would be read as the path.
  */
 function isHttpUrl(text: string): boolean {
   try {

@@ -14,8 +14,8 @@ export interface TargetArguments {
 }
 
 /**
- * Returns the position to which the options say that offsets are to be reset. Throws CommandError unless they name
- * exactly one position.
+ * Returns the target of an offset reset, as selected by the command-line options. Throws a CommandError unless the
+ * options select exactly one target.
  */
 export function targetOf(args: TargetArguments): ResetTarget {
   const targets: ResetTarget[] = []

@@ -133,8 +133,8 @@ async function requestOf(client: RegistryClient, { file, type, reference }: Argu
 }
 
 /**
- * Returns an error handler that adds the schema's file name to a registry error. Where the message mentions the schema
- * type option, it is changed to this command's spelling of it.
+ * Returns an error handler that adds the schema's file name to an error from the registry. If the message mentions the
+ * option for the schema type, the handler replaces it by the option's name in this command.
  */
 const inFile =
   ({ file }: Arguments) =>

@@ -1,4 +1,7 @@
-/** Set by the error event of standard output, because `process.stdout.destroyed` stays false when the pipe closes. */
+/**
+ * True once standard output has emitted an error. This flag is needed because `process.stdout.destroyed` stays false
+ * when the pipe closes.
+ */
 let isClosed = false
 process.stdout.on('error', () => {
   isClosed = true
@@ -19,7 +22,7 @@ export function reportOutputFailure(): void {
 /** Returns true once a write to standard output has failed. */
 export const isOutputClosed = (): boolean => isClosed
 
-/** Resolves when standard output has taken the data, or is closed. */
+/** Writes data to standard output. Resolves when the stream has accepted the data or has been closed. */
 export async function writeOut(data: Buffer): Promise<void> {
   if (isClosed || process.stdout.write(data)) return
   await new Promise<void>((resolve) => {

@@ -168,7 +168,10 @@ async function startChild(): Promise<void> {
   return (await machineProcesses()).startChildProcess()
 }
 
-/** Checks the flags of `start`, reads the files that they name, and returns the options that they stand for. */
+/**
+ * Converts the flags of `odradek start` to the options of the broker process. It validates the flags, and reads the
+ * files that they name.
+ */
 export async function processOptions(args: StartArguments): Promise<ProcessOptions> {
   check(args)
   const { file, environment } = args.config === undefined ? { file: {}, environment: {} } : readNodeConfig(args.config)
@@ -223,7 +226,10 @@ async function secured(options: ProcessOptions, args: StartArguments): Promise<P
 
 const machineProcesses = () => import('../process/machine-processes.ts')
 
-/** Returns the topics of --topic and --seed. Reads all seed files, so that a broken one is found before the start. */
+/**
+ * Returns the topics to create at startup, as given with --topic and --seed. The record files of --seed are read here,
+ * so that an invalid file is reported before the broker starts.
+ */
 async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArguments): Promise<TopicToCreate[]> {
   const topics = specs.map(parseTopicSpec)
   for (const pair of seeds) {
@@ -239,8 +245,8 @@ async function startTopics({ topic: specs = [], seed: seeds = [] }: StartArgumen
 }
 
 /**
- * Returns the configs for --controls and --metrics. The controls' server also serves metrics, so a second server opens
- * only if --metrics names another address.
+ * Returns the broker configs for --controls and --metrics. The HTTP server for the test controls also serves metrics,
+ * so a separate metrics server is configured only if --metrics names another address.
  */
 function httpSettings({ metrics, controls }: StartArguments): Record<string, string> {
   if (controls === undefined) return metrics === undefined ? {} : { 'odradek.admin.listener': metrics }

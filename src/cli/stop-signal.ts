@@ -10,7 +10,10 @@ export interface StopSignal {
   resend(): void
 }
 
-/** Defers the first signal, so that a command can leave its consumer group. A second signal ends the process. */
+/**
+ * Catches the first termination signal instead of exiting, so that a command has time to leave its consumer group. A
+ * second signal ends the process.
+ */
 export function stopSignal(): StopSignal {
   let signal: NodeJS.Signals | undefined
   let resolve: (value: undefined) => void

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { decodeTextFile } from '../base/text-file.ts'
 import { CommandError } from './command-error.ts'
 
-/** Reads a text file named by the user. Throws CommandError. */
+/** Reads a text file named by the user. Throws a CommandError if the file cannot be read. */
 export function readTextFile(path: string): string {
   try {
     return decodeTextFile(readFileSync(path))

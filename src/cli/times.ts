@@ -12,8 +12,9 @@ export function parseDuration(option: string, text: string): number {
 }
 
 /**
- * Reads milliseconds since 1970, `now`, a duration before now such as `-2h` or `2h`, or an ISO 8601 date with or without
- * a time. Without a time zone it is UTC, as in Kafka's tools. Throws CommandError.
+ * Parses a point in time. It accepts milliseconds since 1970, `now`, a duration before now such as `-2h` or `2h`, and
+ * an ISO 8601 date with or without a time. The default time zone is UTC, as in Kafka's tools. Throws a CommandError if
+ * the text is invalid.
  */
 export function parseTime(option: string, text: string, nowMs: number = Date.now()): number {
   if (/^\d+$/.test(text)) return Number(text)

@@ -58,7 +58,8 @@ export async function topicDescriptions(
   { filter, internal }: Selection,
 ): Promise<TopicDescription[]> {
   const filtered = Object.values(filter).some((asked) => asked)
-  // A filter searches for partitions with problems, so it covers internal topics too.
+  // Internal topics are included by default when a partition filter is set, since such a filter is used to find
+  // unhealthy partitions.
   const withInternal = names !== null || (internal ?? filtered)
   const topics = (await topicInfos(client, names)).filter(({ isInternal }) => withInternal || !isInternal)
   const moving = new Map((await reassignments(client)).map((one) => [reassignmentKey(one), one]))

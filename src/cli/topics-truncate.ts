@@ -71,8 +71,8 @@ async function fromFile(client: Client, path: string): Promise<Truncation[]> {
 }
 
 /**
- * Plans a truncation before an offset. An offset beyond the end is probably a typing error, and fails the whole
- * command.
+ * Returns the truncations that would delete the records before an offset. Throws if the offset is beyond the end of a
+ * partition, since that is probably a typing error.
  */
 async function beforeOffset(
   client: Client,
@@ -92,8 +92,8 @@ async function beforeOffset(
 }
 
 /**
- * Plans a truncation before a time. A future time that would delete all records is probably a typing error, and fails
- * the whole command.
+ * Returns the truncations that would delete the records older than a time. Throws if the time is in the future and all
+ * records would be deleted, since that is probably a typing error.
  */
 async function beforeTime(client: Client, partitions: readonly LedPartition[], text: string): Promise<Truncation[]> {
   const timeMs = parseTime('to-datetime', text)

@@ -21,7 +21,7 @@ const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
 export interface CurrentCommand {
   /** The usage line, such as `odradek topics create [topics..]`. */
   readonly usage: string
-  /** Its subcommands, such as `create [topics..]`, with their descriptions. */
+  /** The command's subcommands, such as `create [topics..]`, with their descriptions. */
   readonly commands: readonly (readonly [command: string, description: string])[]
   readonly options: readonly string[]
   /** The words of the command line that are neither options nor their values. */
@@ -97,7 +97,10 @@ function unknownOptions(names: readonly string[], known: readonly string[]): str
   return `Unknown option${typed.length > 1 ? 's' : ''}: ${typed.map(dashed).join(', ')}.${hint}`
 }
 
-/** Returns the words before the positional arguments: `odradek topics create` of `odradek topics create [topics..]`. */
+/**
+ * Returns the words of a usage line that name the command. For `odradek topics create [topics..]`, these are `odradek
+ * topics create`.
+ */
 function commandPath(usage: string): string[] {
   const words = usage.split(' ')
   const end = words.findIndex((word) => /^[<[]/.test(word))

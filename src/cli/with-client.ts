@@ -41,7 +41,10 @@ export async function withClient<T>(
   }
 }
 
-/** Returns the message of an error. If an internal topic was refused, the message names the option that allows it. */
+/**
+ * Returns the message of an error. If the error is a refusal to change an internal topic, the message also names the
+ * command-line option that overrides the refusal.
+ */
 export const messageOf = (error: Error): string =>
   error instanceof InternalTopicError ? `${error.message} To do it anyway, add --allow-internal.` : error.message
 

@@ -7,7 +7,7 @@ import type { Outcome } from './outcomes.ts'
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION } = ACL_CODES
 
-/** Selects the ACLs that have the given fields. An empty filter selects all ACLs. */
+/** A filter that matches each ACL whose fields equal the fields set here. An empty filter matches all ACLs. */
 export type AclFilter = Partial<Acl>
 
 const requestFilter = (filter: AclFilter) => ({
@@ -36,7 +36,10 @@ export async function createAcls(sender: Sender, acls: readonly Acl[]): Promise<
   return results.map((result) => ({ ...result, about: 'ACL' }))
 }
 
-/** Returns the deleted ACLs, each once even if several filters select it. @throws ClientError */
+/**
+ * Deletes the ACLs that match any of the filters, and returns them. An ACL that matches several filters is returned
+ * only once. Throws ClientError if the broker returns an error.
+ */
 export async function deleteAcls(sender: Sender, filters: readonly AclFilter[]): Promise<Acl[]> {
   const { filterResults } = await sender.send(API_KEY.DELETE_ACLS, { filters: filters.map(requestFilter) })
   const deleted = new Map<string, Acl>()

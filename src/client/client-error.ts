@@ -15,5 +15,8 @@ export class ClientError extends ExpectedError {
   }
 }
 
-/** The error for information that this client cannot get even from a healthy cluster, so that asking again is useless. */
+/**
+ * Thrown when the cluster does not make the requested information available to this client, even while it is healthy. A
+ * retry would fail again.
+ */
 export class NotOffered extends ClientError {}

@@ -26,8 +26,8 @@ export const COORDINATOR_PENDING: ReadonlySet<number> = new Set([
 ])
 
 /**
- * The kinds of coordinators. Each has a probe request, which fails as long as the coordinator is still loading the
- * state of the group or transactional id.
+ * Describes the kinds of coordinators. Each kind has a request that tests whether the coordinator is ready. That
+ * request fails while the coordinator is still loading the state of the group or transactional id.
  */
 const COORDINATORS = {
   group: {
@@ -63,7 +63,10 @@ export interface ClientOptions {
    * A hint that is appended to the error message if the bootstrap server closes the connection instead of answering.
    */
   readonly closedHint?: string | undefined
-  /** Reusable buffers for large responses. With them, fetched bytes are valid only until the connection's next request. */
+  /**
+   * A pool of reusable buffers for large responses. If it is set, fetched bytes are valid only until the next request
+   * on the same connection.
+   */
   readonly slabs?: SlabPool | undefined
   /** Whether a broker runs in the same process. If so, the client must not block the event loop for long. */
   readonly isBesideBroker?: boolean | undefined
@@ -90,7 +93,8 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
- * Sends requests that any broker can answer. It is either a client, which uses its bootstrap server, or one connection.
+ * Something through which to send a request that any broker can answer: a single connection, or a client, which sends
+ * it to its bootstrap server.
  */
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 
@@ -201,7 +205,10 @@ export class Client {
     this.#bootstrap.onClose(hook)
   }
 
-  /** Returns the metadata of the named topics, or of all. Throws ClientError if one does not exist. */
+  /**
+   * Returns the metadata of the named topics, or of all topics if `names` is null. Throws ClientError if a named topic
+   * does not exist.
+   */
   async topics(names: readonly string[] | null, { create = false } = {}): Promise<TopicMetadata[]> {
     const version = names === null ? this.#options.metadataVersion?.() : undefined
     if (version === undefined) return this.#askForTopics(names, create)
@@ -236,8 +243,9 @@ export class Client {
       return await this.#bootstrap.send(key, body, options)
     } catch (error) {
       const { closedHint } = this.#options
-      // The hint about a closed connection is added only before the first Metadata response. A server that has answered
-      // Metadata has accepted this client, so the hint would mislead.
+      // If the server closed the connection, `closedHint` is appended to the error message, but only before the first
+      // Metadata response. A server that has answered Metadata has accepted this client, so the hint would be
+      // misleading.
       if (
         closedHint === undefined ||
         this.#brokers.size > 0 ||
@@ -255,7 +263,10 @@ export class Client {
     return version >= oldest && version <= newest
   }
 
-  /** Returns the connection to a broker of the last Metadata response, and opens it at the first call. */
+  /**
+   * Returns the connection to the broker with this node id, and opens it on first use. The broker's address comes from
+   * the last Metadata response.
+   */
   broker(nodeId: number): Promise<Connection> {
     return this.#connection(nodeId, `${nodeId}`)
   }
@@ -328,7 +339,10 @@ export class Client {
     }
   }
 
-  /** Repeats a request while its error says that a coordinator is being elected or loading, until the time limit. */
+  /**
+   * Sends a request, and retries it while the response says that the coordinator is being elected or is still loading.
+   * The retries end when the client's timeout has passed.
+   */
   async #unlessPending<Response extends { errorCode: number }>(ask: () => Promise<Response>): Promise<Response> {
     const { clock } = this.system
     const deadline = clock.monotonicMs() + this.timeoutMs
@@ -358,15 +372,15 @@ export function check(errorCode: number, about: string, message?: string | null)
 
 export function errorText(about: string, errorCode: number, message?: string | null): string {
   const missing = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && /^Topic (\S+)$/.exec(about)?.[1]
-  // Some responses have an empty error message.
+  // The error code's standard message is used if the broker's message is missing or empty.
   const text = missing ? `There is no topic ${missing}.` : `${about}: ${message || errorMessage(errorCode)}`
   return `${text} (${errorName(errorCode)})`
 }
 
-/** Returns whether an error is a failure of a connection that another attempt may overcome. */
+/** Returns whether the error is a temporary connection failure, so that a retry may succeed. */
 export const mayPass = (error: Error): boolean => error instanceof PeerError && !LASTING_FAILURES.includes(error.code)
 
-/** Returns whether a request was not sent, because the broker supports no version of its API that this client can use. */
+/** Returns whether the error means that the broker and this client have no version of the request's API in common. */
 export const lacksApi = (error: Error): boolean => error instanceof PeerError && error.code === 'EVERSION'
 
 async function connect(system: System, address: HostPort, options: ClientOptions): Promise<Peer> {

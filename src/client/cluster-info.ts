@@ -56,14 +56,20 @@ export async function clusterInfo(client: Client, broker: Sender = client): Prom
   return { clusterId, controllerId, brokers: all.sort((one, other) => one.id - other.id) }
 }
 
-/** Asks one broker for the registered brokers. A Kafka without DescribeCluster lists only the live brokers. */
+/**
+ * Asks one broker for the list of registered brokers. If the broker does not support DescribeCluster, the list has only
+ * the live brokers.
+ */
 export async function brokersAt(client: Client, broker: Sender): Promise<readonly BrokerInfo[]> {
   if (client.serves(API_KEY.DESCRIBE_CLUSTER)) return (await clusterInfo(client, broker)).brokers
   const { brokers } = await broker.send(API_KEY.METADATA, { topics: [], allowAutoTopicCreation: false })
   return brokers.map(({ nodeId: id, host, port, rack }) => ({ id, host, port, rack, isFenced: false }))
 }
 
-/** Returns the operations on the cluster that the ACLs allow this client, as a bit for each operation code. */
+/**
+ * Returns the cluster operations that this client is authorized to perform, as a bit mask with one bit for each ACL
+ * operation code.
+ */
 export async function clusterOperations(client: Client): Promise<number> {
   const response = await client.send(API_KEY.DESCRIBE_CLUSTER, { includeClusterAuthorizedOperations: true })
   return response.clusterAuthorizedOperations
@@ -81,7 +87,10 @@ export async function unregisterController(client: Client, controllerId: number)
   check(errorCode, `Controller ${controllerId}`, errorMessage)
 }
 
-/** Returns the named topics, or all, sorted by name. Throws ClientError if one does not exist. */
+/**
+ * Describes the named topics, or all topics if `names` is null, sorted by name. Throws ClientError if a named topic
+ * does not exist.
+ */
 export async function topicInfos(client: Client, names: readonly string[] | null): Promise<TopicInfo[]> {
   const topics = client.serves(API_KEY.DESCRIBE_TOPIC_PARTITIONS)
     ? await describedTopics(client, names)

@@ -52,7 +52,10 @@ export async function describeConfigs(
   return configs
 }
 
-/** Returns the configs of many topics by topic name. A topic that the client may not describe has none. */
+/**
+ * Returns the configs of several topics, keyed by topic name. No configs are returned for a topic that the client is
+ * not authorized to describe.
+ */
 export async function topicConfigs(
   client: Client,
   topics: readonly string[],

@@ -19,7 +19,10 @@ export function partitionsOf({
   }
 }
 
-/** Returns the topics in a member's metadata, which is empty during a rebalance. Other protocols give no topics. */
+/**
+ * Decodes the subscribed topics from a group member's metadata. Returns an empty list if the metadata is empty, as it
+ * is during a rebalance, or does not follow the consumer protocol.
+ */
 export function subscriptionOf(metadata: Buffer): readonly string[] {
   if (metadata.length < 2) return []
   try {

@@ -47,7 +47,7 @@ export class GroupConsumer {
     this.#topics = topics
   }
 
-  /** True once the partitions of the last `join` may belong to another member. */
+  /** True if this member must call `join` again, because its partitions may have been assigned to another member. */
   get mustRejoin(): boolean {
     return this.#mustRejoin
   }

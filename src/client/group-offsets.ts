@@ -7,9 +7,12 @@ import type { GroupInfo } from './group-types.ts'
 import { checkAll, type Outcome } from './outcomes.ts'
 import { nestedInTopics, partitionText, type TopicPartition } from './topic-partitions.ts'
 
-/** The version of OffsetFetch that takes several groups and names topics instead of topic ids. */
+/**
+ * The OffsetFetch version to send. It accepts several groups in one request, and identifies topics by name instead of
+ * by id.
+ */
 const FETCH_VERSION = 8
-/** A version of OffsetCommit that names topics instead of topic ids. */
+/** The OffsetCommit version to send. It identifies topics by name instead of by id. */
 const COMMIT_VERSION = 8
 /** The generation and member id that an offset commit carries if its sender is not a member of the group. */
 const NO_MEMBER = { generationId: -1, memberId: '' }
@@ -70,7 +73,7 @@ async function shareStartOffsets(coordinator: Connection, groupIds: readonly str
   })
 }
 
-/** Returns the offsets of groups of one type that one broker coordinates. */
+/** Returns the offsets of several groups. All of the groups must have the same type and the same coordinator. */
 export const offsetsOfGroups = (
   coordinator: Connection,
   type: string,

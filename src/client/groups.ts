@@ -36,7 +36,10 @@ export async function listGroupsAt(broker: Connection): Promise<ListedGroup[]> {
   return groups
 }
 
-/** Returns the groups of all brokers, and waits for brokers that load their groups. @throws ClientError */
+/**
+ * Lists the groups of all brokers. If a broker is still loading its groups, this function waits for it. Throws
+ * ClientError if a broker returns another error.
+ */
 export async function listGroups(client: Client): Promise<ListedGroup[]> {
   // Remove duplicates: while a group moves to another coordinator, both brokers may list it.
   const byId = new Map<string, ListedGroup>()
@@ -68,8 +71,9 @@ export async function describeGroups(
 }
 
 /**
- * Describes a group of any type, and returns an error as part of the result. A group that does not exist has the state
- * Dead and no error. Trying each type is cheaper than listing all groups to learn the type of one.
+ * Describes a group of any type. An error is reported in the result instead of being thrown. A group that does not
+ * exist has the state Dead and no error. The describe API of each group type is tried in turn, which is cheaper than
+ * listing all groups to learn the type.
  */
 export async function tryDescribeGroup(coordinator: Connection, groupId: string): Promise<GroupInfo> {
   for (const { apiKey, describe } of GROUP_TYPES.values()) {

@@ -18,9 +18,9 @@ export const partSize = (client: Client): number =>
   client.isBesideBroker ? PART_SIZE.besideBroker : PART_SIZE.elsewhere
 
 /**
- * Waits until the client's earlier requests are answered, and returns the function to call after this request. A client
- * in a broker's process sends one request at a time, so that the broker serves other clients in between. Any other
- * client does not wait.
+ * Waits until the client may send its next request, and returns a function that the caller must call when that request
+ * has finished. A client inside a broker's process sends one request at a time, so that the broker can serve other
+ * clients in between. Any other client does not wait.
  */
 async function takeTurn(client: Client): Promise<() => void> {
   if (!client.isBesideBroker) return () => {}
@@ -38,7 +38,10 @@ async function takeTurn(client: Client): Promise<() => void> {
   }
 }
 
-/** Splits a long list into sublists of one request each, and yields each sublist when its request may be sent. */
+/**
+ * Splits a long list into sublists that each fit into one request. Each sublist is yielded when the client may send its
+ * next request.
+ */
 export async function* inParts<Item>(client: Client, items: readonly Item[]): AsyncGenerator<Item[]> {
   const size = partSize(client)
   for (let start = 0; start < items.length; start += size) {

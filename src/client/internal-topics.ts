@@ -4,7 +4,7 @@ import { ClientError } from './client-error.ts'
 interface InternalTopic {
   /** Describes, for error messages, what the cluster would lose if the topic's records were deleted. */
   readonly contents: string
-  /** The configs with which the topic keeps the records that are still needed. */
+  /** The config values that the topic must have, so that retention does not delete records that are still needed. */
   readonly configs: Readonly<Record<string, string>>
 }
 
@@ -61,7 +61,7 @@ export class InternalTopicError extends ClientError {
 export const isInternal = (topic: { readonly name: string; readonly isInternal: boolean }): boolean =>
   topic.isInternal || INTERNAL_TOPICS.has(topic.name)
 
-/** @throws InternalTopicError if one of the topics is internal, unless the options allow that */
+/** Throws an InternalTopicError if one of the topics is internal, unless `allowInternal` is set. */
 export function guardInternalTopics(
   change: keyof typeof CHANGES,
   topics: readonly string[],
@@ -72,7 +72,10 @@ export function guardInternalTopics(
   throw new InternalTopicError(topic, `${CHANGES[change](topic)} ${INTERNAL_TOPICS.get(topic)!.contents}.`)
 }
 
-/** Returns whether a config could make an internal topic delete records. The value null is the broker's default. */
+/**
+ * Returns whether setting this config could make an internal topic delete records. The value null stands for resetting
+ * the config to the broker's default.
+ */
 export const isUnsafeConfig = (topic: string, key: string, value: string | null): boolean =>
   RETENTION_KEYS.includes(key) && value !== UNLIMITED && value !== INTERNAL_TOPICS.get(topic)?.configs[key]
 

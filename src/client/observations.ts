@@ -59,7 +59,10 @@ async function gather<Question extends 'clients' | 'requests' | 'events'>(
 /** Returns the connected and recent clients of all brokers. A client has an item for each broker that it has used. */
 export const seenClients = (client: Client) => gather(client, 'clients')
 
-/** Returns the requests of a client id, with an item for each broker and host. */
+/**
+ * Returns what the brokers have recorded about the requests sent with a client id. The result has one item for each
+ * combination of broker and client host.
+ */
 export const clientRequests = (client: Client, clientId: string) => gather(client, 'requests', clientId)
 
 /**

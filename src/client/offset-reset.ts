@@ -27,8 +27,8 @@ interface ResetInput {
 }
 
 /**
- * Returns the new offset of each partition. An offset outside the log becomes the start or the end of the log, as in
- * kafka-consumer-groups, and adds a note for the user.
+ * Computes the offset to which each partition is to be reset. An offset outside the log is clamped to the start or the
+ * end of the log, as in kafka-consumer-groups, and a note for the user reports this.
  */
 export async function newOffsets(
   client: Client,

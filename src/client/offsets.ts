@@ -43,7 +43,10 @@ export async function offsetsAt(
   return found
 }
 
-/** Like `offsetsAt`, but returns a message for each partition that fails, and the first error code. */
+/**
+ * Looks up the offset for a timestamp in each partition, without throwing if a partition fails. Returns the offsets
+ * found, an error message for each failed partition, and the first error code.
+ */
 export async function tryOffsetsAt(
   client: Client,
   partitions: readonly LedPartition[],

@@ -83,7 +83,10 @@ export async function abortTransaction(
   check(result.errorCode, partitionText(led))
 }
 
-/** Returns the transactions that no coordinator is going to end. */
+/**
+ * Returns those of the given open transactions that no coordinator knows about. They hang, because no coordinator will
+ * ever commit or abort them.
+ */
 export async function withoutCoordinator(
   client: Client,
   open: readonly OpenTransaction[],

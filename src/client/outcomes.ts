@@ -7,7 +7,7 @@ import { ClientError } from './client-error.ts'
  * succeed while others fail, so that the caller can report both.
  */
 export interface Outcome {
-  /** Names the item at the start of a message, such as `Topic orders`. */
+  /** The name of the item, such as `Topic orders`. An error message about the item begins with it. */
   readonly about: string
   readonly errorCode: number
   readonly errorMessage?: string | null

@@ -17,7 +17,10 @@ export interface EntityQuotas {
 export const entityText = (entity: QuotaEntity): string =>
   entity.map(({ entityType, entityName }) => `${entityType} ${entityName ?? DEFAULT_ENTITY}`).join(', ')
 
-/** Returns the quotas of the entities that have all components of the filter. @throws ClientError */
+/**
+ * Returns the quotas of each entity that matches every component of the filter, such as a user name and a client id.
+ * Throws ClientError if the broker returns an error.
+ */
 export async function describeQuotas(sender: Sender, filter: QuotaEntity = []): Promise<EntityQuotas[]> {
   const components = filter.map(({ entityType, entityName: match }) => {
     return { entityType, matchType: match === null ? MATCH.DEFAULT : MATCH.EXACT, match }

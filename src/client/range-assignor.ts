@@ -40,7 +40,10 @@ export function assignRanges(
   })
 }
 
-/** Returns one member's range. If the partitions do not divide evenly, the first members get an extra partition. */
+/**
+ * Returns the consecutive partitions that are assigned to the member with the index `place`. If the partitions do not
+ * divide evenly, the first members get one extra partition each.
+ */
 function rangeOf(partitions: readonly number[], place: number, members: number): number[] {
   const share = Math.floor(partitions.length / members)
   const extra = partitions.length % members

@@ -43,7 +43,8 @@ export async function readBatches(
       { version: FETCH_VERSION },
     )
     const answer = responses[0]?.partitions[0]
-    // A consumer above its quota gets an empty response, which is not the end of the log.
+    // A broker sends a response without partitions to a consumer that has exceeded its quota. This is reported as an
+    // error, so that it is not mistaken for the end of the log.
     check(answer?.errorCode ?? (errorCode || ErrorCode.THROTTLING_QUOTA_EXCEEDED), partitionText(from))
     return { ...answer!, all: [...batches(answer!.records ?? Buffer.alloc(0))] }
   }

@@ -11,12 +11,17 @@ import { partitionKey } from './topic-partitions.ts'
  * The approximate maximum size of a batch, in bytes. A record that is larger than this is sent in a batch of its own.
  */
 export const BATCH_BYTES = 256 * 1024
-/** An upper bound for the bytes that the lengths, offset and timestamp of a record or header take in a batch. */
+/**
+ * An upper bound for the encoding overhead of one record or header, in bytes: its length fields, offset and timestamp.
+ */
 const OVERHEAD_BYTES = 32
 
 interface ProducerOptions extends ProduceOptions {
   readonly codec: Codec
-  /** Sends the records without a key to one partition until the next flush, which keeps their order (KIP-480). */
+  /**
+   * If true, all records without a key go to the same partition until the next flush, which preserves their order. This
+   * is sticky partitioning (KIP-480).
+   */
   readonly isSticky?: boolean
   /** Called after each batch, with the number of records sent so far. */
   onSent?(sent: number): void

@@ -27,7 +27,7 @@ export async function reassignPartitions(sender: Sender, targets: readonly Repli
   )
 }
 
-/** Returns whether the bootstrap server has the version of ElectLeaders that names the type of the election. */
+/** Returns whether the bootstrap server supports ElectLeaders v1, which adds the election type to the request. */
 export const canElectLeaders = (client: Client): boolean => client.serves(API_KEY.ELECT_LEADERS, 1)
 
 /**

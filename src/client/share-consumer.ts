@@ -18,7 +18,10 @@ const RETRY_MS = 200
 
 type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
 
-/** Processes a partition's records, and returns how many it has finished. Unfinished records are released. */
+/**
+ * A callback that processes the fetched records of one partition, and resolves to the number of records that it has
+ * finished. The remaining records are released, so that the share group delivers them again.
+ */
 type Handle = (records: DecodedRecord[], source: { topic: string; partition: number }) => Promise<number>
 
 /**

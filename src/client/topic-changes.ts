@@ -1,6 +1,9 @@
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 
-/** The APIs with which a load deletes topics, sets their configs and moves their leaders. They need the controller. */
+/**
+ * The APIs that delete topics, change their configs and move their leaders while a dump is being loaded. The controller
+ * must handle these requests.
+ */
 export const TOPIC_CHANGES: ReadonlySet<ApiKey> = new Set([
   API_KEY.DELETE_TOPICS,
   API_KEY.INCREMENTAL_ALTER_CONFIGS,

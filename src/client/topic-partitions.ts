@@ -9,7 +9,7 @@ export interface TopicPartition {
   readonly partition: number
 }
 
-/** A partition and the broker that leads it, or NO_LEADER. */
+/** A partition together with the id of its leader. The id is NO_LEADER if the partition has no leader. */
 export interface LedPartition extends TopicPartition {
   readonly leaderId: number
 }
@@ -67,7 +67,10 @@ export const nestedInTopics = <T extends { readonly topic: string }, P>(
 ): { name: string; partitions: P[] }[] =>
   [...groupBy(items, ({ topic }) => topic)].map(([name, ofTopic]) => ({ name, partitions: ofTopic.map(partitionOf) }))
 
-/** Parses `orders` or `orders:0,2`. Throws ClientError. */
+/**
+ * Parses a topic name with an optional list of partitions, such as `orders` or `orders:0,2`. Throws ClientError if the
+ * text is malformed.
+ */
 export function parseTopicPartitions(text: string): { topic: string; partitions: number[] | 'all' } {
   const [, topic, list] = /^([^:]+)(?::(\d+(?:,\d+)*))?$/.exec(text) ?? []
   if (topic === undefined)

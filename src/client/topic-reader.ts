@@ -32,7 +32,10 @@ export interface Position {
   leaderId: number
   /** The next offset to read. */
   offset: number
-  /** Offset at which `read(true)` stops: by default the end of the partition when reading began. */
+  /**
+   * The offset at which reading stops if `read` is called with `stopsAtEnd`. By default it is the end offset that the
+   * partition had when reading began.
+   */
   readonly end: number
 }
 
@@ -56,7 +59,10 @@ interface ReaderOptions {
    * list aborted transactions only then.
    */
   readonly keepsAborted?: boolean
-  /** If false, headers are not decoded. A single record can have millions of headers. */
+  /**
+   * If false, record headers are not decoded. This can save much work, since a single record can have millions of
+   * headers.
+   */
   readonly headers?: boolean
   /** Called with a sentence for the user when records were deleted before they were read. */
   onNote?(text: string): void
@@ -83,7 +89,9 @@ export class TopicReader {
   }
 
   /**
-   * Returns the records that arrive within half a second. The caller advances the positions.
+   * Fetches from the leaders of the partitions, and waits up to half a second for records. It does not advance the
+   * offsets in `positions`; the caller must do that.
+   *
    * @param stopsAtEnd leaves out the partitions that are at their `end`, whose later records would fill the response
    */
   async read(stopsAtEnd: boolean): Promise<Fetched[]> {

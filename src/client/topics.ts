@@ -1,4 +1,5 @@
-// Creates, grows, truncates and deletes topics. Each change throws InternalTopicError for an internal topic.
+// Functions that create, truncate and delete topics, and add partitions to them. They throw InternalTopicError if the
+// change could damage an internal topic.
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
@@ -38,7 +39,9 @@ function topicOutcome(result: { name: string | null; errorCode: number; errorMes
 }
 
 /**
- * Returns for each name whether the topic exists, or else why it cannot be used.
+ * Looks up topics by name. The result for each name says that the topic exists, or gives the error that prevents its
+ * use.
+ *
  * @param create lets the broker create missing topics, if its auto.create.topics.enable allows that
  */
 export async function lookUpTopics(
@@ -127,8 +130,8 @@ export async function deleteRecords(
 }
 
 /**
- * Sends DeleteRecords to one leader. If it does not answer, only its partitions fail, since other leaders may have
- * deleted records already.
+ * Sends DeleteRecords to one leader. If the leader does not answer, its partitions are reported as failed and no error
+ * is thrown. The caller can then still report the records that other leaders have deleted.
  */
 async function deleteRecordsAt(
   client: Client,

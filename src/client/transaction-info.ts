@@ -7,7 +7,10 @@ type State = ApiOf<typeof API_KEY.DESCRIBE_TRANSACTIONS>['response']['T']['trans
 
 export interface TransactionInfo extends State {
   readonly coordinatorId: number
-  /** Partitions of the open or ending transaction, such as `orders-0`. Empty once it has ended. */
+  /**
+   * The partitions in the current transaction, such as `orders-0`. The list is empty once the commit or abort has
+   * completed.
+   */
   readonly partitions: readonly string[]
 }
 

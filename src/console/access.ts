@@ -18,8 +18,9 @@ export class Access {
   readonly guard: Guard
   readonly #hasUsers: boolean
   /**
-   * Caches the logins that may use the test controls, so that a user can start a node even when all brokers are down.
-   * Each login maps to a hash of the user's rights. The entry is valid only while that hash stays the same.
+   * Remembers the logins that were authorized to use the test controls, so that such a user can start a node even when
+   * all brokers are down. Each login maps to a hash of the user's permissions. An entry becomes invalid when that hash
+   * changes.
    */
   readonly #operators = new Map<string, string>()
   readonly #images: () => NodeImages
@@ -35,7 +36,10 @@ export class Access {
     this.guard = allOf(sameOrigin, this.#hasUsers ? basicLogin(REALM, (login) => this.#isValid(login)) : others)
   }
 
-  /** Returns the login with which a request reaches the cluster. */
+  /**
+   * Returns the credentials of an HTTP request, with which the console logs in to the cluster. Returns undefined if
+   * users do not log in to the cluster individually.
+   */
   loginOf(request: HttpRequest): Login | undefined {
     return this.#hasUsers ? loginOf(request) : undefined
   }
@@ -56,8 +60,8 @@ export class Access {
   }
 
   /**
-   * Returns whether the user may use the test controls. These bypass all ACLs, so they require ALTER on the cluster,
-   * which already lets a user grant any permission.
+   * Returns whether the user may use the test controls. The controls bypass all ACLs, so the user needs the ALTER
+   * permission on the cluster. A user with that permission could grant any other permission anyway.
    */
   async mayControl(request: HttpRequest): Promise<boolean> {
     const login = this.loginOf(request)

@@ -1,4 +1,5 @@
-// Decides how bytes are shown. The page and the search share these rules, so that a search finds what the page shows.
+// Decides whether the bytes of a record are shown as text, as an integer or as binary data. The web page and the record
+// search use the same rules, so that a search finds what the page shows.
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: text has none but tab, line ends and escape
 const CONTROL = /[\x00-\x08\x0e-\x1a\x1c-\x1f]/

@@ -5,7 +5,8 @@ import { type QuorumInfo, quorumInfo } from '../client/quorum-info.ts'
 const WAIT_MS = 500
 
 /**
- * Data that only the active controller has. It is empty if there is no active controller, or if the user may not ask.
+ * The quorum state and the running reassignments, which only the active controller knows. The data is empty if there is
+ * no active controller, or if the user is not authorized to read it.
  */
 export interface ControllerView {
   readonly quorum: QuorumInfo | undefined

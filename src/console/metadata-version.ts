@@ -1,9 +1,9 @@
 import type { MetadataImage } from '../metadata/image.ts'
 
 /**
- * Returns a function that gives a version number for the metadata of the given nodes. The number changes whenever a
- * node's Metadata response may have changed. The metadata log offset is no substitute, since it also grows while
- * nothing changes.
+ * Returns a function that computes a version number for the metadata of the given nodes. The number changes whenever a
+ * node's Metadata response may have changed. The offset of the metadata log cannot serve as this number, because it
+ * grows even while the metadata stays the same.
  */
 export function metadataVersion(images: () => readonly MetadataImage[]): () => number {
   let version = 0

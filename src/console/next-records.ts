@@ -12,7 +12,10 @@ import { BatchReader } from './records/batch-reader.ts'
 import { paceOf, RECORDS_PER_STEP } from './records/pace.ts'
 import { sentence } from './sentence.ts'
 
-/** Each partition costs a fetch, so only this many partitions are read for one request. */
+/**
+ * The maximum number of partitions whose next record is looked up for one HTTP request. Each partition needs a Fetch
+ * request of its own.
+ */
 const MAX_PARTITIONS = 24
 /**
  * The maximum number of consecutive batches without a data record, such as transaction markers, that are skipped while

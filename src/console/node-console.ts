@@ -1,5 +1,5 @@
-// This file is loaded only if odradek.console.listener is set. The console talks to its node as an ordinary Kafka
-// client.
+// Runs the web console inside a broker's process. The console connects to the broker as an ordinary Kafka client. This
+// file is loaded only if odradek.console.listener is set.
 import { isLoopback, loopbackHost } from '../base/loopback.ts'
 import type { HostPort } from '../base/network.ts'
 import { parseHttpAddress } from '../http/address.ts'

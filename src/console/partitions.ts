@@ -8,7 +8,10 @@ import { listed, sentence } from '../findings/words.ts'
 import type { Health } from './answers.ts'
 import type { Call } from './endpoint.ts'
 
-/** Returns offsets by partitionKey, and the reasons why the offsets of other partitions are missing. */
+/**
+ * Looks up the offset for a timestamp in each partition. Returns the offsets that were found, and messages that explain
+ * why the others are missing.
+ */
 export async function knownOffsets(client: Client, partitions: readonly LedPartition[], timestamp: number) {
   const offsets = new Map<string, number>()
   const problems: string[] = []

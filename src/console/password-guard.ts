@@ -7,8 +7,8 @@ import { keyOf } from './sessions.ts'
 const MAX_GUESSES = 10
 const WINDOW_MS = 60_000
 /**
- * The most addresses whose wrong passwords are counted separately. Any further addresses share one count, which bounds
- * both memory and guesses.
+ * The maximum number of client addresses for which wrong passwords are counted separately. All further addresses share
+ * one counter. This limits the memory use as well as the total number of guesses.
  */
 const MAX_ADDRESSES = 1000
 const OTHERS = ''
@@ -18,8 +18,8 @@ const OTHERS = ''
  */
 export function passwordGuard(realm: string, password: string, clock: Pick<Clock, 'monotonicMs'>): Guard {
   /**
-   * The hashes of the wrong passwords from each address. A page that keeps sending an old password thus counts as one
-   * guess.
+   * The hashes of the distinct wrong passwords that each client address has tried. A browser tab that keeps sending an
+   * old password therefore uses up only one guess.
    */
   const guesses = new Map<string, Set<string>>()
   let endMs = Number.NEGATIVE_INFINITY
@@ -29,7 +29,8 @@ export function passwordGuard(realm: string, password: string, clock: Pick<Clock
     const { host } = request.remote
     const address = guesses.has(host) || guesses.size < MAX_ADDRESSES ? host : OTHERS
     const wrong = guesses.get(address) ?? new Set<string>()
-    // Over the limit the right password is refused too. Otherwise the status code would reveal which guess was right.
+    // Once an address has used up its guesses, even the correct password is refused. Otherwise the status code would
+    // still reveal a correct guess.
     if (wrong.size >= MAX_GUESSES) throw tooManyGuesses(Math.ceil((endMs - nowMs) / 1000))
     return basicLogin(realm, (login) => {
       if (isSameSecret(login.password, password)) return true

@@ -26,7 +26,10 @@ export const remoteRegistry = (client: RegistryClient): Registry =>
     method === 'GET' ? client.get(path) : client.request(method, path, body),
   )
 
-/** Returns the registry of a node in this process, whose routes it calls without a connection and without a login. */
+/**
+ * Returns a client for the schema registry of a node in this process. The client calls the registry's route handlers
+ * directly, without HTTP or a login.
+ */
 export function localRegistry(registry: NodeRegistry | undefined, mayChange: boolean): Registry {
   if (registry === undefined) throw new HttpError(503, 'No node is running.')
   let route: ReturnType<typeof router> | undefined

@@ -2,17 +2,23 @@ import { createHash } from 'node:crypto'
 import { ACL_CODES, aclKey, aclsOf } from '../metadata/acls.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 
-/** The metadata images of the nodes in this process. A node that is down has the image with which it ended. */
+/** The metadata images of the nodes in this process. For a node that is down, this is the last image that it had. */
 export type NodeImages = readonly { readonly image: MetadataImage; readonly isRunning: boolean }[]
 
 export interface Rights {
   /** A hash that changes whenever the user's SCRAM password or the user's rights on the cluster may have changed. */
   readonly digest: string
-  /** False if a running node has not learnt of the last such change, so that its answer cannot be trusted. */
+  /**
+   * False if a running node has not yet seen the latest change to the user's password or permissions. That node's
+   * authorization decisions cannot be trusted.
+   */
   readonly isKnownToAll: boolean
 }
 
-/** Summarizes what the newest metadata image says about a user. It needs no broker that answers. */
+/**
+ * Returns a hash of a user's credentials and cluster permissions, taken from the newest metadata image. It sends no
+ * request, so it works while all brokers are down.
+ */
 export function rightsOf(user: string, nodes: NodeImages): Rights {
   const newestFirst = nodes.toSorted((one, other) => other.image.offset - one.image.offset)
   const digests = newestFirst.map(({ image }) => digestOf(user, image))
@@ -20,7 +26,10 @@ export function rightsOf(user: string, nodes: NodeImages): Rights {
   return { digest, isKnownToAll: newestFirst.every(({ isRunning }, at) => !isRunning || digests[at] === digest) }
 }
 
-/** Caches the ACLs on the cluster for each set of ACLs, since a cluster may have very many ACLs on other resources. */
+/**
+ * Caches the ACLs of the cluster resource, keyed by the collection of all ACLs in a metadata image. Finding them
+ * requires a scan of all ACLs, of which there may be very many.
+ */
 const clusterAcls = new WeakMap<object, ReturnType<typeof aclsOnCluster>>()
 
 const aclsOnCluster = (image: MetadataImage) =>
@@ -32,7 +41,8 @@ function digestOf(user: string, image: MetadataImage): string {
   clusterAcls.set(acls, onCluster)
   const own = onCluster.filter(({ principal }) => principal === `User:${user}` || principal === 'User:*')
   const credentials = [...scram].filter(([key]) => key.slice(key.indexOf(':') + 1) === user).sort()
-  // With allow.everyone.if.no.acl.found, the first ACL on the cluster takes the rights of all other users away.
+  // The hash also covers whether the cluster resource has any ACL. With allow.everyone.if.no.acl.found, adding the
+  // first such ACL removes the access of all other users.
   const facts = [onCluster.length > 0, own.map(aclKey).sort(), credentials]
   return createHash('sha256').update(JSON.stringify(facts)).digest('hex')
 }

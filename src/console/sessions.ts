@@ -13,7 +13,10 @@ import { VERSION } from '../node/version.ts'
 import { saslClient } from '../security/sasl-client.ts'
 
 const MAX_SESSIONS = 200
-/** A session ends after this time, so that a changed password takes effect and an unused console has no connections. */
+/**
+ * How long the console uses a Kafka client before it must log in again. The limit makes a changed password take effect,
+ * and closes the connections of an idle console.
+ */
 const SESSION_MS = 60_000
 const TIMEOUT_MS = 10_000
 

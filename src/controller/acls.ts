@@ -112,7 +112,8 @@ function problemOfHost({ features }: MetadataImage, { host }: Creation): Refusal
 }
 
 /**
- * Removes the entries that match the filters. Each filter has a result of its own.
+ * Deletes the ACLs that match the filters, and returns a separate result for each filter.
+ *
  * @throws ProtocolError INVALID_REQUEST if more than MAX_RECORDS entries match, or if the filters cost too much
  */
 export function deleteAcls(

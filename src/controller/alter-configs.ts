@@ -41,8 +41,8 @@ export function incrementalAlterConfigs(
     for (const { name, configOperation, value } of configs) {
       const changed = operate(context.rules, resourceType, overrides, name, configOperation, value)
       if (changed instanceof Refusal) return changed
-      // A broker config is written even if its value is unchanged, since that makes the broker reload the file that it
-      // names.
+      // A broker config is written even if its value is unchanged. If the value is a file path, such as that of a key
+      // store, this makes the broker reload the file.
       if (resourceType === RESOURCE.BROKER || changed !== (overrides.get(name) ?? null)) changes.set(name, changed)
       else changes.delete(name)
     }
@@ -128,7 +128,8 @@ function operate(
     return new Refusal(ErrorCode.INVALID_REQUEST, `unknown config operation ${operation}`)
   }
   if (!rules.isList(resourceType, name)) return new Refusal(ErrorCode.INVALID_CONFIG, `config ${name} is not a list`)
-  // Values from a broker's properties file are not known here: lists start from the override or the built-in default.
+  // APPEND and SUBTRACT start from the dynamic override, or else from the built-in default. The controller does not
+  // know the values in a broker's properties file.
   const before = itemsOf(overrides.get(name) ?? rules.defaultOf(resourceType, name) ?? '')
   const given = new Set(itemsOf(value ?? ''))
   const append = operation === CONFIG_OPERATION.APPEND

@@ -87,8 +87,9 @@ function problemOf(
   if (recovering && (ids.length > 1 || partition.leaderRecoveryState === LEADER_RECOVERY.RECOVERED))
     return ErrorCode.INVALID_REQUEST
   if (!isr.every((member) => isEligible(image, member))) return ErrorCode.INELIGIBLE_REPLICA
-  // A replica on a new disk may join the ISR only once its directory is assigned. Otherwise it could not lead as the
-  // last ISR member, since its log might be an old copy.
+  // A replica on a new disk may join the ISR only after it has been assigned to a log directory on that disk. Without
+  // that assignment, the controller could not tell its log from an outdated copy, and could not elect it if it were the
+  // last ISR member.
   const joining = ids.filter((id) => !partition.isr.includes(id))
   return joining.every((id) => isAcceptable(image, partition, id)) ? ErrorCode.NONE : ErrorCode.INELIGIBLE_REPLICA
 }

@@ -62,10 +62,10 @@ function problemOf(topic: TopicImage | undefined, index: number, broker: BrokerI
 }
 
 /**
- * Returns whether the broker reports an outdated log for a partition that waits for this replica to lead. Example: disk
- * A is removed, the broker replicates the partition to disk B, and then A returns in place of B. The log on A lacks
- * committed records, so the partition waits for B or for an unclean election. The broker repeats its report, which is
- * accepted once another replica leads.
+ * Returns whether a broker reports an outdated copy of the log, for a leaderless partition that needs this broker's
+ * replica as its next leader. For example, disk A is removed, the broker replicates the partition to disk B, and then A
+ * returns in place of B. The log on A lacks committed records, so the partition must wait for B or for an unclean
+ * election. The broker keeps repeating its report, and the controller accepts it once another replica leads.
  */
 function isOldLog(partition: PartitionImage, broker: BrokerImage, directory: string): boolean {
   const { leader, replicas, directories, isr, elr, lastKnownElr } = partition

@@ -2,7 +2,7 @@ import type { PartitionSample } from '../../instruments/chaos-timeline.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
-/** Only this many partitions are sampled: the first that the application uses. */
+/** The maximum number of partitions to sample. The partitions that the application uses first are chosen. */
 const MAX_PARTITIONS = 24
 const MAX_SAMPLES = 600
 

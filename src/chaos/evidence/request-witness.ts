@@ -16,10 +16,16 @@ const on = <Key extends ApiKey>(
   listen: (request: ApiOf<Key>['request']['T'], response: ApiOf<Key>['response']['Input'], link: Link) => void,
 ): [number, Listener] => [key, listen as Listener]
 
-/** The version of ApiVersions that kafkajs sends. That version cannot name a library, and few other clients use it. */
+/**
+ * The version of the ApiVersions request that kafkajs sends. This version has no field for the client library's name.
+ * Few other clients use it, so it suggests that the client is kafkajs.
+ */
 const KAFKAJS_API_VERSIONS = 2
 
-/** Sees every request of the application on every node, and writes what matters into the history. */
+/**
+ * Observes the application's requests on all nodes, and records its writes, fetches and commits in the history of the
+ * chaos run.
+ */
 export class RequestWitness implements Witness {
   readonly produces: ProduceWitness
   readonly #history: History
@@ -55,7 +61,8 @@ export class RequestWitness implements Witness {
     if (header.apiKey === API_KEY.PRODUCE)
       this.produces.answered(decoded.request as never, (isSent ? response : undefined) as never)
     const link = this.#linkOf(decoded)
-    // A commit takes effect even if the client has gone, but records reach the client only on an open connection.
+    // A Fetch response is recorded only if the connection is still open, since the client does not get the records
+    // otherwise. Other responses, such as those to commits, are recorded even if the client has disconnected.
     if (link !== undefined && (header.apiKey === API_KEY.FETCH ? isSent : hasResponse))
       this.#listeners.get(header.apiKey)?.(decoded.request as never, response as never, link)
   }

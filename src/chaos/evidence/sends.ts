@@ -50,7 +50,10 @@ export class Sends {
     return this.flags.length
   }
 
-  /** Adds a send whose records end before the record number `recordEnd`, and returns the number of the send. */
+  /**
+   * Records one attempt to write a batch, and returns the number of that attempt. `recordEnd` is the number of the
+   * batch's last record plus one.
+   */
   add(sourceIndex: number, recordEnd: number, atMs: number, producerEpoch = -1, sequence = -1): number {
     this.#sourceIndexes.push(sourceIndex)
     this.#recordEnds.push(recordEnd)

@@ -36,7 +36,7 @@ const FINAL_ERRORS: readonly number[] = [
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3
 
-/** Returns the records outside transactions of which no attempt was stored or acknowledged. */
+/** Returns the non-transactional records that a producer tried to write, but that were never stored or acknowledged. */
 export function failedRecords(producers: ProducerCase, { stallMs }: Rules): Failed[] {
   const { history, fates, retries } = producers
   const { sends, records, killsMs, exit } = history

@@ -12,10 +12,16 @@ import type { Rules } from './verdict.ts'
  * whenever the number of missing outputs changes.
  */
 const RESULTS_MS = 10_000
-/** The pause between two checks of the history is this many times as long as a check, to leave the brokers CPU time. */
+/**
+ * After each check of the application's progress, the run pauses for this multiple of the check's duration. The pause
+ * leaves CPU time for the brokers.
+ */
 const REST_FACTOR = 5
 
-/** Tells what the application has still to do after the failures, so that a run waits as long as needed and no longer. */
+/**
+ * Tracks the work that the application still has to do after the injected failures, such as records to consume. A chaos
+ * run uses it to decide when to stop waiting.
+ */
 export class CatchUp {
   progress = 0
   readonly #history: History

@@ -15,7 +15,7 @@ export const Fate = {
   DUPLICATE: 2,
   IN_OPEN_TRANSACTION: 3,
   ABORTED: 4,
-  /** The partition has no leader or has been deleted, so nothing can be said. */
+  /** The outcome cannot be determined, because the partition has no leader or has been deleted. */
   UNKNOWN: 5,
 } as const
 

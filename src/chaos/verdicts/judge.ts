@@ -48,7 +48,7 @@ export function judge(history: History, rules: Rules): Judgement {
   return { verdicts: report.verdicts, provedNothing, notes: report.notes, failures, counts: countsOf(history, fates) }
 }
 
-/** Returns only the verdicts about lost records, which are known while a run is still going on. */
+/** Runs only the check for lost records, and returns its verdicts. It can be used before the chaos run has ended. */
 export function judgeLosses(history: History): Verdict[] {
   const report = new Report(history)
   const fates = new Fates(history)

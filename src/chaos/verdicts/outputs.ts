@@ -1,4 +1,5 @@
-// The verdicts `missing` and `twice`, which compare input records with an output topic or with reported effects.
+// Checks that each input record has led to one result: an output record, or a side effect that the application
+// reported. A record without a result gets the verdict `missing`, and one with several gets the verdict `twice`.
 import type { Client } from '../evidence/clients.ts'
 import { Column, type SortedNumbers } from '../evidence/column.ts'
 import { hashOfPosition } from '../evidence/effects.ts'
@@ -11,7 +12,10 @@ import { remedyFor } from './remedies.ts'
 import { type Charge, nameOf, type Report } from './report.ts'
 import type { Rules } from './verdict.ts'
 
-/** Receives an input record that has had no result. `output` is undefined if the result is a reported effect. */
+/**
+ * A callback for an input record that has led to no result. `output` names the topic in which the result was expected.
+ * It is undefined if the expected result is a side effect that the application reports.
+ */
 type OnMissing = (partition: PartitionHistory, record: number, offset: number, send: number, output?: string) => void
 
 /** Compares the records of input topics with their results. */
@@ -141,7 +145,8 @@ export class Outputs {
     )
     const readTo = Math.max(0, ...[...partition.readers.values()].map(({ delivered }) => delivered.end))
     const committedTo = Math.min(...groups.map(({ committed }) => committed.get(partition)?.offset ?? 0))
-    // A consumer in no group commits nothing. It is done with what it has received once it had time to catch up.
+    // A consumer without a group never commits offsets. The records that it has received therefore count as processed
+    // once the injected failures have ended.
     const mayCommit = [...partition.readers.keys()].some(({ groupIds }) => groupIds.size > 0)
     const finishedTo = groups.length > 0 ? committedTo : mayCommit || history.healedMs === undefined ? 0 : readTo
     return { from: Math.min(finishedTo, end), to: end }
@@ -242,7 +247,10 @@ export class Outputs {
     return known.length === this.#history.view.findTopic(topic)?.partitions.size
   }
 
-  /** Returns the keys in some topics. Records in open transactions count, since they may still be committed. */
+  /**
+   * Returns the keys of the records in the given topics. Records in open transactions are included, since they may
+   * still be committed.
+   */
   #keysOf(topics: readonly string[]): SortedNumbers {
     const keys = new Column(Float64Array)
     const add = (record: number) => keys.push(this.#history.records.keys.get(record))

@@ -36,7 +36,10 @@ export function findLost({ history, fates, retries }: ProducerCase, report: Repo
   }
 }
 
-/** Returns the attempts whose loss does no harm, because the producer repeated them or an earlier attempt is stored. */
+/**
+ * Takes all attempts to write one record, and returns those that must not be reported as lost. These are the attempts
+ * that the producer retried, or all attempts if an earlier attempt is stored in the log.
+ */
 function excusedAmong(attempts: readonly Attempt[], fates: Fates): readonly Attempt[] {
   const isStored = attempts.some(({ send, next }) => fates.of(send) === Fate.STORED && next && !next.isDoubtful)
   return isStored ? attempts : attempts.slice(0, -1)

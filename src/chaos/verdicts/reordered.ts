@@ -1,4 +1,5 @@
-// The verdict `reordered`: a record was stored only by a retry, behind a record that its producer had sent later.
+// Finds the records for the verdict `reordered`. Such a record was stored only when it was retried, and so it follows a
+// record that the same producer had sent later.
 import { firstIndex } from '../evidence/column.ts'
 import type { History } from '../evidence/history.ts'
 import { Fate } from './fates.ts'
@@ -27,7 +28,10 @@ export function findReordered(producers: ProducerCase, report: Report): void {
   }
 }
 
-/** Returns whether a later record of the same producer was stored between a record's first and its stored attempt. */
+/**
+ * Returns whether a record was overtaken: the same producer stored a newer record after this record's first attempt,
+ * and before its successful retry.
+ */
 function isOvertaken(
   { history, fates }: ProducerCase,
   firstAttempts: ReadonlyMap<number, Attempt>,

@@ -23,7 +23,10 @@ interface Entry {
 }
 
 const MAX_LISTED_RECORDS = 10_000
-/** The limit for the listed records of all verdicts together. Each verdict still lists its first record. */
+/**
+ * The maximum number of records that a report lists across all verdicts. Each verdict lists its first record even when
+ * this limit has been reached.
+ */
 const MAX_LISTED_IN_ALL = 100_000
 const MAX_NAMED = 4
 
@@ -44,7 +47,9 @@ export class Report {
     this.#history = history
   }
 
-  /** Returns the verdict with this kind, text, remedy and cause, and adds it without records if it is new. */
+  /**
+   * Returns the report's entry for the given kind, text, remedy and cause. Creates an empty entry if there is none yet.
+   */
   charge(charge: Charge): Entry {
     const key = [charge.kind, charge.what, charge.remedy, charge.cause?.atMs].join('\n')
     if (!this.#entries.has(key)) this.#entries.set(key, { charge, records: [], count: 0 })
@@ -58,7 +63,10 @@ export class Report {
     entry.records.push({ topic, partition, offset, key: this.#history.records.keyText(record) })
   }
 
-  /** Adds a note once. If the text contains `{records}`, that is replaced by the sum of all `records` given for it. */
+  /**
+   * Adds a note to the report. Calls with the same text produce a single note, in which the placeholder `{records}` is
+   * replaced by the sum of their `records` arguments.
+   */
   note(text: string, records = 1): void {
     this.#notes.set(text, (this.#notes.get(text) ?? 0) + records)
   }

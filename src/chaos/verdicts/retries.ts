@@ -8,13 +8,15 @@ import type { Fates } from './fates.ts'
 export interface Attempt {
   readonly record: number
   readonly send: number
-  /** The attempt that repeats this attempt. */
+  /** The producer's next attempt to write the same record. */
   next?: Attempt
-  /** The attempt that this attempt repeats. */
+  /** The producer's previous attempt to write the same record. */
   previous?: Attempt
-  /** True if this attempt may also be a new record that is equal to the record of `previous`. */
+  /**
+   * True if it is uncertain that this attempt is a retry of `previous`. It could be a new record with equal content.
+   */
   isDoubtful?: boolean
-  /** True if only the equal content of this attempt, and no timestamp or sequence number, shows that it is a retry. */
+  /** True if this attempt was identified as a retry by its content alone, and not by a timestamp or sequence number. */
   isInferred?: boolean
   /** True if another client id has sent an equal record later. */
   isSentByOther?: boolean
@@ -22,7 +24,10 @@ export interface Attempt {
 
 /** An acknowledgement may not have reached the client if its connection ended within this time. */
 const IN_TRANSIT_MS = 250
-/** A record is compared with this many of the oldest equal records that still wait for a retry. */
+/**
+ * The maximum number of earlier attempts that are examined when searching for the attempt that a retry repeats. The
+ * oldest attempts are examined first.
+ */
 const MAX_CANDIDATES = 16
 /** These libraries keep the timestamp of a record when they retry. kafkajs, for example, takes a new timestamp. */
 const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
@@ -67,7 +72,7 @@ class RetryFinder {
     return chains.sort((one, other) => one[0]!.record - other[0]!.record)
   }
 
-  /** Returns the attempts with equal topic, key and value, for each content that a producer may have sent again. */
+  /** Groups the write attempts by topic, key and value, and returns the groups that may contain a retry. */
   #equalRecords(): Iterable<Attempt[]> {
     const { sends, records } = this.#history
     const byContent = new Map<number, Attempt[]>()

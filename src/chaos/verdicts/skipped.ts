@@ -1,4 +1,5 @@
-// The verdict `skipped`: a group has committed an offset beyond records that no consumer of the group has received.
+// Finds the records for the verdict `skipped`: a group has committed an offset beyond them, although none of its
+// consumers has received them.
 import type { GroupHistory, Position } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
 import type { PartitionHistory } from '../evidence/partition-history.ts'

@@ -1,4 +1,5 @@
-// The verdict `stalled`: the cluster is healthy again, records are waiting, and their consumers do not go on.
+// Finds the consumers for the verdict `stalled`: they make no progress, although the cluster has recovered and records
+// are waiting.
 import type { Client } from '../evidence/clients.ts'
 import type { GroupHistory } from '../evidence/group-history.ts'
 import type { History } from '../evidence/history.ts'
@@ -22,7 +23,7 @@ export interface Backlog extends Range {
   readonly client: Client
   /** The time at which the group last received new records of the partition, or committed a new offset. */
   readonly progressMs: number
-  /** True if the group has received all these records, and has only not committed them. */
+  /** True if the group has received all these records, so that only the offset commit is missing. */
   readonly isDelivered: boolean
 }
 

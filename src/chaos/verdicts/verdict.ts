@@ -22,7 +22,7 @@ export interface Verdict {
   /** The client's library, such as `Java`, `librdkafka` or `kafkajs`, or null if it is unknown. */
   readonly library: string | null
   readonly groupId: string | null
-  /** The time of the first record's fault, in milliseconds since the run began. */
+  /** The time at which the first of these records was affected, in milliseconds since the run began. */
   readonly atMs: number | null
   /** The failure that caused the fault, or null if no failure was near that time. */
   readonly cause: { readonly kind: string; readonly text: string; readonly atMs: number } | null
@@ -47,7 +47,9 @@ export interface Judgement {
     readonly endMs: number | null
     readonly metTraffic: boolean
   }[]
-  /** Numbers of records. `sent` counts each retry, and `stored` counts the application's committed records. */
+  /**
+   * The record counts of the run. `sent` includes every retry, and `stored` counts the application's committed records.
+   */
   readonly counts: {
     readonly sent: number
     readonly acknowledged: number

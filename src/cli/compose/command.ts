@@ -66,7 +66,10 @@ function encodedLike(original: Buffer, text: string): Buffer {
   return Buffer.from(start === 'efbbbf' ? `\ufeff${text}` : text)
 }
 
-/** Replaces a file in one step, so that a full disk leaves the original. A symbolic link and the file's mode stay. */
+/**
+ * Replaces a file atomically, so that the original survives if the disk is full. The file's mode is preserved. If the
+ * path is a symbolic link, the link's target is replaced.
+ */
 function replaceFile(file: string, bytes: Buffer): void {
   const target = realpathSync(file)
   const temporary = `${target}.${process.pid}.tmp`

@@ -4,7 +4,10 @@ import type { Service } from './service.ts'
 
 const CONTROLLER = 'CONTROLLER'
 const FIRST_CONTROLLER_PORT = 9093
-/** The host in an entry of a list of listeners. Host and port may be variables with colons in their default values. */
+/**
+ * Matches the `://host:` part of a listener. The host may be a Compose variable, whose default value can itself contain
+ * colons.
+ */
 const HOST = /:\/\/(?:\$\{[^}]*\}|\[[^\]]*\]|[^:,])*:/g
 
 export function formQuorum(brokers: readonly Service[]): void {
@@ -36,14 +39,20 @@ export function freePort(wanted: number, brokers: readonly Service[], taken: rea
   return String(port)
 }
 
-/** Returns the ids that the brokers have, or 1, 2, 3 and so on if ZooKeeper chose an id for one of them. */
+/**
+ * Returns the node ids for the brokers. Their broker.id settings are kept if all are distinct numbers. Otherwise the
+ * brokers are numbered from 1.
+ */
 function nodeIds(brokers: readonly Service[]): string[] {
   const ids = brokers.map((broker) => broker.setting('broker.id') ?? '')
   const areUsable = ids.every((id) => /^\d+$/.test(id)) && new Set(ids).size === ids.length
   return areUsable ? ids : ids.map((_, index) => String(index + 1))
 }
 
-/** Returns the listeners that a broker has, or those that its image derives from the advertised listeners. */
+/**
+ * Returns a broker's `listeners` setting. If it has none, returns the value that its Docker image would derive from the
+ * advertised listeners.
+ */
 const listenersOf = (broker: Service): string =>
   broker.setting('listeners') ??
   broker.setting('advertised.listeners')?.replace(HOST, '://0.0.0.0:') ??

@@ -32,7 +32,8 @@ function renamed(dependencies: Value, successorOf: (name: string) => string | un
   const merged: Mapping = {}
   for (const [old, condition] of Object.entries(dependencies)) {
     const successor = successorOf(old)
-    // If two dependencies become one, the stricter condition holds.
+    // Two `depends_on` entries may now name the same broker. If either has the condition `service_healthy`, that
+    // condition is kept.
     if (successor !== undefined && !allText(merged[successor]).includes('service_healthy'))
       merged[successor] = condition
   }

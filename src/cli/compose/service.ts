@@ -43,7 +43,10 @@ export class Service {
     return [...this.variables].findLast(([name]) => keyOfVariable(name) === key)?.[1]
   }
 
-  /** Sets a broker's configuration key. A new variable gets Bitnami's prefix if the service uses that prefix. */
+  /**
+   * Sets a broker configuration key through an environment variable. A new variable gets the prefix KAFKA_CFG_ of the
+   * Bitnami images if the service already uses that prefix, and KAFKA_ otherwise.
+   */
   set(key: string, value: string): void {
     const names = [...this.variables.keys()]
     const prefix = names.some((name) => name.startsWith('KAFKA_CFG_')) ? 'KAFKA_CFG_' : 'KAFKA_'

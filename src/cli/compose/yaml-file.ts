@@ -4,7 +4,10 @@ import { CommandError } from '../command-error.ts'
 import { isEqual, type Value } from './values.ts'
 import { Editor } from './yaml-editor.ts'
 
-/** Every scalar is read as text, so that `1.10` or `010` is never written in another way. */
+/**
+ * The YAML parser's options. They make it read every scalar as a string, so that `1.10` or `010` is not rewritten as
+ * `1.1` or `10`.
+ */
 const OPTIONS = { schema: 'failsafe', merge: false, logLevel: 'silent' } as const
 
 export class YamlFile {
@@ -29,7 +32,10 @@ export class YamlFile {
     return this.#editor().read(this.#document.contents)
   }
 
-  /** Returns an error that names the line of a key at the top level, or the first line if there is no such key. */
+  /**
+   * Returns an error whose message points to the line of the top-level `key` in the file, or to line 1 if that key is
+   * missing.
+   */
   errorAt(key: string, problem: string): CommandError {
     const { contents } = this.#document
     const found = isMap(contents) && contents.items.find((pair) => isScalar(pair.key) && pair.key.value === key)
@@ -44,8 +50,8 @@ export class YamlFile {
     this.#document.contents = root
     const text = this.#document.toString({ ...style, lineWidth: 0, nullStr: '' })
     const restored = withOriginalParts(text, root, this.#text, editor.changed)
-    // Use the version with the original text restored only if it still parses to the wanted content. Restored text can
-    // change its meaning if it lands at another indentation.
+    // `restored` is the printed YAML with the original text of the unchanged entries put back. That text can mean
+    // something else at another indentation, so it is used only if it still parses to the wanted content.
     return isDocumentOf(restored, content) ? restored : text
   }
 

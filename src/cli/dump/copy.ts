@@ -12,7 +12,8 @@ import { warn } from '../progress.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import type { PlannedTopic } from './plan.ts'
 
-// These limits keep the memory of a dump independent of the size of the cluster.
+// The next three constants limit the size and the number of concurrent Fetch requests, so that the memory use of a dump
+// does not grow with the cluster.
 const FETCH_BYTES = 2 * 1024 * 1024
 const PARTITIONS_PER_FETCH = 64
 const LEADERS_AT_ONCE = 4
@@ -56,7 +57,7 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
 /** The part of a Fetch response that concerns one partition, together with the copy of that partition. */
 type Answer = CommittedBatches & { readonly copy: PartitionCopy }
 
-/** Moves the fetch offset of a partition behind the fetched batches. Returns false if the response has no batches. */
+/** Advances a partition's fetch offset past the fetched batches. Returns false if the response has no batches. */
 function advance({ copy, errorCode, next }: Answer): boolean {
   if (errorCode !== ErrorCode.NONE || next === undefined) return false
   if (next <= copy.offset)
@@ -65,12 +66,15 @@ function advance({ copy, errorCode, next }: Answer): boolean {
   return true
 }
 
-/** Fetches partitions from their leaders, within one limit for the rate, until a fetch or a write fails. */
+/**
+ * Fetches partitions from their leaders until a fetch or a file write fails. All fetches share one limit on the
+ * transfer rate.
+ */
 class Fetcher {
   failure: Error | undefined
   readonly #client: Client
   readonly #options: CopyOptions
-  /** The time from which the limit for the rate allows the next Fetch. */
+  /** The earliest time at which the next Fetch may be sent without exceeding the rate limit. */
   #nextFetchMs = 0
 
   constructor(client: Client, options: CopyOptions) {
@@ -100,7 +104,8 @@ class Fetcher {
         await writing
         const byKey = new Map(active.map((copy) => [partitionKey(copy), copy]))
         const answers = partitions.map((answer) => ({ ...answer, copy: byKey.get(partitionKey(answer))! }))
-        // A Fetch for the following offsets is sent before the write, so that the broker works while the dump writes.
+        // The write is not awaited here. The next Fetch is sent first, so that the broker handles it while these
+        // batches are written to disk.
         writing = this.#writeSoon(answers).catch((error) => this.#failForGood(error))
         for (const { copy, errorCode } of answers) await this.#checkError(copy, leaderId, errorCode)
         // An empty response means that the leader's high watermark is still below the offset to copy up to. This
@@ -128,8 +133,8 @@ class Fetcher {
   }
 
   /**
-   * Advances the fetch offsets at once, and writes the fetched batches after the next Fetch has been sent. The memory of
-   * the batches is kept from reuse until then.
+   * Advances the fetch offsets immediately, but writes the fetched batches only after the next Fetch has been sent. The
+   * buffers that hold the batches are not reused until they have been written.
    */
   async #writeSoon(answers: readonly Answer[]): Promise<void> {
     const advanced = answers.filter(advance)
@@ -151,7 +156,10 @@ class Fetcher {
     }
   }
 
-  /** Continues at the log start offset, and returns true, if the source has deleted records before they were read. */
+  /**
+   * Checks whether the source cluster has deleted the records that were to be fetched next. If so, it skips ahead to
+   * the log start offset and returns true.
+   */
   async #skipDeleted(copy: PartitionCopy, leaderId: number): Promise<boolean> {
     const { topic, partition } = copy
     const [start] = (await offsetsAt(this.#client, [{ topic, partition, leaderId }], OFFSET_OF.EARLIEST)).values()
@@ -163,7 +171,7 @@ class Fetcher {
     return true
   }
 
-  /** Waits as long as the limit for the rate, or a quota of the source, requires after a Fetch. */
+  /** Waits after a Fetch, for as long as the dump's rate limit or the source broker's throttle time requires. */
   async #pause(partitions: readonly CommittedBatches[], sentMs: number, throttleTimeMs: number): Promise<void> {
     const bytes = partitions.reduce((sum, partition) => sum + partition.bytes, 0)
     this.#nextFetchMs = Math.max(this.#nextFetchMs, sentMs) + (1000 * bytes) / this.#options.bytesPerSecond

@@ -38,7 +38,8 @@ export class PartitionCopy {
   }
 
   /**
-   * Writes the part of fetched batches that is within the range, and returns what it has written.
+   * Writes the fetched records that lie within the offset range to be copied, and returns the batches that it wrote.
+   *
    * @throws ProtocolError for a damaged batch, DumpError
    */
   write(fetched: readonly BatchView[]): BatchView[] {
@@ -49,8 +50,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Returns a batch without its records outside of the range, which must not get into the dump: they may have been
-   * deleted on purpose. A message set of a format before Kafka 0.11 becomes a batch of the current format.
+   * Returns the batch without the records that lie outside the offset range to be copied. Those records must stay out
+   * of the dump, since they may have been deleted on purpose. A message set from before Kafka 0.11 is converted to a
+   * batch of the current format.
    */
   #withinRange(batch: BatchView): BatchView | undefined {
     const from = this.#written ?? this.#start
@@ -63,8 +65,9 @@ export class PartitionCopy {
   }
 
   /**
-   * Completes the files. If the last offsets are aborted or compacted, an empty batch takes the last offset, so that the
-   * loaded log ends where the source's log did. Compaction in Apache Kafka does the same.
+   * Finishes the copy, and returns its offset range and its segments. If the range ends in aborted or compacted
+   * records, an empty batch is written at the last offset. A log loaded from the dump then has the same end offset as
+   * the source. Compaction in Apache Kafka uses the same technique.
    */
   finish(): DumpedPartition {
     if ((this.#written ?? this.#start) < this.end)

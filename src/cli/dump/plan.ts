@@ -39,7 +39,7 @@ export interface PlannedTopic extends Pick<TopicMetadata, 'name' | 'topicId'> {
 export interface Plan {
   readonly topics: readonly PlannedTopic[]
   readonly groups: readonly DumpedGroup[]
-  /** Sentences for the user about what the dump lacks. */
+  /** Warnings for the user about data that will be missing from the dump. */
   readonly notes: readonly string[]
 }
 
@@ -104,9 +104,13 @@ async function readGroups(client: Client, named: readonly string[]): Promise<Dum
   return [...groups.values()]
 }
 
-/** Returns a sentence if groups may lack a coordinator, since no broker lists such groups or reports an error. */
+/**
+ * Returns a warning if a partition of `__consumer_offsets` has no leader. The groups stored in that partition would
+ * otherwise be missed silently, because no broker lists them or reports an error.
+ */
 async function groupsOffline(client: Client): Promise<string[]> {
-  // Metadata is asked for all topics, because older releases of Kafka create an internal topic that a request names.
+  // Requests the metadata of all topics instead of naming `__consumer_offsets`. Older releases of Kafka would create
+  // that topic if the request named it.
   const offsetsTopic = (await client.topics(null)).filter(({ name }) => name === '__consumer_offsets')
   const offline = ledPartitions(offsetsTopic).filter(({ leaderId }) => leaderId === NO_LEADER)
   return offline.length === 0 ? [] : [`groups may be missing from the dump: ${partitionKey(offline[0]!)} has no leader`]
@@ -126,13 +130,16 @@ async function chooseTopics(client: Client, selection: Selection, groups: readon
   const consumed = new Set(groups.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)))
   const onlyConsumed = named.length === 0 && selection.groups.length > 0
   const topics = found.filter((topic) => !isInternal(topic) && (!onlyConsumed || consumed.has(topic.name)))
-  // The names become paths, so a name that Apache Kafka would refuse must not reach the disk.
+  // Topic names are used in file paths, so any name that is not a valid Kafka topic name is rejected.
   const problem = topics.map(({ name }) => problemOfTopicName(name)).find(Boolean)
   if (problem !== undefined) throw new CommandError(`A topic cannot be dumped: ${problem}.`)
   return topics.sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
-/** Returns the groups that have offsets in the topics, with only these offsets. Throws if a named group has none. */
+/**
+ * Returns the groups that have committed offsets for the given topics, without their offsets for other topics. Throws
+ * if a group listed in `named` has no such offsets.
+ */
 function groupsIn(topics: ReadonlySet<string>, groups: readonly DumpedGroup[], named: readonly string[]) {
   return groups.flatMap((group): DumpedGroup[] => {
     const offsets = group.offsets.filter(({ topic }) => topics.has(topic))

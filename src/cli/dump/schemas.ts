@@ -18,7 +18,10 @@ const MAX_NAMED = 1000
 const REQUESTS_AT_ONCE = 8
 const MAX_SHOWN = 5
 
-/** Collects the schemas that records name, in the prefix of a key or value, or in a header. */
+/**
+ * Collects the ids of the registry schemas that records use. A record carries such an id in the first bytes of its key
+ * or value, or in a header.
+ */
 export class NamedSchemas {
   /**
    * The ids and GUIDs of the schemas that the records refer to. It becomes undefined if the needed schemas cannot be
@@ -47,7 +50,7 @@ export class NamedSchemas {
       const name = read()
       if (name !== undefined && ('guid' in name || name.id > 0)) this.names!.add('id' in name ? name.id : name.guid)
     } catch (error) {
-      // Bytes that are too short for a schema id name no schema.
+      // A ValueError is ignored: it means that the data is too short to contain a schema id.
       if (!(error instanceof ValueError)) throw error
     }
   }
@@ -58,7 +61,10 @@ interface VersionName {
   readonly version: number
 }
 
-/** Returns the versions of the named schemas with all that they refer to, or all versions if `names` is undefined. */
+/**
+ * Fetches the subject versions of the given schemas, and of every schema that they reference. Fetches all versions in
+ * the registry if `names` is undefined.
+ */
 export async function readSchemas(registry: RegistryClient, names: NamedSchemas['names']): Promise<ImportedVersion[]> {
   const versions = new Map<string, ImportedVersion>()
   const keyOf = ({ subject, version }: VersionName) => `${version} ${subject}`
@@ -72,7 +78,10 @@ export async function readSchemas(registry: RegistryClient, names: NamedSchemas[
   return [...versions.values()].sort((one, other) => one.id - other.id || one.version - other.version)
 }
 
-/** Returns the compatibility levels that are set for the subjects of the schemas, and the global level if it is wanted. */
+/**
+ * Fetches the compatibility levels that are set on the subjects of the given schemas. With `withGlobal`, it also
+ * fetches the registry's global level.
+ */
 export async function readLevels(
   registry: RegistryClient,
   schemas: readonly ImportedVersion[],
@@ -116,11 +125,15 @@ async function versionsNamed(registry: RegistryClient, names: ReadonlySet<number
   return versions
 }
 
-/** Returns a list with the version, or an empty list if the version was deleted for good meanwhile. */
+/**
+ * Fetches one version of a subject, and returns it as a list of one item. The list is empty if the version has been
+ * permanently deleted in the meantime.
+ */
 async function readVersion(registry: RegistryClient, { subject, version }: VersionName): Promise<ImportedVersion[]> {
   const found = (await registry.byVersion(subject, version)) as Partial<ImportedVersion> | undefined
   if (found === undefined) return []
-  // Older registries do not say whether a version is soft-deleted, but they find it only with `deleted=true`.
+  // Older registries omit the `deleted` field. There, a version is known to be soft-deleted if a request without
+  // `deleted=true` does not find it.
   const deleted = found.deleted ?? (await registry.get(`${subjectPath(subject)}/versions/${version}`)) === undefined
   const { id, guid, schemaType, schema, references, metadata, ruleSet } = found
   const optional = { ...(guid && { guid }), ...(metadata && { metadata }), ...(ruleSet && { ruleSet }) }

@@ -24,9 +24,15 @@ const PASSING: ReadonlySet<number | undefined> = new Set([
 /** The cluster from which a dump is taken. A dump outlasts the failure of any broker, even of the bootstrap server. */
 export class Source {
   readonly #bootstrap: Bootstrap
-  /** The addresses of the brokers that the cluster has named, at which the next client can also connect. */
+  /**
+   * The broker addresses learned from the cluster's metadata. They serve as additional bootstrap servers when
+   * reconnecting.
+   */
   readonly #brokers = new Set<string>()
-  /** The client's time limit. It is undefined until the cluster has answered for the first time. */
+  /**
+   * The client's timeout, which also limits how long the dump retries without progress. It is undefined until the
+   * cluster has answered for the first time.
+   */
   #timeoutMs: number | undefined
   /**
    * The time of the first failure since the dump last made progress. It is undefined if nothing has failed since then.
@@ -38,7 +44,7 @@ export class Source {
     this.#bootstrap = { ...bootstrap, slabs: new SlabPool() }
   }
 
-  /** Notes that the current step has advanced, so that the next failure gets the whole time limit again. */
+  /** Records that the dump has made progress. This resets the timeout for retrying after failures. */
   progressed(): void {
     this.#failingSinceMs = undefined
   }
@@ -58,7 +64,8 @@ export class Source {
         const servers = [this.#bootstrap.servers, ...this.#brokers].join()
         return await withClient({ ...this.#bootstrap, servers }, attempt, CLIENT_ID)
       } catch (error) {
-        // A cluster that has never answered is reported at once, since its address or the login is probably wrong.
+        // If the cluster has never answered, the error is thrown without a retry, since the address or the credentials
+        // are probably wrong.
         if (this.#timeoutMs === undefined || (isConnected && !isPassing(error as Error))) throw error
         this.#failingSinceMs ??= performance.now()
         if (performance.now() - this.#failingSinceMs < this.#timeoutMs) continue

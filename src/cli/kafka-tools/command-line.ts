@@ -54,7 +54,10 @@ export class CommandLine {
     return this.#given.some((option) => option.name === name)
   }
 
-  /** Returns whether the option was given in this spelling, which may be an alias. */
+  /**
+   * Returns whether the command line contains exactly this spelling of an option. An option's name and its aliases
+   * count as different spellings.
+   */
   hasSpelling(spelling: string): boolean {
     return this.#given.some((option) => option.spelling === spelling)
   }

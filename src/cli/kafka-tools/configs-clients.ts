@@ -25,8 +25,8 @@ const quotaEntity = (entities: readonly Entity[]): QuotaEntity =>
   )
 
 /**
- * Returns the entity whose SCRAM passwords the command concerns. There is one only if the command selects nothing but a
- * named user or all users. For the default user or any other selection, returns undefined.
+ * Returns the user entity whose SCRAM passwords the command reads or changes. Returns undefined unless the command
+ * selects only one named user or all users. The default user has no passwords.
  */
 const scramUser = ([first, ...more]: readonly Entity[]): Entity | undefined =>
   first?.type === 'users' && first.name !== '' && more.length === 0 ? first : undefined

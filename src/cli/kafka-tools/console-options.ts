@@ -8,7 +8,10 @@ import { print } from './tool.ts'
 
 const RETRY_MS = 200
 
-/** Returns the properties of the file that one option names, overridden by the KEY=VALUE pairs of another option. */
+/**
+ * Reads the properties file given with the option `fileOption`, and overrides its entries with the KEY=VALUE pairs
+ * given with `pairOption`.
+ */
 export function propertiesOf(line: CommandLine, fileOption: string, pairOption: string): Properties {
   const pairs = line.all(pairOption).map((pair) => {
     const [key, ...value] = pair.split('=')

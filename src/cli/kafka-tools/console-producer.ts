@@ -112,7 +112,8 @@ async function produce(
     )) {
       if (lines === undefined) await producer.flush()
       if (!lines?.length) continue
-      // The topic is looked up for each part of the input, since leaders may move while the input stays open.
+      // The topic's metadata is fetched again for each chunk of input lines, since leaders may move while standard
+      // input stays open.
       const topic = await awaitTopic(client, name, { patienceMs, create: true })
       if (topic === undefined) throw new CommandError(`Topic ${name} not present in metadata after ${patienceMs} ms.`)
       for (const text of lines) {

@@ -73,7 +73,10 @@ function filterOf(line: CommandLine): Filter {
   return ({ topic, partition }) => matches(topic) && (indexes?.includes(partition) ?? true)
 }
 
-/** Reads `TOPIC`, `TOPIC:1` or `TOPIC:1-4`. The end of a range is not included, and each part may be missing. */
+/**
+ * Parses `TOPIC`, `TOPIC:1` or `TOPIC:1-4` into a filter for partitions. The end of a range is exclusive. The topic and
+ * either end of the range may be omitted.
+ */
 function ruleOf(text: string): Filter {
   const [, pattern, from, dash, to] = /^([^:]*)(?::(\d*)(-)?(\d*))?$/.exec(text) ?? []
   if (pattern === undefined) throw new CommandError(`Invalid rule specification: ${text}`)

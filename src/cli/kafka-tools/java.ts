@@ -25,11 +25,13 @@ const EXCEPTIONS: Readonly<Record<number, { readonly name?: string; readonly mes
   [ErrorCode.CLUSTER_AUTHORIZATION_FAILED]: { name: 'ClusterAuthorization', message: 'Cluster authorization failed.' },
 }
 
-/** Returns the message of the Java client's exception for an error of a broker. */
+/** Returns the message of the exception that the Java client would throw for a broker's error code. */
 export const exceptionMessage = (errorCode: number, fromBroker?: string | null): string =>
   fromBroker || (EXCEPTIONS[errorCode]?.message ?? errorMessage(errorCode) ?? '')
 
-/** Returns the class and the message of the Java client's exception for an error of a broker. */
+/**
+ * Returns the class name and the message of the exception that the Java client would throw for a broker's error code.
+ */
 export function exceptionText(errorCode: number, fromBroker?: string | null): string {
   const name = EXCEPTIONS[errorCode]?.name ?? pascalCase(errorName(errorCode))
   return `org.apache.kafka.common.errors.${name}Exception: ${exceptionMessage(errorCode, fromBroker)}`

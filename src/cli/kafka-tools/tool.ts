@@ -23,7 +23,10 @@ export function printError(line: string): void {
   process.stderr.write(`${line}\n`)
 }
 
-/** Resolves to whether the tool succeeded. Where Apache Kafka prints a stack trace, only the message is printed. */
+/**
+ * Runs a tool with the given arguments, and resolves to true if it succeeded. For errors on which Apache Kafka's tool
+ * prints a stack trace, only the message is printed.
+ */
 export async function runTool(name: string, tool: Tool, args: readonly string[]): Promise<boolean> {
   const options = { ...tool.options, help: 'print this text', version: 'print the version of Apache Kafka' }
   const help = () => helpText(name, { ...tool, options })

@@ -74,7 +74,8 @@ export const tool: Tool = {
     } catch (error) {
       if (!(error instanceof ExpectedError)) throw error
       print(`Error while executing topic command : ${javaText(error, exceptionMessage)}`)
-      // Apache Kafka logs the exception too, and scripts look there for names such as TopicExistsException.
+      // The error text includes the Java exception, as in Apache Kafka's tool, because scripts search the output for
+      // names such as TopicExistsException.
       throw new CommandError(`ERROR ${javaText(error)}`)
     }
   },

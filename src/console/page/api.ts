@@ -4,7 +4,7 @@ import type { About } from '../answers.ts'
 import { restMs } from './rest.ts'
 
 const UNAVAILABLE = 503
-/** A reload that takes longer than this marks the data on the page as outdated. */
+/** If reloading the data takes longer than this, the page marks the data that it shows as outdated. */
 const LATE_MS = 4000
 
 export class ApiError extends Error {
@@ -15,17 +15,19 @@ export class ApiError extends Error {
     this.status = status
   }
 
-  /** Whether the console or the broker did not answer. Such an error may be temporary. */
+  /**
+   * True if this error means that the console's server or the broker did not answer. Such an error may be temporary.
+   */
   get isOutage(): boolean {
     return this.status >= 502
   }
 }
 
-/** Calls a route of the console. Throws ApiError. */
+/** Sends a request to the console's HTTP API, and returns the response. Throws an ApiError if the request fails. */
 export async function call<T>(method: string, path: string, body?: object, signal?: AbortSignal): Promise<T> {
   const content = body && { headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
-  // The URL is built from the origin: a relative URL would inherit a password from the page's address, which fetch
-  // refuses.
+  // Builds an absolute URL from `location.origin`. A relative URL would inherit any password in the page's address, and
+  // `fetch` rejects URLs that contain credentials.
   const url = new URL(`api/${path}`, location.origin + location.pathname)
   let response: Response
   let json: unknown
@@ -50,7 +52,7 @@ export interface Loaded<T> {
   readonly isLate?: boolean
 }
 
-/** Returns the loaded data only if it is current. */
+/** Returns the loaded data, or undefined if the last reload has failed or is overdue. */
 export const fresh = <T>({ data, error, isLate }: Loaded<T>): T | undefined => (error || isLate ? undefined : data)
 
 interface LoadOptions {

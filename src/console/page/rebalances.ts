@@ -9,8 +9,8 @@ type Events = GroupEvents['events']
 const CLASSIC_MEMBER = /\bmember (.+?)-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g
 
 /**
- * Rewords the events of a group for a reader. A join that has caused a rebalance is listed once, and members are named
- * by their client ids where those are known.
+ * Prepares a group's join and rebalance events for display. A join and the rebalance that it caused are listed as one
+ * event. Member ids are replaced by client ids where those are known.
  */
 export function rebalanceLines(events: Events, members: Group['members']): Events {
   const clients = new Map(members.map(({ id, clientId }) => [id, clientId]))

@@ -3,13 +3,22 @@ import { codecName, decompressInPieces, MAX_DECOMPRESSED_BYTES } from '../../../
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { Pace } from './pace.ts'
 
-/** A batch that decompresses to more than this size is large. Only one request at a time may process large batches. */
+/**
+ * The decompressed size above which a batch counts as large. To limit memory use, only one HTTP request at a time may
+ * process large batches.
+ */
 const LARGE_BYTES = 4 * 1024 * 1024
 
-/** Resolves when all requests that have reached a large batch so far have ended. */
+/**
+ * The end of the queue of HTTP requests that need to process large batches. It resolves when all requests now in the
+ * queue have ended.
+ */
 let largeBatchesDone: Promise<unknown> = Promise.resolve()
 
-/** Decompresses batches for one request, in steps. A batch of a few kilobytes can hold a hundred megabytes. */
+/**
+ * Decompresses record batches for one HTTP request. It works in small steps, because a batch of a few kilobytes can
+ * expand to a hundred megabytes.
+ */
 export class BatchReader {
   readonly pace: Pace
   readonly #ended: Promise<void>
@@ -33,7 +42,10 @@ export class BatchReader {
     }
   }
 
-  /** Returns the bytes of the records of a batch. @throws ProtocolError, also above MAX_DECOMPRESSED_BYTES */
+  /**
+   * Returns the decompressed records of a batch. Throws a ProtocolError if the batch is damaged, or expands to more
+   * than MAX_DECOMPRESSED_BYTES.
+   */
   async recordBytes(batch: BatchView): Promise<Buffer> {
     if (!batch.isCompressed) return batch.recordBytes
     const pieces: Buffer[] = []

@@ -29,7 +29,10 @@ interface Part {
   readonly head: Buffer
 }
 
-/** A copy of a record of limited size, which does not keep its Fetch response in memory. */
+/**
+ * A copy of a record, truncated to a size limit. It shares no memory with the Fetch response, so the response can be
+ * freed.
+ */
 export interface KeptRecord extends Omit<ShownRecord, 'key' | 'value' | 'headers'> {
   readonly key: Part | null
   readonly value: Part | null

@@ -43,7 +43,10 @@ export async function* recordsAt(
   }
 }
 
-/** Reads the batch at a partition and offset, and returns the records in it that have a wanted offset. */
+/**
+ * Fetches the batch that contains the given offset of a partition, and returns those of its records that the caller has
+ * requested.
+ */
 async function wantedInBatch(
   client: Client,
   reader: BatchReader,

@@ -19,7 +19,7 @@ export class Page {
     this.#sign = isBackward ? -1 : 1
   }
 
-  /** Returns whether no further match from this partition scan can get into the page. */
+  /** Returns true if this page of results cannot take any more matches from the given partition scan. */
   isClosedTo(scan: PartitionScan): boolean {
     const { count = 0, firstDropped } = this.#ofScans.get(scan) ?? {}
     return count >= this.#limit || firstDropped !== undefined
@@ -31,8 +31,9 @@ export class Page {
     this.#ofScans.set(scan, state)
     state.count += records.length
     for (const record of records) {
-      // Matches are sorted by rank, which follows the timestamp but never decreases within a partition. This keeps each
-      // partition's records in order, so that a page skips none of them.
+      // Each match gets a rank, by which the page is sorted. The rank is the record's timestamp (negated for newest
+      // first), but never less than the previous rank in the same partition. A partition's records thus stay in offset
+      // order even if their timestamps do not, and paging skips none of them.
       state.rank = Math.max(state.rank, this.#sign * record.timestamp)
       this.#entries.push({ record, scan, rank: state.rank })
     }

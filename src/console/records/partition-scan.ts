@@ -60,7 +60,10 @@ export class PartitionScan {
     return Math.max(0, this.high - this.low)
   }
 
-  /** Returns the records that the filter could not test, without the offsets that a later request searches again. */
+  /**
+   * Returns the offsets of the records that the filter could not test, each with the reason. Offsets that the next
+   * request will search again are omitted.
+   */
   undecoded(): [offset: number, reason: string][] {
     return [...this.#undecoded].filter(([offset]) => offset < this.low || offset >= this.high)
   }
@@ -74,7 +77,10 @@ export class PartitionScan {
     else this.low = Math.min(this.low, offset)
   }
 
-  /** Returns the next matches in the direction of the scan; maybe none. @throws ClientError, PeerError, ProtocolError */
+  /**
+   * Searches the next part of the partition, and returns the matching records, of which there may be none. Throws
+   * ClientError, PeerError or ProtocolError if the partition cannot be read.
+   */
   async step(): Promise<KeptRecord[]> {
     try {
       return await (this.#options.isBackward ? this.#stepBackward() : this.#stepForward())
@@ -83,7 +89,7 @@ export class PartitionScan {
       const starts = await offsetsAt(this.#options.client, [this.from], OFFSET_OF.EARLIEST)
       const start = starts.get(partitionKey(this.from))!.offset
       if (start <= this.low) throw error
-      // Retention has deleted these records meanwhile.
+      // Retention has deleted the oldest records during the search, so the scan continues at the new log start offset.
       this.low = start
       return []
     }
@@ -119,7 +125,8 @@ export class PartitionScan {
       for (const each of read.filter(({ batch }) => batch.baseOffset < this.high)) {
         found.push(...(await this.#matches(each, limit)))
         found.splice(0, found.length - limit)
-        // The first batch may begin before the window, and is searched as a whole.
+        // The first batch may begin before the offset that was fetched. The whole batch has been searched, so the start
+        // of the searched range moves back to its base offset.
         start = Math.max(this.low, Math.min(start, each.batch.baseOffset))
         bytes += each.batch.bytes.length
       }

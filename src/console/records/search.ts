@@ -14,7 +14,10 @@ import { paceOf } from './pace.ts'
 import { Page } from './page.ts'
 import { PartitionScan } from './partition-scan.ts'
 
-/** A filtered search returns its matches so far after this time, so that the HTTP client can show progress or stop. */
+/**
+ * The time after which a request of a filtered search returns the matches found so far. The HTTP client can then show
+ * the progress, or stop the search.
+ */
 const FILTERED_MS = 250
 /**
  * The time limit for a search request without a filter. It is longer than for a filtered search, since the returned
@@ -22,7 +25,10 @@ const FILTERED_MS = 250
  */
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
-/** The `after` parameter may list up to this many partitions beyond those searched. Further entries are ignored. */
+/**
+ * The `after` parameter lists an end offset for each partition. This is the maximum number of its entries beyond the
+ * number of searched partitions. Further entries are ignored.
+ */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50
 
@@ -57,8 +63,8 @@ interface Start {
 }
 
 /**
- * Returns the next matches of all partitions, merged by time; each partition keeps its order. A search never runs on
- * the event loop of a broker.
+ * Runs one request of a record search, and returns the next matching records. The partitions are merged by timestamp,
+ * and each partition's records stay in offset order. This function never runs on a broker's event loop.
  */
 export const search = (call: Call, partitions: readonly LedPartition[], wanted: Search): Promise<Found> =>
   BatchReader.use(paceOf(call.client.system, false), (reader) => searchWith(reader, call, partitions, wanted))
@@ -150,8 +156,8 @@ const shortened = (problems: readonly string[]): readonly string[] =>
     : problems
 
 /**
- * Resumes a search from its cursor. It reads one entry more than there are partitions, to detect a cursor that belongs
- * to another search.
+ * Decodes a search's cursor into the offset ranges that remain to be searched. It decodes up to one range more than
+ * there are partitions, so that a cursor from another search can be detected.
  */
 const resumed = (cursor: string, partitions: readonly LedPartition[]): Start => ({
   ranges: unpacked('cursor', cursor, 3, partitions.length + 1),
@@ -176,8 +182,9 @@ async function startOf({ client }: Call, partitions: readonly LedPartition[], wa
     }
     const last = seen.get(partition.partition) ?? 0
     seen.set(partition.partition, end)
-    // If the end offset has gone back, the topic was recreated. A start of -1 means that the requested time is after
-    // all records.
+    // Computes the first offset to search. `last` is the end offset that the previous request saw, and is ignored if it
+    // is above the current end, since the topic was then recreated. A `start` of -1 means that the requested time is
+    // after all records.
     const low = Math.max(start < 0 ? end : start, from === 'offset' ? at : 0, last > end ? 0 : last)
     return [[partition.partition, Math.min(low, end), end]]
   })

@@ -78,7 +78,8 @@ async function brokersOf(client: Client, topics: readonly TopicMetadata[], sizes
       address: formatHostPort(address),
       rack,
       isBroker: true,
-      // Also try to connect: while there is no active controller, a dead broker does not get fenced.
+      // A broker counts as live only if it also accepts a connection. Being unfenced is not enough, because a dead
+      // broker is not fenced while there is no active controller.
       isLive: !isFenced && (await client.broker(id).then(Boolean, () => false)),
       leaders: led.get(id)?.length ?? 0,
       replicas: hosted.get(id)?.length ?? 0,

@@ -60,7 +60,10 @@ async function oneGroup(client: Client, id: string): Promise<Found> {
   }
 }
 
-/** Returns the partitions for which a group has an offset or a member. A partition without an offset has -1. */
+/**
+ * Returns the partitions in which a group has committed an offset, or that are assigned to one of its members. The
+ * offset is -1 if none is committed.
+ */
 function partitionsOf({ members, offsets }: Found): CommittedOffset[] {
   const assigned = members.flatMap(({ partitions }) => partitions.map((partition) => ({ ...partition, offset: -1 })))
   return [...new Map([...assigned, ...offsets].map((one) => [partitionKey(one), one])).values()]
@@ -71,7 +74,8 @@ async function withLeaders(client: Client, partitions: readonly CommittedOffset[
   const wanted = new Set(partitions.map(partitionKey))
   const topics = [...new Set(partitions.map(({ topic }) => topic))]
   const all = () => client.topics(null)
-  // A request that names a deleted topic fails, whereas the request for all topics does not.
+  // Falls back to the metadata of all topics if the request by name fails, as it does when one of the topics has been
+  // deleted.
   const found = await (topics.length > partSize(client) ? all() : client.topics(topics).catch(all))
   return ledPartitions(found).filter((partition) => wanted.has(partitionKey(partition)))
 }
@@ -131,7 +135,7 @@ export const GROUPS = [
     returns: Groups,
     run: async ({ client }) => {
       const { items, unchecked: problems } = await fromCoordinators(client, 'groups', (at) => groupsAt(client, at))
-      // While a coordinator moves, two brokers may list a group.
+      // Removes duplicates, because two brokers may list the same group while its coordinator moves.
       const found = [...new Map(items.map((group) => [group.groupId, group])).values()]
       const groups = (await withLag(client, found)).map(({ assignor: _, members, partitions, ...group }, at) => {
         const topics = [...new Set(partitions.map(({ topic }) => topic))]

@@ -30,7 +30,8 @@ const MAX_LIMIT = 200
 const MAX_HEADER_COLUMNS = 10
 const MAX_DOWNLOAD_RECORDS = 1000
 /**
- * A download response ends with the record that takes it over this size. The client then requests the other records.
+ * The size limit of one download response. The record that exceeds the limit is the last one included, and the client
+ * requests the rest separately.
  */
 const MAX_DOWNLOAD_BYTES = 4 * 1024 * 1024
 /** The fixed overhead in bytes that each record header counts toward the size limit of a download. */
@@ -80,7 +81,7 @@ function headerNamesOf(names: readonly unknown[] = []): readonly string[] {
   throw new HttpError(400, `headers must be a list of at most ${MAX_HEADER_COLUMNS} names.`)
 }
 
-/** Encodes the key and the value of a record by the subjects that the record names. */
+/** Encodes a record's key and value with the schemas of the registry subjects that are specified in the record. */
 async function encoded(call: Call, record: NewRecord): Promise<NewRecord> {
   const parts = (['key', 'value'] as const).filter((part) => record.subjects?.[part] && record[part])
   if (parts.length === 0) return record
@@ -103,7 +104,7 @@ async function write(
   if (to.leaderId === NO_LEADER) check(ErrorCode.LEADER_NOT_AVAILABLE, partitionText(to))
   await ownLoopTurn()
   const batch = { ...to, records: buildBatch({ records: [{ timestamp, key, value, headers }] }) }
-  // The broker must report its own timeout before the client gives up.
+  // The broker gets half of the client's timeout, so that its timeout error arrives before the client gives up.
   const timeoutMs = Math.ceil(client.timeoutMs / 2)
   const outcome = await produceBatch(await client.broker(to.leaderId), batch, { acks, timeoutMs })
   checkAll([outcome])

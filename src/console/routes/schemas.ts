@@ -12,7 +12,7 @@ import type { Registry } from '../registry.ts'
 
 const DEFAULT_SUBJECTS = 100
 const MAX_SUBJECTS = 1000
-/** The number of subjects that the list asks the registry about concurrently. */
+/** The number of concurrent requests to the schema registry while the details of the listed subjects are loaded. */
 const SUBJECTS_AT_ONCE = 8
 /**
  * The size limit of a request body that contains a schema. The largest schema fits, even with its quotation marks and
@@ -145,7 +145,8 @@ export const SCHEMAS = [
       const schemaType = oneOfTexts('type', type ?? apparentType(schema) ?? latest?.schemaType ?? 'AVRO', SCHEMA_TYPES)
       const body = { schema, schemaType, references: latest?.references ?? [] }
       await registry.request('POST', `${subjectPath(name)}/versions`, body)
-      // Other registries answer a registration only with the id, so the version is looked up.
+      // Some schema registries return only the id when a schema is registered, so the version is looked up in a second
+      // request.
       const { version, id } = (await registry.request('POST', subjectPath(name), body)) as Version
       return { version, id, isNew: version > (latest?.version ?? 0) }
     },

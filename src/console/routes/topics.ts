@@ -85,12 +85,15 @@ async function empty(call: Call): Promise<object> {
   return {}
 }
 
-/** Waits until the bootstrap server has learnt of a new topic from the controller, so that its page opens. */
+/**
+ * Waits until a newly created topic appears in the bootstrap server's metadata, so that the browser can open the
+ * topic's page without an error.
+ */
 async function untilKnown(call: Pick<Call, 'client' | 'topic'>): Promise<void> {
   for (let tries = 0; tries < 20 && !(await topicOf(call).catch(() => false)); tries++) await call.client.pause(50)
 }
 
-/** Returns the value. @throws HttpError if it exceeds `most` */
+/** Checks an upper limit: returns `value` unchanged, or throws an HttpError with status 400 if it exceeds `most`. */
 function atMost<Value extends number | undefined>(most: number, name: string, value: Value): Value {
   if (value !== undefined && value > most) throw new HttpError(400, `${name} must be at most ${most}.`)
   return value

@@ -48,8 +48,8 @@ const tlsClient: TlsClient = {
 const { listener, hasTls, hasRegistry } = workerData as ThreadData
 const target = ownTarget(listener, hasTls ? tlsClient : undefined)
 const ownServers = new Set(target.servers.map(formatHostPort))
-// The metadata version is known only for the nodes of this process. If they refuse connections, a session uses another
-// broker, whose metadata may be older or newer.
+// `metadataVersion` lets the Kafka clients cache metadata, and is known only for the nodes of this process. It is
+// undefined if a client has fallen back to another broker, because that broker's metadata may be older or newer.
 const sessions = new Sessions({
   ...target,
   metadataVersion: (server) => (ownServers.has(formatHostPort(server)) ? last.metadataVersion : undefined),

@@ -5,8 +5,9 @@ import { type Registry, registryWith } from '../registry.ts'
 import type { SchemaQuestion } from './messages.ts'
 
 /**
- * Returns the schema registry for one request on the console's thread. It asks the main thread once for each schema, so
- * the codec gets the same object for a schema each time, and parses it only once.
+ * Returns the schema registry that the console's worker thread uses for one HTTP request. Each schema is requested from
+ * the main thread only once. The record decoder therefore always gets the same object for a schema, and parses it only
+ * once.
  */
 export function parentRegistry(): Registry {
   const answers = new Map<string, Promise<never>>()

@@ -6,10 +6,10 @@ import type { Move, PlanView } from './view.ts'
 export type InSync = (index: number, brokerId: number) => boolean
 
 /**
- * Plans `factor` replicas for every partition of a topic. New replicas go to members with few replicas, in racks that
- * the partition does not use yet. Replicas are removed in this order: those out of sync, those that share a rack, those
- * on brokers with many replicas, and last the preferred leader. No remaining replica is moved. Returns undefined if
- * there are not enough members.
+ * Plans the reassignments that give every partition of a topic `factor` replicas. New replicas go to brokers with few
+ * replicas, in racks that the partition does not use yet. Replicas are removed in this order: those out of sync, those
+ * that share a rack, those on brokers with many replicas, and last the preferred leader. No remaining replica is moved.
+ * Returns undefined if too few brokers are available.
  */
 export function planFactor(view: PlanView, topic: string, factor: number, inSync: InSync): Move[] | undefined {
   const layout = new Layout(view)
@@ -40,8 +40,8 @@ function even(layout: Layout, topic: string, inSync: InSync): void {
 }
 
 /**
- * Returns whether a replica can change places without more copying: both brokers are new to the partition, or both have
- * it and are in sync.
+ * Returns whether a planned replica can be placed on broker `to` instead of `from` without copying more data. That is
+ * so if neither broker holds the partition yet, or if both hold it and `to` is in sync.
  */
 function isEquallyGood(
   layout: Layout,

@@ -16,8 +16,8 @@ interface Swap {
 }
 
 /**
- * Evens out bytes by exchanging large replicas for small ones, followers for followers and leaders for leaders, so that
- * the numbers of replicas and leaders stay the same.
+ * Balances the disk usage of the brokers by swapping large replicas for small ones. A follower is swapped only for a
+ * follower, and a leader only for a leader, so each broker keeps its numbers of replicas and leaders.
  */
 export function evenBytes(layout: Layout): void {
   const { members } = layout

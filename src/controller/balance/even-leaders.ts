@@ -65,8 +65,8 @@ function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroke
 }
 
 /**
- * Makes two brokers swap replicas: the first gives away a partition that it leads, and gets a partition that it does
- * not lead.
+ * Makes a broker that leads many partitions swap replicas with a broker that leads few. The first broker gives away a
+ * leader replica, and receives a follower replica. Returns false if no such swap is possible.
  */
 function exchange(layout: Layout): boolean {
   const members = layout.members.toSorted((one, other) => other.leads.size - one.leads.size)

@@ -22,10 +22,10 @@ export interface EvenOutOptions {
 }
 
 /**
- * Evens out the loads of brokers until they differ by at most one, or as little as possible. A step moves one unit of
- * load between two brokers. Not every step is possible, so load may travel along a path over other brokers. Paths are
- * taken as long as one ends at a broker with at least two units less. Paths to the least loaded broker come first,
- * which keeps the number of steps small.
+ * Evens out the loads of the brokers, until they differ by at most one or cannot be improved. Each step moves one unit
+ * of load, such as a replica, between two brokers. If no direct step is possible, the load is passed along a path of
+ * intermediate brokers. A path is used only if its last broker has at least two units less than its first. Paths to the
+ * least loaded broker are tried first, which keeps the number of steps small.
  */
 export function evenOut(work: EvenOutOptions): void {
   const blocked = new Set<string>()

@@ -2,9 +2,15 @@ import { evenOut } from './even-out.ts'
 import type { Layout, PlannedBroker, PlannedPartition } from './layout.ts'
 
 export interface Choice {
-  /** Returns whether `choose` would return a partition. Must be fast, since it is called far more often. */
+  /**
+   * Returns whether any replica can move from broker `from` to broker `to`. It must be fast, since it is called far
+   * more often than `choose`.
+   */
   canMove(from: PlannedBroker, to: PlannedBroker): boolean
-  /** Returns the partition to move, undefined if none can. */
+  /**
+   * Returns the partition whose replica should move from broker `from` to broker `to`, or undefined if no replica can
+   * move.
+   */
   choose(from: PlannedBroker, to: PlannedBroker): PlannedPartition | undefined
 }
 

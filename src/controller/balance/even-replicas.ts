@@ -13,8 +13,9 @@ export function evenReplicas(layout: Layout): void {
 }
 
 /**
- * Returns the best partition to move. The number of replicas to copy decides first, then how evenly the topic is
- * spread, then how even the bytes of the two brokers become.
+ * Returns the partition whose replica is the best one to move between two brokers. It prefers the move that copies the
+ * fewest replicas. Ties are broken by how evenly the topic is then spread, and then by how equal the disk usage of the
+ * two brokers becomes.
  */
 function bestPartition(layout: Layout, from: PlannedBroker, to: PlannedBroker): PlannedPartition | undefined {
   const gap = from.bytes - to.bytes

@@ -22,8 +22,8 @@ export interface PlannedBroker {
 }
 
 /**
- * Assignment of replicas to brokers, changed step by step. It is ordered by broker id, topic and partition, so that a
- * plan does not depend on the order of the input.
+ * The assignment of replicas to brokers, which the planner modifies step by step. Its brokers are sorted by id and its
+ * partitions by topic and index, so that a plan does not depend on the order of the input.
  */
 export class Layout {
   readonly partitions: readonly PlannedPartition[]

@@ -13,7 +13,9 @@ const errorColumn = <Row extends { errors: number }>(): Column<Row> => ({
 
 type Client = Clients['clients'][number]
 
-/** A row of the list names at most this many topics in each column. The page of the client names all topics. */
+/**
+ * The maximum number of topics shown in one cell of the table of clients. A client's own page shows all of its topics.
+ */
 const TOPICS_IN_LIST = 3
 
 function TopicLinks({ topics, most = topics.length }: { topics: readonly string[]; most?: number }) {
@@ -54,7 +56,7 @@ const COLUMNS: readonly Column<Client>[] = [
 ]
 
 function ClientTable({ label, clients, empty }: { label: string; clients: readonly Client[]; empty: string | false }) {
-  // Some libraries, such as kafkajs, do not send their name.
+  // The Software column is hidden if no client has reported its library. Some libraries, such as kafkajs, never do.
   const hasSoftware = clients.some(({ software }) => software.length > 0)
   const columns = COLUMNS.filter(({ name }) => name !== 'Software' || hasSoftware)
   return <Table label={label} columns={columns} rows={clients} keyOf={({ clientId }) => clientId} empty={empty} />

@@ -33,7 +33,7 @@ export function Connect() {
               The schema registry is at <code>{about.registryUrl}</code>.
             </p>
           )}
-          {/* Browsers have a clipboard only for pages on localhost or with HTTPS. */}
+          {/* The Copy button needs the clipboard API, which browsers offer only on localhost or over HTTPS. */}
           {isSecureContext && (
             <div class="actions">
               <button type="button" onClick={copy}>

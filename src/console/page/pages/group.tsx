@@ -14,7 +14,10 @@ import { SkipRecord } from './group-skip.tsx'
 
 const SHOWN_EVENTS = 50
 
-/** Finding the age of the waiting records costs a fetch for each partition, so it is loaded at most this often. */
+/**
+ * The shortest interval between two loads of the ages of a group's unread records. Each load needs one fetch for each
+ * partition.
+ */
 const LEAST_AGES_MS = 5000
 
 export function GroupPage() {

@@ -24,7 +24,8 @@ export function OverviewPage() {
   const lagging = (groups.data?.groups ?? []).filter(({ lag }) => lag).sort((one, other) => other.lag! - one.lag!)
   const isLagKnown = all?.every(({ isLagMissing }) => !isLagMissing)
   const lag = isLagKnown ? sum(lagging.map((group) => group.lag)) : groups.data || groups.error ? null : undefined
-  // The brokers keep no samples of the lag of share groups.
+  // The history of the total lag is plotted only if there is no share group, because the brokers keep no lag history
+  // for share groups.
   const pastLag = groups.data?.groups.every(({ type }) => type !== 'share') ? past('lag') : []
   const { bootstrapServers } = useAbout()
   return (

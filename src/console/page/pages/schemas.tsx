@@ -56,7 +56,8 @@ function SubjectList() {
   const contains = useAddress().query.q?.trim()
   const [limit, setLimit] = useState(FIRST_SUBJECTS)
   const loaded = useLoad<Subjects>(withQuery('subjects/latest', { contains, limit }))
-  // The last list stays on the page while the list for a changed filter or limit is loading.
+  // Remembers the previously loaded list, which stays on the page while a new list is loading after a change of the
+  // filter or the limit.
   const last = useRef(loaded)
   if (loaded.data || loaded.error) last.current = loaded
   return (

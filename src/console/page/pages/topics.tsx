@@ -57,7 +57,10 @@ const COLUMNS: readonly Column<Row>[] = [
   },
 ]
 
-/** Returns a function that gives the records per second of a topic, or null until the list was loaded twice. */
+/**
+ * Returns a function that gives a topic's write rate in records per second. The rate is null until the topic list has
+ * been loaded twice.
+ */
 function useRates(loaded: Loaded<TopicSummary[]>): (topic: string) => number | null {
   const loads = useRef<{ atMs: number; written: Map<string, number | null> }[]>([]).current
   const { data, atMs } = loaded

@@ -5,7 +5,10 @@ import { duration, size } from '../format.ts'
 import { Show, useFilter } from './layout.tsx'
 import { Table } from './table.tsx'
 
-/** Shows the configuration of a topic or a broker. `action` returns the button for a key. */
+/**
+ * Shows the configuration of a topic or a broker as a table. `action` renders the button to show in the row of a
+ * config.
+ */
 export function ConfigTable({ path, action }: { path: string; action?(config: Config): ComponentChildren }) {
   const loaded = useLoad<Config[]>(path)
   const [matches, filter] = useFilter('Filter keys')

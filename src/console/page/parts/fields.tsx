@@ -73,7 +73,10 @@ export const Checkbox = ({ label, name }: FieldProps) => (
   </label>
 )
 
-/** Reads lines of name=value. Throws an error that names a line without =. */
+/**
+ * Parses text that has one `name=value` pair on each line. If a line has no equals sign, it throws an error that
+ * identifies the line.
+ */
 export function pairsOf(text = ''): { key: string; value: string }[] {
   const lines = text.split(/\r?\n/).filter((line) => line.trim() !== '')
   return lines.map((line) => {

@@ -9,7 +9,7 @@ export interface Token {
   readonly text: string
 }
 
-/** Returns why a text is not JSON; undefined if it is. */
+/** Returns a message that says why the text is not valid JSON, or undefined if it is valid. */
 export function jsonProblem(text: string): string | undefined {
   try {
     JSON.parse(text)
@@ -19,7 +19,10 @@ export function jsonProblem(text: string): string | undefined {
   }
 }
 
-/** Indents JSON without parsing it, which would round large numbers and drop repeated names. */
+/**
+ * Splits JSON text into tokens, and adds indentation. It avoids `JSON.parse`, which would round large numbers and drop
+ * duplicate keys.
+ */
 export function indented(json: string): Token[] {
   let depth = 0
   const line = (change: number) => {

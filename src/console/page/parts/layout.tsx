@@ -15,7 +15,7 @@ interface HeadingProps extends Children {
   readonly parent?: readonly [name: string, href: string]
 }
 
-/** The title of a page, with its actions as children. */
+/** Shows the title of a page. The children are the page's action buttons. */
 export function Heading({ title, parent, children }: HeadingProps) {
   useEffect(() => {
     document.title = `${title} · Odradek`
@@ -49,7 +49,7 @@ export const Notice = ({ tone = 'warn', children }: Children & { tone?: 'warn' |
   </p>
 )
 
-/** The button "more" below a list that shows only a part of its rows. */
+/** Shows a button that reveals more rows, below a list that is only partly shown. */
 export const More = ({ shown, total, onMore }: { shown: number; total: number; onMore(shown: number): void }) =>
   total > shown ? (
     <p class="more">
@@ -67,7 +67,7 @@ export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
 /** Capitalizes the first word of a message, unless that word has digits or punctuation, as an address has. */
 const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
 
-/** Shows loaded data once it has arrived, and the error if the data is missing or outdated. */
+/** Renders `children` with the data once it has loaded. Shows a notice if loading has failed or is slow. */
 export function Show<T>({ loaded, children }: { loaded: Loaded<T>; children(data: T): ComponentChildren }) {
   const { data, error, atMs, isLate } = loaded
   return (

@@ -9,7 +9,10 @@ interface ControlledNode {
   readonly isRunning: boolean
 }
 
-/** Shows buttons that kill and start nodes, which the console can do only if the cluster runs in its own process. */
+/**
+ * Shows buttons that kill and start nodes. They are available only if the cluster runs in the same process as the
+ * console.
+ */
 export function NodeButtons() {
   const { hasNodeControls, isReadOnly } = useAbout()
   const nodes = useLoad<ControlledNode[]>(hasNodeControls && !isReadOnly ? 'controls/nodes' : null).data ?? []

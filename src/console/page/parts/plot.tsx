@@ -8,14 +8,17 @@ import { axisTop, knownRuns, perSecond, type Sample } from './samples.ts'
 const MINUTE_MS = 60_000
 const SPAN_MS = 5 * MINUTE_MS
 const MAX_SERIES = 100
-/** A plot has a gap where two samples are further apart than this, and the brokers have no samples in between. */
+/** If two consecutive samples are further apart than this, the plot shows a gap instead of connecting them. */
 const GAP_MS = 45_000
 const SHORT = new Intl.NumberFormat('en-US', { notation: 'compact' })
 
-/** The values that the pages have loaded in the last minutes, by plot. */
+/** Holds the samples of the last few minutes for each plot, keyed by the plot's id. */
 const series = new Map<string, Sample[]>()
 
-/** Adds the brokers' earlier samples and the newest value to a plot. The plot keeps them even if a broker goes down. */
+/**
+ * Merges the history from the brokers (`past`) and the newest value into a plot's samples, and returns the samples.
+ * They are kept in the browser, so they survive the failure of a broker.
+ */
 function sampled(
   id: string,
   past: readonly Sample[],

@@ -14,7 +14,10 @@ export const MOST_STATE_MS = 2500
  * brokers.
  */
 const LEAST_FINDINGS_MS = 5000
-/** The smallest difference between the broker's clock and the real time that the line reports. */
+/**
+ * The status line reports that the broker's clock differs from the real time only if the difference is at least this
+ * large.
+ */
 export const NOTICEABLE_MS = 5000
 /** The number of detected cluster problems that the status line shows, in addition to dead nodes and a lost quorum. */
 const SHOWN_TROUBLES = 1
@@ -53,7 +56,10 @@ export function isWell(loaded: Loaded<State>): boolean {
 export const lacksController = (state: State | undefined): boolean =>
   state?.troubles.some(({ kind }) => kind === 'no-quorum') ?? false
 
-/** Returns the text for an empty list. If ACLs may hide items from the user, the text says so instead of `otherwise`. */
+/**
+ * Returns the message to show in place of an empty list. It is `otherwise`, unless ACLs may be hiding items from the
+ * user, in which case the message says that.
+ */
 export function useEmptyText(nouns: string, otherwise: string): string {
   const { user } = useAbout()
   const isRestricted = useWatched().state.data?.unchecked.some((text) => text.includes('AUTHORIZATION_FAILED'))

@@ -27,5 +27,8 @@ export const GroupStatus = ({ state }: { state: string }) => (
   <Status tone={GROUP_TONES[state] ?? 'warn'}>{state}</Status>
 )
 
-/** Puts a blank name in quotes, so that it can be seen and clicked. Clients may choose an empty id. */
+/**
+ * Returns a name for display. An empty or blank name, which a client may choose as its id, is put in quotes so that it
+ * is visible and clickable.
+ */
 export const named = (name: string): string => (name.trim() === '' ? JSON.stringify(name) : name)

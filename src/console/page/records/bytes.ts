@@ -9,14 +9,15 @@ export interface Content {
   /** The bytes as text, with U+FFFD in place of invalid UTF-8. */
   readonly text: string
   readonly isBinary: boolean
-  /** The value of 4 or 8 bytes as a big-endian integer. */
+  /** The bytes read as a big-endian integer. It is undefined unless there are exactly 4 or 8 bytes. */
   readonly integer: bigint | undefined
 }
 
 export function contentOf(data: Data): Content {
   const bytes = Uint8Array.from(atob(data.base64), (sign) => sign.charCodeAt(0))
   const isCut = bytes.length < data.bytes
-  // In streaming mode, the decoder leaves out a last character that the size limit has cut in half.
+  // If the bytes were truncated, they may end in the middle of a character. The option `stream` makes the decoder drop
+  // that partial character instead of treating it as invalid.
   const decode = (fatal: boolean) =>
     new TextDecoder('utf-8', { fatal, ignoreBOM: true }).decode(bytes, { stream: isCut })
   const integer = isCut ? undefined : integerOf(bytes)

@@ -1,4 +1,4 @@
-// The columns of the list of records, and the choice of the headers that get columns of their own.
+// Defines the columns of the table of records, and the control with which the user adds a column for a record header.
 import type { Mark, ShownRecord } from '../../answers.ts'
 import { change, changedLink, useAddress } from '../address.ts'
 import { time } from '../format.ts'

@@ -13,7 +13,10 @@ import { Copy } from './copy.tsx'
 const MAX_COLOURED_LENGTH = 32_000
 const MAX_SUBJECT_LINKS = 5
 
-/** Shows a key or value in one line. If a search has matched, `mark` is shown in place of the first characters. */
+/**
+ * Shows a record's key or value in one line. If `mark` is given, the line shows that search match instead of the
+ * beginning of the data.
+ */
 export function DataLine({ data, mark }: { data: Data | null; mark?: Mark | undefined }) {
   const content = useMemo(() => data && contentOf(data), [data])
   if (data === null || content === null) return <span class="muted">null</span>

@@ -7,8 +7,9 @@ import { inLogOrder, isUncommitted, placeOf } from './search.ts'
 const RECORDS_PER_REQUEST = 1000
 
 /**
- * Saves whole records as lines of JSON, in the order of their partitions, as `odradek produce --json` reads them. The
- * lines do not tell whether a transaction was aborted, so a notification tells the user about such records.
+ * Downloads the complete records as a file of JSON lines that `odradek produce --json` can read. The records of each
+ * partition keep their order. The file does not mark records of aborted transactions, so a notification tells the user
+ * about such records.
  *
  * @param leftOut the number of listed records that are not saved, since their transactions are not committed
  */

@@ -1,4 +1,5 @@
-// The content of the dialog that produces a record, and its conversion from a stored record and into a request.
+// A draft is the content of the dialog in which the user produces a record. This file creates drafts from stored
+// records, and converts drafts to requests.
 import type { Data, ShownRecord } from '../../answers.ts'
 import { numberOf, pairsOf, type Values } from '../parts/fields.tsx'
 import { indentedText } from '../parts/json.ts'
@@ -25,7 +26,10 @@ export interface DraftPart {
 
 export interface Draft extends Readonly<Record<Part, DraftPart>> {
   readonly headers: string
-  /** The headers of an edited record that do not fit into a line of text. They are written unchanged. */
+  /**
+   * The headers of the edited record that cannot be represented as a `name=value` line in the dialog. They are written
+   * back unchanged.
+   */
   readonly keptHeaders: ShownRecord['headers']
   readonly partition?: string | undefined
   readonly acks?: string | undefined
@@ -73,7 +77,10 @@ export function draftOf(record: ShownRecord, topic: string, subjects: readonly s
   }
 }
 
-/** Returns a header as `name=value`, or undefined if reading that line would not give the same header. */
+/**
+ * Formats a header as a `name=value` line. Returns undefined if parsing that line would not reproduce the header
+ * exactly.
+ */
 function lineOf({ key, value }: ShownRecord['headers'][number]): string | undefined {
   const content = value && contentOf(value)
   if (content === null || content.isBinary || key.includes('=')) return undefined
@@ -91,7 +98,10 @@ export const filledIn = (draft: Draft, values: Values): Draft => ({
   acks: values.acks,
 })
 
-/** Returns the record for the route that produces it. @param initial the draft with which the dialog has begun */
+/**
+ * Converts the content of the produce dialog to the record that is sent to the console's HTTP API. `initial` is the
+ * content that the dialog had when it opened.
+ */
 export function recordOf(draft: Draft, initial: Draft, isTombstone: boolean): object {
   const fieldsOf = (part: Part) => {
     const { text, format } = draft[part]

@@ -1,4 +1,4 @@
-// Tells the user how far a search has come, and what it could not look at.
+// Shows the progress of a record search, and reports the records that the search could not examine.
 import { changedLink } from '../address.ts'
 import { count, counted, ranges } from '../format.ts'
 import { Notice } from '../parts/layout.tsx'

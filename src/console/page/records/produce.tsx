@@ -23,7 +23,10 @@ import {
 import { subjectOf, useSubjects } from './subjects.tsx'
 import { TargetTopic, targetOf, UncommittedNotice, useOrigin } from './target.tsx'
 
-/** The last input for each topic. It stays in the page's memory, since records may be confidential. */
+/**
+ * The last content of the produce dialog for each topic. It is kept only in memory, and not in the browser's storage,
+ * since records may be confidential.
+ */
 const lastDrafts = new Map<string, Draft>()
 
 export const writtenText = ({ topic, partition, offset }: Written): string =>

@@ -29,7 +29,10 @@ interface RecordProps {
 
 const close = () => change({ record: undefined })
 
-/** Shows one record in a side panel. The arrow keys move through `places`, which are the records of the list. */
+/**
+ * Shows one record in a side panel. The arrow keys move to the previous or next record in `places`, which holds the
+ * partition and offset of each listed record.
+ */
 export function RecordDrawer({ places, ...props }: RecordProps & { places: readonly string[] }) {
   const at = places.indexOf(props.place)
   const neighbour = (step: number) => (at < 0 ? undefined : places[at + step])
@@ -66,7 +69,10 @@ export function RecordDrawer({ places, ...props }: RecordProps & { places: reado
   )
 }
 
-/** Returns whether an arrow key is needed to scroll the focused element or the drawer. */
+/**
+ * Returns whether the pressed arrow key should scroll, because the focused element or the side panel overflows in that
+ * direction.
+ */
 function scrolls({ key, target }: KeyboardEvent): boolean {
   const isVertical = key === 'ArrowUp' || key === 'ArrowDown'
   return [(target as Element).closest('pre, .table'), document.querySelector('dialog.drawer')].some(

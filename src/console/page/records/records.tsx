@@ -16,7 +16,7 @@ import { SearchForm } from './search-form.tsx'
 
 interface RecordsProps {
   readonly topic: string
-  /** Incremented to repeat the search. */
+  /** A counter that is incremented to run the same search again. */
   readonly round: number
   searchAgain(): void
 }
@@ -111,8 +111,8 @@ export function Records({ topic, round, searchAgain }: RecordsProps) {
 }
 
 /**
- * Returns the selected records, and the column of checkboxes. A record stays selected when the live view drops it, but
- * not when the user searches for something else.
+ * Tracks which records the user has selected, and returns them with a table column of checkboxes. A record stays
+ * selected when newer records push it out of the live view. The selection is cleared when the search changes.
  */
 function useSelection(records: readonly ShownRecord[], search: string) {
   const [selected, setSelected] = useState<ReadonlyMap<string, ShownRecord>>(new Map())

@@ -1,5 +1,5 @@
-// A search is a series of short requests, each with the cursor of the previous answer. So the page can show its
-// progress, and stop it.
+// Runs a record search as a series of short requests. Each request continues at the cursor from the previous response.
+// This lets the page show the progress of the search, and stop it.
 import { useEffect, useState } from 'preact/hooks'
 import type { Found, ShownRecord } from '../../answers.ts'
 import { type ApiError, call, topicPath } from '../api.ts'
@@ -25,7 +25,7 @@ export interface Criteria {
 export interface Progress {
   readonly records: readonly ShownRecord[]
   /**
-   * The state of the search. `paused` means that it halted after a full page or a stop, with offsets left to search.
+   * The state of the search. `paused` means that it has found a full page of records and has more offsets to search.
    */
   readonly state: 'searching' | 'paused' | 'stopped' | 'done' | 'live' | 'failed'
   readonly searched: number
@@ -35,7 +35,7 @@ export interface Progress {
   readonly problems: readonly string[]
   readonly leftOut: readonly number[]
   readonly undecoded: Found['undecoded']
-  /** Tells for each field in the filter whether a searched record had it. */
+  /** Maps each field name in the search filter to whether any of the examined records contained that field. */
   readonly fields: ReadonlyMap<string, boolean>
   readonly headerNames: readonly string[]
   readonly error: ApiError | undefined
@@ -156,7 +156,7 @@ class Search {
     await work(signal).catch((error) => signal.aborted || this.#set({ state: 'failed', error }))
   }
 
-  /** Sends one request of the search, and repeats it during an outage. */
+  /** Sends one request of the search, and retries it while the console's server or the broker does not answer. */
   async #ask(step: object, signal: AbortSignal): Promise<Found> {
     for (;;) {
       try {

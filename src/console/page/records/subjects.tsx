@@ -1,4 +1,5 @@
-// Relates topics and subjects by the default naming of Confluent's serializers: TOPIC-key and TOPIC-value.
+// Finds the schema registry subjects of a topic. It assumes the default subject names of Confluent's serializers,
+// TOPIC-key and TOPIC-value.
 import { link } from '../address.ts'
 import { type Loaded, useAbout, useLoad } from '../api.ts'
 

@@ -8,7 +8,10 @@ import { Notice } from '../parts/layout.tsx'
 import { contentOf } from './bytes.ts'
 import { isUncommitted } from './search.ts'
 
-/** The headers in which Spring for Apache Kafka, Kafka Connect, Kafka Streams and Quarkus name a dead letter's topic. */
+/**
+ * The headers that hold the original topic of a record in a dead-letter topic, as written by Spring for Apache Kafka,
+ * Kafka Connect, Kafka Streams and Quarkus.
+ */
 const ORIGIN_HEADERS = [
   'kafka_dlt-original-topic',
   'kafka_original-topic',
@@ -43,7 +46,8 @@ export function useOrigin(topic: string, record: ShownRecord | undefined): Origi
 }
 
 export function TargetTopic({ topic, topics, onChange }: Origin & { onChange(topic: string): void }) {
-  // The field appears after its dialog has opened, so the dialog could not give it the focus.
+  // Focuses the field for the target topic. The dialog cannot do this when it opens, because the field is rendered
+  // later.
   useEffect(() => document.querySelector<HTMLElement>('dialog [name=to]')?.focus(), [])
   const common = { label: 'To topic', name: 'to', initial: topic, onChange }
   if (topics === undefined) return <Input {...common} required />

@@ -12,7 +12,10 @@ export const textOf = ({ schema }: SchemaVersion): string =>
 
 const linesOf = (version: SchemaVersion): string[] => textOf(version).split(/\r?\n/, MAX_LINES + 1)
 
-/** Shows one version, or two versions side by side. On a phone, the styles put the two versions into one column. */
+/**
+ * Shows one version of a schema, or two versions side by side. On a phone, the style sheet puts the two versions into
+ * one column.
+ */
 export function Diff({ older, newer }: { older: SchemaVersion | undefined; newer: SchemaVersion }) {
   const pairs = useMemo(() => sideBySide(linesOf(older ?? newer), linesOf(newer)), [older, newer])
   const [unfolded, setUnfolded] = useState<readonly number[]>([])

@@ -30,7 +30,7 @@ export function sideBySide(left: readonly string[], right: readonly string[]): L
   return pairs
 }
 
-/** Returns the indexes of the lines that both texts have. */
+/** Finds the lines that both texts have in common, and returns each as a pair of its indexes in the two texts. */
 function commonLines(one: readonly string[], other: readonly string[]): (readonly [number, number])[] {
   const common: (readonly [number, number])[] = []
   let start = 0

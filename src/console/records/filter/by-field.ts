@@ -10,7 +10,10 @@ import type { Comparison, Condition } from './parse.ts'
 /** A filter does not compare the headers of a record that has more headers than this. */
 const MAX_COMPARED_HEADERS = 10_000
 
-/** The result of a test: true, false, or the reason why a part of the record that would decide it cannot be read. */
+/**
+ * The result of testing a record against a filter. It is true or false, or an error message if the filter needs a part
+ * of the record that cannot be read.
+ */
 export type Verdict = boolean | string
 
 /** A record that a filter is testing. Its key and its value are parsed at most once. */
@@ -27,7 +30,10 @@ type Test = (candidate: Candidate) => Verdict
 export class FieldSearch {
   /** The parts of a record that the filter names. */
   readonly sources = new Set<Comparison['source']>()
-  /** Tells for each field that was looked up whether any record had it. A field that no record has may be misspelt. */
+  /**
+   * Maps each field that the filter has looked up to whether any record contained it. A field that is never found may
+   * be misspelt in the filter.
+   */
   readonly found = new Map<string, boolean>()
   readonly test: Test
 
@@ -119,7 +125,10 @@ function headersNamed(record: LazyRecord, name: Buffer): Content[] {
   return contents
 }
 
-/** Finds the matched field in the text that the page shows. If it cannot be found there, nothing is marked. */
+/**
+ * Returns the position of the matched field in the displayed text of a key, value or header, so that the page can
+ * highlight it. Returns an empty range if the field cannot be located.
+ */
 function placeOf(content: Content, { source, path, operator, value: wanted }: Comparison, value: Json): Place {
   const text = textOf(content)
   const name = source === 'header' ? undefined : path.findLast((step) => typeof step === 'string')

@@ -11,7 +11,7 @@ import type { Hit, Place } from './marks.ts'
 /** The longest search text. It bounds the work that matching does for each byte of a record. */
 const MAX_TEXT_LENGTH = 200
 
-/** Long values are searched in windows of this size. */
+/** A long value is searched in chunks of this many bytes. */
 const WINDOW_BYTES = 256 * 1024
 /**
  * The number of bytes by which consecutive search windows of a long value overlap, so that no match is split. It
@@ -30,7 +30,10 @@ export class TextSearch {
   readonly #inText: RegExp
   readonly #inBytes: RegExp
   readonly #mayBeInteger: boolean
-  /** The bytes that the text stands for, if it is written as the page shows binary data, such as `ff fe`. */
+  /**
+   * If the search text consists of hex bytes, such as `ff fe`, this field holds those bytes. The page shows binary data
+   * in that notation.
+   */
   readonly #hexBytes: Buffer | undefined
 
   /** Prepares a case-insensitive search for `text`. Throws an HttpError with status 400 if the text is too long. */
@@ -45,7 +48,7 @@ export class TextSearch {
       : undefined
   }
 
-  /** Whether the text can match the number or the hex digits that the page shows for binary data. */
+  /** True if the search text could match binary data, which the page shows as an integer or as hex digits. */
   get readsBinary(): boolean {
     return this.#mayBeInteger || this.#hexBytes !== undefined
   }
@@ -60,7 +63,10 @@ export class TextSearch {
     return undefined
   }
 
-  /** Searches one key or value. `isInBatch` is false if the stored bytes of the record's batch do not have the text. */
+  /**
+   * Searches one key or value for the text. `isInBatch` is false if an earlier scan has shown that the raw bytes of the
+   * record's batch do not contain the text.
+   */
   *inContent(content: Content, isInBatch: boolean): Steps<Locate | undefined> {
     const { bytes, decoded } = content
     if (bytes === null) return undefined

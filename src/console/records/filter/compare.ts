@@ -49,10 +49,12 @@ export function testOf({ operator, value, isQuoted }: Comparison): (field: Json)
     }
   const double = Number(value)
   return (field) => {
-    // Headers, Avro's decimals and Protobuf's 64-bit integers are numbers in the form of text.
+    // A string that looks like a number is compared as a number, because header values, Avro decimals and Protobuf
+    // 64-bit integers are all decoded to strings.
     if (!isNumber(field) && !(typeof field === 'string' && NUMBER.test(field))) return false
     const difference = (typeof field === 'number' ? field : Number(String(field))) - double
-    // Two numbers with the same nearest double may still differ, as 64-bit ids do.
+    // If the numbers are equal as doubles, they are compared exactly. Different 64-bit ids can round to the same
+    // double.
     return holds(difference || compareNumbers(field, value))
   }
 }

@@ -16,20 +16,26 @@ import { isPlainInteger, MAX_DECODED_BYTES, MAX_HEADERS, TOO_LARGE } from '../ke
  * a tenth of a second to decode.
  */
 const MAX_DECODING_MS = 10_000
-/** The most schemas that one request looks up. Binary data that begins with a zero byte can name any schema id. */
+/**
+ * The maximum number of schemas that one search request looks up. The limit is needed because any binary data that
+ * begins with a zero byte looks as if it had a schema id.
+ */
 const MAX_SCHEMAS = 200
 const SCHEMA_HEADER_END = Buffer.from('_schema_id')
 const NO_HEADERS: readonly RecordHeader[] = []
 
-/** Work that runs as a generator. Its caller awaits each promise that it yields, and may pause at each step. */
+/**
+ * A computation written as a generator, so that it can be interrupted. The caller must await each promise that it
+ * yields, and may pause at any yield.
+ */
 export type Steps<T> = Generator<Promise<unknown> | undefined, T, void>
 
 /** A key, a value, or the value of a header. */
 export interface Content {
   readonly bytes: Buffer | null
-  /** The result of decoding, if the bytes name a schema. */
+  /** The decoded value. It is set if the bytes carry a schema id and were decoded with that schema. */
   readonly decoded?: Json
-  /** Says why bytes that name a schema were not decoded. */
+  /** The reason why the bytes could not be decoded, although they carry a schema id. */
   readonly problem?: string
 }
 
@@ -43,7 +49,10 @@ export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || hasControl
 export const shownInteger = (bytes: Buffer): bigint | undefined =>
   (bytes.length === 4 || bytes.length === 8) && isBinary(bytes) ? integerOf(bytes) : undefined
 
-/** Returns the text that the page shows for a decoded value or a number, and otherwise the bytes as UTF-8. */
+/**
+ * Returns a key, value or header as searchable text. Decoded data and binary integers are formatted as the page shows
+ * them. Any other bytes are read as UTF-8.
+ */
 export function textOf({ bytes, decoded }: Content): string {
   if (decoded !== undefined) return printBounded(decoded, invalid)
   return bytes === null ? 'null' : String(shownInteger(bytes) ?? bytes)
@@ -64,7 +73,10 @@ export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean)
   return parseJson(bytes.toString().replace(/^\ufeff/, ''), invalid)
 }
 
-/** Decodes keys and values for one request. It looks up each schema once, and then decodes without waiting. */
+/**
+ * Decodes keys and values for one search request. Each schema is fetched from the registry only once, and later records
+ * with that schema are decoded synchronously.
+ */
 export class Contents {
   readonly #codec: RecordCodec | undefined
   readonly #clock: Clock

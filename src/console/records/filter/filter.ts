@@ -51,7 +51,10 @@ export class Filter {
     return Array.from(this.#byField?.found ?? [], ([name, isFound]) => ({ name, isFound }))
   }
 
-  /** Returns the test for the records of a batch, or undefined if its decompressed bytes show that none can match. */
+  /**
+   * Returns a function that tests each record of a batch against the filter. Returns undefined if a scan of the batch's
+   * decompressed bytes shows that no record can match.
+   */
   *testOf(records: Buffer): Steps<RecordTest | undefined> {
     const [key, byText] = [this.#key, this.#byText]
     const { hasSchemas } = this.#contents

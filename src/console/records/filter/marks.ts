@@ -1,4 +1,4 @@
-// Cuts the text of a key, value or header to the places where a search has matched.
+// Builds short excerpts of a key, value or header around the places where a search has matched.
 import type { Mark } from '../../answers.ts'
 
 /**

@@ -21,7 +21,7 @@ type Operator = '=' | '<' | '<=' | '>' | '>=' | 'contains'
 
 export interface Comparison {
   readonly kind: 'comparison'
-  /** The field as the filter spells it. */
+  /** The name of the field, exactly as it is written in the filter expression. */
   readonly field: string
   readonly source: 'key' | 'value' | 'header'
   /** The names and array indexes that lead to the field. The path of a header has only the header's name. */
@@ -92,7 +92,8 @@ class Parser {
   #field(): Pick<Comparison, 'field' | 'source' | 'path'> {
     const start = this.#at
     const path: (string | number)[] = [this.#name()]
-    // If the path begins with a quoted name, such as "key", that name is a field of the value and not a prefix.
+    // Takes the first name as it was written, including any quotes. An unquoted `key` or `header` selects that part of
+    // the record, whereas a quoted "key" is an ordinary field of the value.
     const prefix = this.#text.slice(start, this.#at)
     if (prefix === 'header' && this.#text[this.#at] !== '.') throw this.#expected('a dot and the name of a header')
     for (;;) {
