@@ -6,8 +6,8 @@ const read = (path: string): string => readFileSync(path, 'utf8')
 const PATH =
   /^[\w.-]+(?:\/[\w.-]+)*(?:\/|\.(?:ts|js|json|md))$|^(?:protocol|src|test|bench|compat|scripts|docs)\/[\w./-]+$/
 /**
- * Matches the names of functions, classes and members. A word in lower case counts as a name only directly after a
- * path.
+ * Matches text in the documentation that looks like the name of a function, class or member. An all-lowercase word does
+ * not match; such a word is treated as a name only if it directly follows a file path.
  */
 const NAME = /^(?:[A-Z][a-z]\w*(?:\.#?\w+)?|[a-z]+[A-Z]\w*)$/
 const NAME_AFTER_PATH = /^\w+(?:\.#?\w+)?$/
@@ -23,8 +23,9 @@ function declares(source: string, name: string): boolean {
 }
 
 /**
- * Returns the code spans that do not match the code: a path must exist, and a name must be declared in the file
- * directly before it, otherwise in a file that the same paragraph, list item or table row names before it.
+ * Checks the file paths and identifiers that a Markdown text has in backticks, and returns a message for each wrong
+ * one. A path must exist. An identifier directly after a path must be declared in that file. Any other identifier must
+ * be declared in a file that is named earlier in the same paragraph, list item or table row.
  */
 function wrongReferences(text: string): string[] {
   const found: string[] = []

@@ -22,8 +22,9 @@ const lazyPackages: Record<string, () => object> = Object.assign(
 )
 
 t.test('scripts/lazy-packages.js lists each devDependency that the source loads at run time', async (t) => {
-  // The source uses "lz4" only as the name of a codec, and "kafkajs" as the name of a client. It declares the types of
-  // cross-spawn, which is in the main bundle. The build copies the binaries of fs-native-extensions.
+  // These package names appear in the source, but the packages are not loaded on demand. "lz4" appears only as the name
+  // of a codec, and "kafkajs" as the name of a client. cross-spawn is part of the main bundle, and the build copies the
+  // binaries of fs-native-extensions.
   const notLazy = ['lz4', 'kafkajs', 'cross-spawn', 'fs-native-extensions']
   const names = Object.keys(manifest.devDependencies).filter((name) => !notLazy.includes(name))
   const named = new RegExp(`(?<!from |typeof import\\()['\`]((?:${names.join('|')})(?:/[\\w./-]+)?)(?:'|\\$\\{)`, 'g')

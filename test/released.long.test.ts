@@ -31,7 +31,10 @@ interface Expected {
   readonly configs: Readonly<Record<string, Readonly<Record<string, string>>>>
 }
 
-/** The feature level metadata.version of the releases that did not format their directories with the current level. */
+/**
+ * The level of metadata.version with which an earlier release formatted its directories, keyed by the release's commit.
+ * Releases that used the current level are not listed.
+ */
 const METADATA_VERSIONS: Readonly<Record<string, number>> = { '91ba7a0': 30, '296460b': 30 }
 const CURRENT_METADATA_VERSION = 33
 

@@ -28,8 +28,8 @@ function importTable(text: string): Map<string, AllowedImports> {
 const ALLOWED_IMPORTS = importTable(read('ARCHITECTURE.md'))
 
 /**
- * Patterns that find direct access to the operating system. Code outside src/base must use its interfaces (the ports)
- * instead.
+ * Patterns that find direct access to the operating system. Code outside src/base must instead use the interfaces that
+ * src/base provides for such access.
  */
 const PORTS: readonly [what: string, pattern: RegExp][] = [
   ['the wall clock', /\bDate\s*\.\s*now\b|\bnew\s+Date\s*\(\s*\)|\bDate\s*\(\s*\)/],
@@ -60,7 +60,10 @@ interface Import {
   typeOnly: boolean
 }
 
-/** Removes comments, and with `strings: false` the text of strings. Quotes in a regular expression may confuse it. */
+/**
+ * Returns source code without its comments. If `strings` is false, the contents of string literals are removed too. The
+ * result may be wrong if a regular expression contains quotes.
+ */
 function codeOf(source: string, { strings }: { strings: boolean }): string {
   const pattern = /'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|\/\/[^\n]*|\/\*[\s\S]*?\*\//g
   return source.replace(pattern, (token) => (token.startsWith('/') ? '' : strings ? token : "''"))
@@ -166,12 +169,15 @@ function namesMachine(source: string): boolean {
 const SCENARIOS = [...read('test/scenarios/README.md').matchAll(/^\| (F\d+) \|/gm)].map(([, id]) => id)
 const DECISIONS = readdirSync('docs/adr').map((name) => `ADR ${Number.parseInt(name, 10)}`)
 
-/** Technical terms that look like a reference to a numbered list, but are not. */
+/**
+ * Technical terms that consist of a letter and a number, and so could be mistaken for the label of an item in a
+ * numbered list.
+ */
 const NO_REFERENCES = ['V8', 'S3']
 
 /**
- * Returns the references that a reader cannot look up in the repository: numbers of lists that are not part of it.
- * Scenarios are cited as `scenario F1`, in their own folder as `F1`.
+ * Returns the labels in a file, each a letter and a number, that refer to nothing in the repository. A test scenario is
+ * a valid target: it is cited as `scenario F1`, or just as `F1` within the scenarios' own folder.
  */
 function unknownReferences(path: string, source: string): string[] {
   const citesScenario = (id: string, before: string) =>

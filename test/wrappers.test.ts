@@ -1,5 +1,6 @@
-// The packages for Python, JUnit and Go wrap the HTTP controls by hand. These tests read their sources, so that a new route
-// or field of the OpenAPI description is not forgotten in any of them. compat/pip, compat/junit and compat/go run them.
+// The packages for Python, JUnit and Go each have their own client for the broker's HTTP control API, and these clients
+// are not generated. These tests read the clients' sources, and check that each covers every route and field of the
+// OpenAPI description. The suites in compat/pip, compat/junit and compat/go run the clients.
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { startBroker } from '../src/index.ts'

@@ -51,6 +51,6 @@ export function controllerApi(image: MetadataImage, { active = true } = {}) {
   return { send, controller, versionsOf }
 }
 
-/** Returns whether clients of a broker can reach an API. */
+/** Returns whether a broker serves this API to its clients. */
 export const isServedToClients = (key: ApiKey): boolean =>
   new Dispatcher({ logger: silentLogger } as unknown as Services, 'broker').served.some(({ apiKey }) => apiKey === key)

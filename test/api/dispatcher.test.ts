@@ -13,7 +13,7 @@ import { silentLogger } from '../../src/base/logger.ts'
 import { ANONYMOUS } from '../../src/security/principal.ts'
 import { batchOf } from './harness.ts'
 
-/** Returns an API whose services all throw `failure`. */
+/** Returns request handlers for which every call of a broker service throws `failure`. */
 function broken(failure: Error) {
   const fail = () => {
     throw failure

@@ -25,14 +25,20 @@ const EXTREMES: Partial<Record<Type['kind'], readonly unknown[]>> = {
 const WAITS = /(timeout|wait)Ms$/i
 
 export interface Shape {
-  /** Path of the array that has `length` elements, such as `topics.partitions`. Other arrays have one element. */
+  /**
+   * The path of the request field that is made a long array of `length` elements, such as `topics.partitions`. All
+   * other arrays get one element.
+   */
   readonly longArray?: string
   readonly length?: number
   /** If false, all elements of the long array are equal. */
   readonly isDistinct?: boolean
-  /** The value of every int64. */
+  /** If this is set, every int64 field of the request gets this value. */
   readonly int64?: bigint
-  /** Returns a random whole number below `count`. If it is given, half of the request's numbers get extreme values. */
+  /**
+   * A source of randomness: it returns a whole number below `count`. If this function is given, half of the request's
+   * numeric fields get extreme values.
+   */
   readonly choose?: (count: number) => number
 }
 

@@ -2,7 +2,10 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { TestBroker, Wire } from './harness.ts'
 
-/** Finds the coordinator of a group, which creates __consumer_offsets, and waits until it has loaded. */
+/**
+ * Sends FindCoordinator for a group, which makes the broker create __consumer_offsets. Then waits until the group
+ * coordinator has finished loading.
+ */
 export async function coordinator(broker: TestBroker, groupId: string): Promise<void> {
   const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 4, { coordinatorKeys: [groupId] })
   const { errorCode } = coordinators[0]!

@@ -11,7 +11,10 @@ import { Reader } from '../../protocol/wire/reader.ts'
 import { type BrokerOptions, type RunningBroker, startBroker } from '../../src/library/start-broker.ts'
 import { FrameReader } from '../../src/net/frames.ts'
 
-/** Versions of each API that clients can use: ApiVersions must return exactly these, and tests run in each of them. */
+/**
+ * The range of versions that clients can use, by API key. ApiVersions must return exactly these ranges, and the tests
+ * run each API in every version of its range.
+ */
 export const SERVED: Readonly<Record<number, readonly [oldest: number, newest: number]>> = {
   0: [0, 13],
   1: [0, 18],
@@ -199,7 +202,10 @@ export function rawRequest(
   return Buffer.concat([frame, body])
 }
 
-/** A broker in this process with real sockets and a temporary directory, and a first connection to it. */
+/**
+ * A broker that runs in the test's process, with real sockets and a temporary data directory. The object also holds an
+ * open client connection to the broker.
+ */
 export class TestBroker {
   readonly broker: RunningBroker
   readonly wire: Wire

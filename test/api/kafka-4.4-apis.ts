@@ -1,6 +1,7 @@
 /**
- * What a freshly formatted node of Apache Kafka 4.4.0 (Apache Software Foundation, Apache License 2.0) answers to
- * ApiVersions: key, name, and the versions on a broker listener and on a controller listener (- for none).
+ * The ApiVersions response of a freshly formatted node of Apache Kafka 4.4.0 (Apache Software Foundation, Apache
+ * License 2.0). Each line has an API's key, its name, its versions on a broker listener, and its versions on a
+ * controller listener. A `-` means that the listener does not serve the API.
  */
 export const APIS = `
 0 Produce 0-13 -

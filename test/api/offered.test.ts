@@ -8,7 +8,10 @@ import { APIS, FEATURES } from './kafka-4.4-apis.ts'
 
 const LISTENERS = ['broker', 'controller'] as const
 
-/** APIs that brokers serve from v0 on, for the clients that Apache Kafka 4 has dropped (KIP-896). */
+/**
+ * Matches the APIs that this broker serves from v0 on. It keeps these versions for old clients, which Apache Kafka 4 no
+ * longer supports (KIP-896).
+ */
 const FROM_V0 = new RegExp(
   '^(Fetch|ListOffsets|Offset(Commit|Fetch|ForLeaderEpoch)|(Create|Delete)Topics|WriteTxnMarkers|\\w+Acls|' +
     'DescribeConfigs|AlterReplicaLogDirs|DescribeLogDirs|\\w+DelegationToken)$',

@@ -9,7 +9,8 @@ import { batchOf, requestBytes, SERVED, TestBroker } from './harness.ts'
 const SHORT = 60
 const LONG = 600
 /**
- * A request with ten times the elements may cost at most this factor more. Quadratic work would give a factor of 100.
+ * A request with ten times as many elements may cost at most this many times as much. Quadratic work would cost 100
+ * times as much.
  */
 const MAX_GROWTH = 25
 /** Allowance for function calls that background work makes during a measurement. */
@@ -74,7 +75,8 @@ t.test('work, heap use and response size grow linearly with the length of each a
   await session.post('Profiler.enable')
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
 
-  // The profiler counts an array search as one call, whatever its length, so the searched elements are counted here.
+  // The total length of all arrays that were searched with `includes`, `indexOf` or `lastIndexOf`. It is counted
+  // separately, because the profiler sees a search as one call however long the array is.
   let searched = 0
   for (const name of ['includes', 'indexOf', 'lastIndexOf'] as const) {
     const search = Array.prototype[name] as (...args: unknown[]) => unknown

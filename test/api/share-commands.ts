@@ -12,7 +12,10 @@ type Command = Parameters<Commands[string]>[1]
 
 const UNKNOWN_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAACQ'
 
-/** Waits a moment when a transcript is being recorded, because Apache Kafka writes some records after its response. */
+/**
+ * Waits 300 ms if the test runs against Apache Kafka to record its behaviour. Apache Kafka writes some records only
+ * after it has sent its response.
+ */
 const pause = async () => process.env.APACHE_KAFKA && setTimeout(300)
 
 /** Parses acknowledgements such as `0-4:1;5-6:2,3`: each offset range has one acknowledge type, or one per offset. */
@@ -175,7 +178,10 @@ export function shareCommands(): Commands {
     'drop-offsets': (wire, { groupId, options }) =>
       wire.send(API_KEY.DELETE_SHARE_GROUP_OFFSETS, 0, { groupId, topics: [{ topicName: options.of ?? topic.name }] }),
 
-    /** Returns the group's new records in `__share_group_state`, numbered for each partition. */
+    /**
+     * Returns the records that were written to `__share_group_state` for the group since the last call. Each is
+     * labelled `PARTITION.N`, where N counts the returned records of that partition.
+     */
     async state(wire, { groupId, options }) {
       const counts = new Map<number, number>()
       return (await newRecords(wire, '__share_group_state', Number(options.count ?? 0))).flatMap((record) => {

@@ -66,7 +66,10 @@ export class ShareConsumer {
     })
   }
 
-  /** Sends a ShareFetch. Returns the acquired ranges in the format of `rangesOf`, or the name of the error. */
+  /**
+   * Sends a ShareFetch. Returns the acquired offset ranges with their delivery counts, such as `0-4x1 5-5x2`, or the
+   * name of the error.
+   */
   async fetch(fields: object = {}): Promise<string> {
     const { errorCode, responses } = await this.send(fields)
     const [partition] = responses.flatMap(({ partitions }) => partitions)
@@ -74,12 +77,12 @@ export class ShareConsumer {
     return code ? errorName(code) : rangesOf(partition?.acquiredRecords ?? [])
   }
 
-  /** Sends a ShareAcknowledge for `text`, in the format of `acknowledgements`. */
+  /** Sends a ShareAcknowledge. `text` lists offset ranges with their acknowledge types, such as `0-4:1;5-6:2,3`. */
   sendAcknowledge(text: string) {
     return this.wire.send(API_KEY.SHARE_ACKNOWLEDGE, 2, { ...this.#request(text), isRenewAck: text.includes(':4') })
   }
 
-  /** Like `sendAcknowledge`, but returns the name of the error. */
+  /** Sends a ShareAcknowledge, and returns the name of the response's error code. */
   async acknowledge(text: string): Promise<string> {
     const { errorCode, responses } = await this.sendAcknowledge(text)
     return errorName(errorCode || responses[0]!.partitions[0]!.errorCode)

@@ -50,7 +50,7 @@ export class TestProducer {
     })
   }
 
-  /** Ends the transaction; in v5 the producer goes on with the epoch of the response. */
+  /** Commits or aborts the transaction with EndTxn. From v5 on, the producer adopts the new epoch in the response. */
   async end(committed: boolean, version = 4): Promise<ErrorCode> {
     const { transactionalId, producerId, producerEpoch } = this
     const body = { transactionalId, producerId, producerEpoch, committed }

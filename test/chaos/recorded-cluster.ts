@@ -22,7 +22,10 @@ const CONFIG = {
   'group.initial.rebalance.delay.ms': '0',
 }
 
-/** Starts a cluster with test controls, which is stopped at the end of the test. */
+/**
+ * Starts a cluster that lets the test observe requests and inject faults. The cluster is stopped at the end of the
+ * test.
+ */
 async function startObserved(t: Test, brokers: number, config: Record<string, string>): Promise<Cluster> {
   const dataDir = makeTemporaryDirectory()
   const options = { flags: { ...CONFIG, ...config } }
@@ -100,8 +103,8 @@ export class Scene {
   }
 
   /**
-   * Tells the recorder that a failure has begun, without injecting a real one. It counts as ongoing until the run ends
-   * its failures.
+   * Notes in the chaos run's recording that a failure has begun, without injecting a real one. The failure counts as
+   * ongoing until the run ends all its failures.
    */
   fail(text = 'a failure'): void {
     this.recorder.failure({ kind: 'test', text })
@@ -186,7 +189,7 @@ export class Scene {
     return { producerId: Number(producerId), producerEpoch, baseSequence: 0 }
   }
 
-  /** Writes a transaction with one batch, and waits for its marker. */
+  /** Writes one batch in a transaction, commits or aborts it, and waits until the transaction marker is written. */
   async transact(keys: readonly string[], committed: boolean, topic = this.topic): Promise<void> {
     const transactionalId = `${this.topic}-writer`
     const producer = await this.initProducer(transactionalId)

@@ -3,8 +3,8 @@ import { FAILURES } from '../../src/chaos/failures.ts'
 import { drawSchedule } from '../../src/chaos/schedule.ts'
 
 /**
- * Returns the failures that the schedule of a seed begins within `durationMs`. Each comes with the target that it picks
- * out of ten candidates.
+ * Generates the random schedule of a chaos run from `seed`, and returns the failures that begin within `durationMs`.
+ * Each failure is returned with the target that it picks from ten candidates.
  */
 function failuresOf(seed: number, durationMs: number, killsApplication = false) {
   const failures = []

@@ -28,7 +28,10 @@ interface Streams {
   stderr: Output
 }
 
-/** The standard streams of the command that runs in the current async context, if one does. */
+/**
+ * Holds the standard streams of the CLI command that is running in the current async context. It is empty outside a
+ * command.
+ */
 const current = new AsyncLocalStorage<Streams>()
 
 for (const name of ['stdin', 'stdout', 'stderr'] as const) {

@@ -1,4 +1,5 @@
-// compat/tools compares the tools with those of Apache Kafka. These tests cover what only our tools do, and a few formats.
+// These tests cover the behaviour in which our versions of Kafka's command-line tools go beyond the originals, and a
+// few output formats. The suite in compat/tools compares them with the originals.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'

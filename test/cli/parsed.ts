@@ -1,7 +1,9 @@
 import { createProgram } from '../../src/cli/program.ts'
 import { addTools } from '../../src/cli/tools.ts'
 
-/** The error that is thrown when a command line has been accepted, so that the command does not run. */
+/**
+ * This error is thrown on purpose once a command line has been parsed successfully. It keeps the command from running.
+ */
 class Accepted extends Error {
   readonly args: Readonly<Record<string, unknown>>
   constructor(args: Readonly<Record<string, unknown>>) {

@@ -41,7 +41,10 @@ interface Option {
 
 /** The subcommand, positional arguments and options of a command, as parsed from its `--help` output. */
 interface Help {
-  /** The words to add to the command: a subcommand if it has some, and its required positional arguments. */
+  /**
+   * The extra arguments that make the command line complete: a subcommand if the command needs one, and the required
+   * positional arguments.
+   */
   readonly words: readonly string[]
   readonly options: readonly Option[]
 }
@@ -93,7 +96,8 @@ async function problemOf(line: string): Promise<string | undefined> {
   if (option?.flags.includes('--help') || option?.flags.includes('--version')) return undefined
   const required = options.filter((other) => other.isRequired && other !== option)
   const start = [...command.split(' '), ...words, ...required.flatMap(({ flags, values }) => [flags[0]!, values[0]!])]
-  // The help does not list an option that is hidden or negated, or that is another name for a positional argument.
+  // If `--help` does not list the option, it is tried with every sample value and without a value. An option is
+  // unlisted if it is hidden or negated, or is another name for a positional argument.
   const values = option === undefined ? [...TEXTS, undefined] : option.values.length === 0 ? [undefined] : option.values
   let problem = ''
   for (const value of values) {

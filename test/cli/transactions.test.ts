@@ -4,7 +4,8 @@ import { TestProducer } from '../api/test-producer.ts'
 import { runCommand } from './command.ts'
 
 t.test('transactions', async (t) => {
-  // Without verification a producer can write in a transaction that the coordinator does not know.
+  // Partition verification is turned off, so that a producer can write transactional records without the transaction
+  // coordinator knowing of them.
   const config = { 'transaction.partition.verification.enable': 'false' }
   const broker = await TestBroker.start(t, { topics: { orders: { partitions: 2 } }, config })
   const odradek = (...args: string[]) =>

@@ -3,8 +3,8 @@ import { createProgram } from '../../src/cli/program.ts'
 import { addTools } from '../../src/cli/tools.ts'
 
 /**
- * Returns the error for a wrong command line. If the line is accepted by mistake, its command has no server to connect
- * to.
+ * Parses an invalid command line and returns its usage error. If the line is accepted by mistake, the command can do no
+ * harm, because it has no server to connect to.
  */
 const refusal = async (line: string): Promise<string[]> => {
   try {

@@ -12,7 +12,10 @@ function clientOf(isBesideBroker: boolean) {
   return { client: { isBesideBroker, system: { timers: { after } } } as unknown as Client, timeouts }
 }
 
-/** Runs `inParts` for lists of these lengths at the same time, and returns the requests and their answers in order. */
+/**
+ * Splits lists of these lengths into requests with `inParts`, all concurrently. Returns the order of events as text: an
+ * index range such as `0-49` for each request, and `answer` for each response.
+ */
 async function stepsOf(isBesideBroker: boolean, ...lengths: number[]): Promise<string> {
   const steps: string[] = []
   const { client } = clientOf(isBesideBroker)

@@ -12,7 +12,10 @@ async function finished<T>(steps: Steps<T>): Promise<T> {
   }
 }
 
-/** Returns a search for `cents = 1`, in which every schema decodes every value to a match. */
+/**
+ * Sets up a record search with the filter `cents = 1`. The decoder is a stub that returns `{ cents: 1 }` for every
+ * schema and value, so every decoded record matches.
+ */
 function search() {
   const state = { nowMs: 0, lookups: 0 }
   const decoderOf = async () => {

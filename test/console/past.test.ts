@@ -7,7 +7,10 @@ import { ManualTime } from '../../src/testing/manual-time.ts'
 
 const ORDERS = { topic: 'orders', partition: 0 }
 
-/** Returns the samplers of some brokers, and a function that sets each broker's offsets and lets it take a sample. */
+/**
+ * Creates an `OffsetTrends`, which samples offsets periodically, for each of `count` brokers. The returned `sample`
+ * function sets each broker's offsets and advances the clock to the next sample.
+ */
 function samplers(count: number) {
   const time = new ManualTime()
   let current: CurrentOffset[][] = []

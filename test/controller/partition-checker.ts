@@ -10,7 +10,7 @@ const RECOVERING = 1
 
 /** Describes the events since the last check that the checker cannot see in the metadata image. */
 export interface Events {
-  /** Broker that stopped uncleanly and has registered again. */
+  /** The id of a broker that has registered again after an unclean stop. */
   readonly uncleanRestart?: number
   /** ISR that a leader proposed with AlterPartition. Ignored if the controller did not change the partition. */
   readonly proposed?: { readonly topicId: string; readonly index: number; readonly isr: readonly number[] }
@@ -18,8 +18,8 @@ export interface Events {
 
 /**
  * Checks every partition of a cluster after each decision of the controller, and throws if an invariant is broken. The
- * checker sees no records, so it assumes the worst: whenever an ISR is large enough to commit records, it has done so,
- * and only the members of that ISR have those records.
+ * checker cannot see the partitions' logs, so it assumes the worst case. Whenever an ISR is large enough to commit
+ * records, the checker assumes that new records were committed, and that only the members of that ISR have them.
  */
 export class PartitionChecker {
   readonly #minIsr: number
@@ -108,7 +108,10 @@ export class PartitionChecker {
     if (partitionEpoch <= before.partitionEpoch) fail('a change without a new partition epoch')
   }
 
-  /** Checks that ISR and ELR have all committed records, except after an unclean election. */
+  /**
+   * Checks that every member of the ISR and every eligible leader replica (ELR) has all committed records, except after
+   * an unclean election.
+   */
   #checkContents(
     key: string,
     { leader, isr, elr, replicas, leaderRecoveryState }: PartitionImage,

@@ -47,7 +47,7 @@ class Cluster {
   readonly #system = createMemorySystem(7)
   readonly controller: Controller
   readonly checker: PartitionChecker
-  /** Stopped brokers, and whether they stopped cleanly. */
+  /** For each stopped broker, by id: whether it shut down cleanly, and its last broker epoch. */
   readonly #down = new Map<number, { clean: boolean; epoch: bigint }>()
   readonly #lives = new Map<number, number>()
 
@@ -121,7 +121,10 @@ class Cluster {
     }
   }
 
-  /** Proposes an ISR of the live replicas in `wanted`. */
+  /**
+   * Sends AlterPartition for a partition. The proposed ISR consists of the leader and those replicas in `wanted` that
+   * are on live brokers.
+   */
   alter(index: number, wanted: readonly number[], stale = 0): Events['proposed'] {
     const { image } = this.controller
     const { leader, leaderEpoch, partitionEpoch, replicas } = this.partition(index)

@@ -15,7 +15,7 @@ type Update = [feature: string, level: number, type?: number]
 
 const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
 const cluster = replayed(clusterOf(1, 2), [level(GROUP_VERSION, 1), level(TRANSACTION_VERSION, 2)])
-/** Returns the cluster with other feature levels. */
+/** Returns the metadata image `on` with its features set to the given levels. */
 const at = (levels: Readonly<Record<string, number>>, on = cluster) =>
   replayed(
     on,

@@ -10,7 +10,10 @@ interface Waiting {
   reject: (error: unknown) => void
 }
 
-/** A coordinator's partitions in memory. Appends commit at once; if `isHeld` is set, they wait for `commitNext`. */
+/**
+ * An in-memory log for the partitions of a coordinator's internal topic. An append is committed at once, unless
+ * `isHeld` is set. In that case it waits until the test calls `commitNext`.
+ */
 export class MemoryLog implements CoordinatorLog {
   readonly batches = new Map<number, Buffer[]>()
   /** Whether appends wait for `commitNext` or `rejectNext`. */

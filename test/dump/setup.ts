@@ -7,7 +7,10 @@ import type { DumpContent } from '../../src/dump/manifest.ts'
 import { DumpWriter } from '../../src/dump/writer.ts'
 import type { TestControls } from '../../src/instruments/controls.ts'
 
-/** Returns a batch with a record at each offset. The key and the value of a record are `k` and `v` with its offset. */
+/**
+ * Returns a batch with a record at each of the given offsets. The record at offset 7, for example, has the key `k7` and
+ * the value `v7`.
+ */
 export function batchAt(
   offsets: readonly number[],
   header: BatchHeader & { timestamp?: number; padding?: number } = {},
@@ -25,7 +28,7 @@ export function batchAt(
 export interface MadeTopic {
   readonly name: string
   readonly configs?: Readonly<Record<string, string>>
-  /** The batches of each partition. A number stands for a partition without records that begins at that offset. */
+  /** The batches of each partition. An empty partition is given as a number instead, which is its log start offset. */
   readonly partitions: readonly (readonly BatchView[] | number)[]
 }
 

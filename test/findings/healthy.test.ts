@@ -8,7 +8,7 @@ import { clientOf, start } from '../instruments/setup.ts'
 import { until } from '../until.ts'
 import { connect, consume, fetched, impatient, KEEP_SESSIONS, kindsOf, producerOf, send } from './setup.ts'
 
-/** Asserts that a broker has no findings at present, and none 15 minutes later. */
+/** Asserts that the broker's health checks report no problems, either now or 15 minutes later. */
 async function staysHealthy(t: Test, broker: TestControls, options: FindingsOptions = {}): Promise<void> {
   t.same(await broker.findings(options), [])
   await broker.clock.advance('15m', KEEP_SESSIONS)

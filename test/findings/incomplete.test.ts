@@ -1,4 +1,5 @@
-// Tests the difference between a check that has failed, and a check that even a healthy cluster does not allow.
+// These tests cover health checks that cannot be completed. A check that failed must be told apart from a check that
+// the cluster does not support even when it is healthy.
 import t, { type Test } from 'tap'
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 import { Client, Connection } from '../../src/client/client.ts'
@@ -11,7 +12,10 @@ import { PeerError } from '../../src/net/peer.ts'
 import { start } from '../instruments/setup.ts'
 import { connect, doctor } from './setup.ts'
 
-/** Until the test ends, `replace` may return a response in place of the broker, for each client in this process. */
+/**
+ * Intercepts the requests of all clients in this process until the test ends. If `replace` returns a response for a
+ * request, the client gets that response, and the request is not sent.
+ */
 function intercept(t: Test, replace: (key: ApiKey, body: object) => Promise<unknown> | undefined): void {
   const { send } = Connection.prototype
   t.capture(Connection.prototype, 'send', function (this: Connection, key: ApiKey, body: object, options?: object) {
@@ -19,7 +23,10 @@ function intercept(t: Test, replace: (key: ApiKey, body: object) => Promise<unkn
   })
 }
 
-/** Answers a request for the history as Apache Kafka does, which returns no entry for a config that it does not know. */
+/**
+ * Imitates Apache Kafka's answer to a DescribeConfigs request for `odradek.observations.*`, the keys through which this
+ * broker exposes what it has observed. Apache Kafka does not know these keys, so it returns no entries.
+ */
 const withoutHistory = (key: ApiKey, body: object) =>
   key === API_KEY.DESCRIBE_CONFIGS && JSON.stringify(body).includes('odradek.observations.')
     ? Promise.resolve({ results: [{ errorCode: 0, configs: [] }] })

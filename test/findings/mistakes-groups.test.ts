@@ -45,7 +45,8 @@ t.test('a request for a missing topic is reported only if a topic with a similar
 
 t.test('a subscription to a topic that does not exist is reported until the topic is created', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
-  // kafkajs refuses to subscribe to a missing topic. This assigner names the topic, as the Java client does.
+  // kafkajs refuses to subscribe to a missing topic, but the Java client allows it. To imitate the Java client, this
+  // assigner adds the missing topic `refunds` to the member's subscription.
   const assigner: PartitionAssigner = (context) => {
     const { protocol, ...rest } = kafkajs.PartitionAssigners.roundRobin(context)
     return { ...rest, protocol: ({ topics }) => protocol.call(rest, { topics: [...topics, 'refunds'] }) }

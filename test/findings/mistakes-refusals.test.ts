@@ -5,7 +5,10 @@ import { runCommand } from '../cli/command.ts'
 import { start } from '../instruments/setup.ts'
 import { impatient, KEEP_SESSIONS, kindsOf, onlyFinding, producerOf, send } from './setup.ts'
 
-/** Lets an attempt fail five times, and returns the only finding that the broker has 15 minutes later. */
+/**
+ * Calls `attempt`, which must fail, five times. Returns the single problem that the broker's health checks report 15
+ * minutes later.
+ */
 async function afterFailures(t: Test, broker: TestControls, attempt: () => Promise<unknown>) {
   for (let times = 0; times < 5; times++) await t.rejects(attempt())
   await broker.clock.advance('15m', KEEP_SESSIONS)

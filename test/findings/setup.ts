@@ -21,7 +21,10 @@ export const KEEP_SESSIONS = { keepSessions: true }
 
 export const kindsOf = async (broker: TestControls) => (await broker.findings()).map(({ kind }) => kind)
 
-/** Waits for findings, and asserts that there is exactly one. */
+/**
+ * Waits until the broker's health checks report a problem (a finding). Asserts that there is exactly one, and returns
+ * it.
+ */
 export async function onlyFinding(t: Test, broker: TestControls): Promise<Finding> {
   await until(async () => (await broker.findings()).length)
   const findings = await broker.findings()
@@ -37,7 +40,7 @@ export async function doctor(bootstrap: string, ...args: string[]) {
   return { ...result, code }
 }
 
-/** Waits for a finding of one kind, and returns it. */
+/** Waits until the broker's health checks report a problem of the given kind, and returns that finding. */
 export async function findingOf(broker: TestControls, kind: FindingKind): Promise<Finding> {
   let found: Finding | undefined
   await until(async () => {
@@ -70,7 +73,7 @@ export async function consume(t: Test, kafka: Kafka, topic: string, options: Con
   return consumer
 }
 
-/** Resolves when a consumer has fetched. */
+/** Resolves once the broker has received a Fetch request. */
 export const fetched = (broker: TestControls) => until(() => broker.activity.requests({ api: 'Fetch' }).length)
 
 /** Returns a connected producer, which is disconnected at the end of the test. */

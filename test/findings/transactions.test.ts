@@ -5,7 +5,8 @@ import { start } from '../instruments/setup.ts'
 import { consume, fetched, onlyFinding } from './setup.ts'
 
 t.test('a transaction that no coordinator knows is reported as hanging once it is 15 minutes old', async (t) => {
-  // Without verification a producer can write in a transaction that the coordinator does not know.
+  // Partition verification is turned off, so that a producer can write transactional records without the transaction
+  // coordinator knowing of them.
   const config = { 'transaction.partition.verification.enable': 'false' }
   const { broker, kafka } = await start(t, { young: {}, old: {} }, { config })
   const wire = await Wire.open(broker.port)

@@ -23,7 +23,8 @@ t.test('the test controls of a cluster', async (t) => {
       const fault = cluster.faults.error('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 3 })
       const producer = kafka.producer()
       await producer.connect()
-      // With several partitions in one request, kafkajs loses a record whose leader has moved.
+      // Each record is sent in its own request. If a request covers several partitions, kafkajs loses the record for a
+      // partition whose leader has moved.
       for (const message of seed) await producer.send({ topic: 'orders', messages: [message] })
       await Promise.all([producer.disconnect(), ofFollower.hit()])
       t.same([fault.hits, forClients.hits], [3, 0])

@@ -64,7 +64,7 @@ t.test('advancing the clock by a week applies retention and expires sessions', a
   t.ok(broker.clock.now.getTime() - before >= 8 * 86_400_000)
   const { low, high } = (await admin.fetchTopicOffsets('orders'))[0]!
   t.same([low, high], ['1', '1'])
-  // The session of the member is over, so it joins again.
+  // The member's session has expired, so the member joins the group again. This loop waits for that second join.
   while (joins.length < 2) await new Promise((resolve) => setTimeout(resolve, 10))
   await Promise.all([producer.disconnect(), consumer.disconnect(), admin.disconnect()])
 })
@@ -183,7 +183,7 @@ t.test('a snapshot brings back topics, records with their offsets, and group off
   t.teardown(() => Promise.all([producer.disconnect(), admin.disconnect()]))
   const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value, partition: 1 }] })
   for (const value of ['a', 'b', 'c']) await send(value)
-  // kafkajs deletes records only of topics that it knows.
+  // This call makes kafkajs load the topic's metadata, which it needs before it can delete records.
   await admin.fetchTopicOffsets('orders')
   await admin.deleteTopicRecords({ topic: 'orders', partitions: [{ partition: 1, offset: '1' }] })
   await admin.setOffsets({ groupId: 'readers', topic: 'orders', partitions: [{ partition: 1, offset: '2' }] })

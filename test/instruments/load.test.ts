@@ -33,7 +33,10 @@ async function withBroker<T>(
   return use(broker).finally(broker.stop)
 }
 
-/** Starts a node with a dump that is already open, and collects its warnings. */
+/**
+ * Starts a node that loads the given dump of topics, which the caller has already opened. Collects the warnings that
+ * the node logs.
+ */
 function nodeWith(t: Test, dump: Dump, dataDir: string) {
   const warned: string[] = []
   const warnings = { ...silentLogger, warn: (text: string) => void warned.push(text) }

@@ -51,7 +51,10 @@ function isTls(bytes: Buffer): boolean {
   return true
 }
 
-/** Returns the bytes of all connections of a cluster whose nodes reach each other by this protocol. */
+/**
+ * Runs a cluster whose nodes connect to each other with the given security protocol, and returns the raw bytes that
+ * were captured on these connections.
+ */
 async function wireOf(t: Test, dir: string, protocol: 'SASL_PLAINTEXT' | 'SSL' | 'SASL_SSL'): Promise<Buffer[]> {
   const seen: Buffer[][] = []
   const secured = (tls: boolean) => localSecurity({ tls, sasl: { users: { alice: PASSWORD } }, isCluster: true }, {})

@@ -107,7 +107,8 @@ function check(t: Test, { disk, trace }: { disk: MemoryDisk; trace: Trace }, nam
   }
   for (const [offset, bytes] of found) {
     const known = trace.appended.get(offset)
-    // A batch at an unknown offset is allowed, because an interrupted truncation may leave records behind.
+    // The log may have a batch at an offset where the test expects none, because an interrupted truncation can leave
+    // records behind.
     if (known !== undefined && !known.equals(bytes)) t.fail(`${name}: something else is at ${offset}`)
   }
   if (world.log.logEndOffset < trace.written)
@@ -115,7 +116,10 @@ function check(t: Test, { disk, trace }: { disk: MemoryDisk; trace: Trace }, nam
   compareWithRebuild(t, world, name)
 }
 
-/** Compares indexes, epochs and producers after recovery with those of a full scan. */
+/**
+ * Checks that the indexes, leader epochs and producer state after recovery equal those that are rebuilt by scanning the
+ * whole log.
+ */
 function compareWithRebuild(t: Test, world: LogWorld, name: string): void {
   const before = describe(world.log)
   world.log.abandon()

@@ -4,7 +4,10 @@ import { batch, DIR, LogWorld, NOW_MS } from './world.ts'
 const SMALL = { 'internal.segment.bytes': 1500 }
 const FILE = `${DIR}/leader-epoch-checkpoint`
 
-/** Writes records in epochs 0, 2, 4 and 6, in several segments, then some in epoch 10 above the recovery point. */
+/**
+ * Creates a log with several segments of records from the leader epochs 0, 2, 4 and 6. Further records from epoch 10
+ * lie above the recovery point.
+ */
 async function written(): Promise<{ world: LogWorld; recoveryPoint: number; epochs: unknown }> {
   const world = new LogWorld(SMALL)
   const append = (leaderEpoch: number, count: number) => {

@@ -24,8 +24,8 @@ function compact(w: LogWorld): Promise<void> {
 }
 
 /**
- * Calls `action`, and returns a copy of the disk for each disk operation, as a kill just before that operation would
- * leave it.
+ * Calls `action`, and copies the disk just before each disk operation. Returns the copies, which are the states in
+ * which a kill could leave the disk.
  */
 async function killsDuring(disk: MemoryDisk, action: () => unknown): Promise<MemoryDisk[]> {
   const disks: MemoryDisk[] = []
@@ -183,7 +183,7 @@ t.test('aborted transactions stay aborted if both a compaction and its recovery 
   w.log.roll()
   w.log.highWatermark = 2
   await w.log.flush()
-  // A real disk lists a directory in any order.
+  // Makes a disk list its directories in reverse order, because a real file system guarantees no order.
   const backwards = (disk: MemoryDisk) => {
     const list = disk.list.bind(disk)
     disk.list = (path) => list(path).reverse()

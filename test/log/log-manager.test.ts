@@ -197,7 +197,7 @@ t.test('periodic checkpoints survive a kill', async (t) => {
   w.time.advance(60_000)
   await w.time.settle()
   t.equal(w.text('/a/replication-offset-checkpoint'), '0\n1\nt 0 5\n')
-  // The recovery point stays in the active segment, whose indexes are not written yet.
+  // The recovery point does not advance past the active segment, because that segment's indexes are not written yet.
   t.equal(w.text('/a/recovery-point-offset-checkpoint'), '0\n1\nt 0 4\n')
   w.disk.crash('written')
   const again = await w.open()

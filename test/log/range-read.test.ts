@@ -51,7 +51,8 @@ t.test('a file range has the same bytes as a read into buffers, and ends below t
       if (!sent.records.some(isFileRange)) continue
       ranges++
       const copied = await world.log.read({ ...options, upTo: Math.min(options.upTo, highWatermark) })
-      // A read into buffers leaves out a batch header that is cut off; a range may end with such a header.
+      // The two results may differ at their end. If the byte limit cuts a batch within its header, a read into buffers
+      // omits that fragment, but a read that returns a file range may include it.
       const isSame = contentOf(sent.records[0]!).subarray(0, copied.bytes).equals(Buffer.concat(copied.records))
       if (!isSame || sent.bytes - copied.bytes >= 61) return false
       if (sent.firstBatchIncomplete !== copied.firstBatchIncomplete) return false

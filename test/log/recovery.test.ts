@@ -4,7 +4,10 @@ import { buildMessageSet } from '../../protocol/records/legacy.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 import { batch, batchOf, DIR, LogWorld, NOW_MS } from './world.ts'
 
-/** Creates a log with three segments of three batches of 300 bytes, one offset each, then one more batch. */
+/**
+ * Creates a log of ten batches: three segments with three batches each, followed by one more batch. Each batch has 300
+ * bytes and one record.
+ */
 async function filled(changes: Record<string, unknown> = {}) {
   const w = new LogWorld({ 'internal.segment.bytes': 1000, 'index.interval.bytes': 0, ...changes })
   w.log.assignEpoch(0, 0)

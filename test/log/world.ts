@@ -35,7 +35,10 @@ export class LogWorld {
     this.log = this.open(options)
   }
 
-  /** Returns time slices for background work that run back to back, without the clock having to advance. */
+  /**
+   * Returns a scheduler for background work that runs its time slices one directly after another, so that the test does
+   * not have to advance the clock.
+   */
   get slices(): Slices {
     return new Slices({ clock: this.time, timers: { after: this.time.after.bind(this.time), soon: queueMicrotask } })
   }

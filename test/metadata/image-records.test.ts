@@ -27,7 +27,10 @@ const entity = fc.uniqueArray(
   },
 )
 
-/** Returns every type of record that changes an image, as a log with this metadata.version may contain it. */
+/**
+ * Generates metadata records of every type that changes the metadata image, in the form that is valid at this level of
+ * metadata.version.
+ */
 const recordsAt = (level: number): fc.Arbitrary<MetadataRecord[]> => {
   const of = <Value>(value: fc.Arbitrary<Value>, make: (value: Value) => MetadataRecord) => value.map(make)
   const broker = of(
@@ -194,7 +197,8 @@ t.test('a metadata image is unchanged after it is written as a snapshot and read
 t.test(
   'loading a snapshot over an older metadata image results in the image that the snapshot was taken from',
   async (t) => {
-    // Producer ids only grow, and partitions of an existing topic are never removed.
+    // The second image must be a possible successor of the first. It gets a higher next producer id, because that id
+    // only grows. It also gets other topic ids, because an existing topic never loses partitions.
     const later = record('ProducerIdsRecord', 0, { brokerId: 1, brokerEpoch: 1n, nextProducerId: 20_000n })
     const otherIds = ['WWWWWWWWWWWWWWWWWWWWWQ', 'XXXXXXXXXXXXXXXXXXXXXQ', 'YYYYYYYYYYYYYYYYYYYYYQ']
     fc.assert(

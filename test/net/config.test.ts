@@ -2,7 +2,10 @@ import t from 'tap'
 import { netConfig } from '../../src/net/config.ts'
 import { kafkaFacts } from '../fixtures/kafka/facts.ts'
 
-/** Keys with another default than in Apache Kafka: this broker listens only on loopback addresses by default. */
+/**
+ * The keys whose default differs from Apache Kafka's. For `listeners`, this broker's default is to listen only on
+ * loopback addresses.
+ */
 const DIFFERENT_DEFAULT = ['listeners']
 /** Changes in Apache Kafka 4.0 and 4.2 that the fixture does not contain. */
 const DIFFERENT_SINCE: Record<string, { type?: string; update?: string }> = {

@@ -51,7 +51,8 @@ export class Program {
     if (isRelayed) this.child.on('message', (unhandled: NodeJS.Signals) => this.child.kill(unhandled))
     this.child.stdout!.setEncoding('utf8').on('data', (text: string) => this.#wrote('stdout', text))
     this.child.stderr!.setEncoding('utf8').on('data', (text: string) => this.#wrote('stderr', text))
-    // Writing fails if the command ends before it has read its input.
+    // Errors on standard input are ignored, because writing to it fails if the command exits before it has read
+    // everything.
     this.child.stdin!.on('error', () => {})
     this.exited = new Promise((resolve, reject) => {
       this.child.on('error', reject)
@@ -65,7 +66,10 @@ export class Program {
     void this.exited.catch(() => {}).finally(() => programs.delete(this))
   }
 
-  /** Resolves when `found` returns a value for the output; rejects if the process ends before. */
+  /**
+   * Calls `found` as the process prints output, and resolves with the first result that is not undefined, null or
+   * false. Rejects if the process exits first.
+   */
   waitFor<T>(what: string, found: (program: Program) => T | undefined | null | false): Promise<T> {
     return new Promise((resolve, reject) => {
       const look = () => {

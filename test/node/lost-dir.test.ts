@@ -64,7 +64,10 @@ async function start(t: Test, disk: MemoryDisk, dirs = '/one,/two') {
   }
 }
 
-/** Writes a record to each partition and stops the broker. Returns the partitions of each directory. */
+/**
+ * Starts a broker, writes a record to each partition, and stops the broker. Returns the partitions that are stored in
+ * the log directory /two (`there`), and the remaining partitions (`here`).
+ */
 async function filled(t: Test, disk: MemoryDisk): Promise<{ here: number[]; there: number[] }> {
   const first = await start(t, disk)
   for (const partition of PARTITIONS) t.equal(await first.produce(partition, 'kept'), ErrorCode.NONE)

@@ -8,7 +8,10 @@ import { Node } from '../../src/node/node.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { batchOf, Wire } from '../api/harness.ts'
 
-/** Collects the files that replace an older version before their content is synced. */
+/**
+ * Watches a disk for unsafe renames. Returns an array that collects each file that is renamed over an existing file
+ * before its content has been synced.
+ */
 function watchRenames(disk: MemoryDisk): string[] {
   const unsynced = new Set<string>()
   const found: string[] = []

@@ -34,7 +34,10 @@ function listenerWith(settings: Texts) {
   return { tls: tls.listener('SSL')!.server, warnings }
 }
 
-/** Returns the error that stops the start, or else the warnings. Newer versions of OpenSSL load a SHA-1 certificate. */
+/**
+ * Sets up a TLS listener, and returns the error message if that fails, or else the warnings. Either can occur for a
+ * SHA-1 certificate, because only newer versions of OpenSSL load it.
+ */
 function complaintAtStart(settings: Texts): string {
   try {
     return listenerWith(settings).warnings.join()

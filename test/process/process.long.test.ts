@@ -186,7 +186,8 @@ t.test('signals', async (t) => {
       () => 'answered',
       () => 'closed',
     )
-    // The broker has read the fetch when it answers a later request on another connection.
+    // This request on another connection serves as a barrier: once it is answered, the broker has also read the earlier
+    // Fetch request.
     await idle.send(API_KEY.METADATA, 9, { topics: [] })
     program.signal('SIGTERM')
     t.strictSame(await program.exited, { code: 0, signal: null })
@@ -198,7 +199,8 @@ t.test('signals', async (t) => {
     const tmp = newDir()
     mkdirSync(tmp)
     const program = new Program({ args: ['start', '--port', '0', '-l', 'debug'], env: { TMPDIR: tmp } })
-    // The broker creates the directory after it has installed signal handlers, and long before it is ready.
+    // Waits until the broker's temporary directory appears. At that moment the broker has installed its signal
+    // handlers, but is still far from ready.
     await new Promise<void>((resolve) => {
       const look = () => (readdirSync(tmp).length > 0 ? resolve() : setImmediate(look))
       look()

@@ -6,8 +6,9 @@ import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import { type MessageFact as Fact, type FactField, kafkaFacts, kafkaMessages } from '../fixtures/kafka/facts.ts'
 import { allMessages } from './all-messages.ts'
 
-// Compares the definitions with those of Apache Kafka: for each version, the same fields in the same
-// order with the same types, nullability and tags; and for each field, the same default and ignorability.
+// These tests compare our message definitions with those of Apache Kafka. Each version must have the same fields in the
+// same order, with the same types, nullability and tags. Each field must have the same default and the same `ignorable`
+// flag.
 
 /**
  * The releases whose definitions are compared, from oldest to newest. A later definition replaces an earlier
@@ -15,7 +16,7 @@ import { allMessages } from './all-messages.ts'
  */
 const SOURCES = ['4.0-snapshot', '4.2', '4.3', '4.4'] as const
 
-/** Messages of Apache Kafka that have no definition here on purpose. */
+/** Patterns for the messages of Apache Kafka that this project deliberately does not define. */
 const LEFT_OUT = [
   // Apache Kafka 4.0 has removed these APIs.
   /^(LeaderAndIsr|StopReplica|UpdateMetadata|ControlledShutdown)(Request|Response)$/,
@@ -34,8 +35,9 @@ const LEFT_OUT = [
 ]
 
 /**
- * Messages that are not compared with older releases, where they have other field names (Vote, TxnOffsetCommit,
- * streams) or early-access layouts (share groups).
+ * Matches the messages that are not compared with the definitions of older Kafka releases. In those releases, Vote,
+ * TxnOffsetCommit and the streams messages have other field names, and the share group messages have early-access
+ * layouts.
  */
 const SUPERSEDED =
   /^(VoteRequest|TxnOffsetCommitRequest|StreamsGroupHeartbeatResponse|Share.*|ReadShareGroupStateSummaryResponse)$/

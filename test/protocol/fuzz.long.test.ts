@@ -10,8 +10,9 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { allMessages, versionsOf } from './all-messages.ts'
 import { arbitraryMessage } from './arbitrary.ts'
 
-// Checks that a decoder returns a value of bounded size or throws DecodeError for any bytes, and that the compiled
-// codec does the same as the interpreter.
+// These tests feed arbitrary bytes to the message decoders. A decoder must either return a value of bounded size or
+// throw DecodeError. The decoder that is compiled from a message definition must behave like the one that interprets
+// the definition.
 
 const RUNS_PER_VERSION = 25
 

@@ -72,7 +72,7 @@ t.test('the metadata.version listed for each release matches Apache Kafka', asyn
   const levels = kafkaFacts<Version>('metadata-versions')
   for (const release of KAFKA_RELEASES.filter((release) => release >= '3.3')) {
     const known = levels.filter((version) => version.release === release).map(({ level }) => level)
-    // The recorded data of Apache Kafka has no levels for 4.1 and 4.2.
+    // Kafka 4.1 and 4.2 are skipped, because the reference data has no metadata.version levels for these releases.
     if (known.length > 0) t.equal(featuresOf(release).get('metadata.version')?.highest, Math.max(...known), release)
   }
 })

@@ -9,8 +9,9 @@ import { Writer } from '../../protocol/wire/writer.ts'
 import { allMessages, versionsOf } from './all-messages.ts'
 import { arbitraryMessage } from './arbitrary.ts'
 
-// Checks for every version of every message that an encoded value is decoded to the same value, and that the compiled
-// codec and the interpreter agree in every byte.
+// These tests check, for every version of every message, that decoding an encoded value gives the same value. They also
+// check that the codec compiled from a message definition writes the same bytes as the codec that interprets the
+// definition.
 
 const RUNS_PER_VERSION = 15
 

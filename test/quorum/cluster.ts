@@ -41,7 +41,10 @@ export interface ClusterOptions {
   readonly joiners?: readonly number[]
   /** Ids of nodes without the controller role. */
   readonly observers?: readonly number[]
-  /** Whether the voters are in the log, as after formatting (KIP-853), instead of in the configuration. */
+  /**
+   * If true, the quorum is dynamic (KIP-853): its voter set is stored in the metadata log instead of in the
+   * configuration.
+   */
   readonly dynamic?: boolean
   readonly config?: Partial<QuorumConfig>
 }
@@ -80,7 +83,10 @@ export class QuorumCluster {
     throw new Error(`no success within a minute: ${what}`)
   }
 
-  /** The node that leads the newest epoch and has called its `onClaim` listeners. */
+  /**
+   * The node that is the leader of the newest epoch and has become the active controller, or undefined if there is
+   * none.
+   */
   get leader(): QuorumNode | undefined {
     return this.nodes
       .filter((node) => node.isUp && node.claimed !== undefined)
@@ -166,7 +172,9 @@ export class QuorumNode {
   #life:
     | { readonly system: KillableSystem; readonly quorum: MetadataQuorum; readonly gone: Promise<void>; end(): void }
     | undefined
-  /** Epoch in which this node is the active controller. */
+  /**
+   * The epoch in which this node is the active controller. It is undefined while the node is not the active controller.
+   */
   claimed: number | undefined
   failure: unknown
 

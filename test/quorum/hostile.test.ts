@@ -9,7 +9,8 @@ import { QuorumCluster, topic } from './cluster.ts'
 /** Generates small numbers, both valid and just outside the valid range. */
 const small = fc.integer({ min: -2, max: 6 })
 /**
- * Generates ids that are not voters. A voter's fetch acknowledges records, so a forged fetch could break the quorum.
+ * Generates node ids that do not belong to voters. Voters' ids are avoided because a fetch from a voter acknowledges
+ * records, so a forged one could break the quorum.
  */
 const notVoter = fc.constantFrom(-2, -1, 0, 4, 5)
 const topicId = fc.constantFrom('AAAAAAAAAAAAAAAAAAAAAQ', 'AAAAAAAAAAAAAAAAAAAAAA')

@@ -76,7 +76,7 @@ const topic = (name: string) =>
   record('TopicRecord', 0, { name, topicId: Buffer.alloc(16, name).toString('base64url') })
 const namesOf = (quorum: MetadataQuorum) => [...quorum.loader.image.topics.byName.keys()].sort()
 
-/** Starts a controller and registers its broker. */
+/** Activates a controller on the quorum, registers broker 1 with it, and sends that broker's first heartbeat. */
 async function live(quorum: MetadataQuorum, system: Omit<System, 'network'>, life = 0) {
   const { loader } = quorum
   const kraftVersion = () => quorum.kraftVersion
@@ -90,7 +90,8 @@ async function live(quorum: MetadataQuorum, system: Omit<System, 'network'>, lif
 const imageOf = (quorum: MetadataQuorum): MetadataRecord[] => [...imageRecords(quorum.loader.image)]
 
 /**
- * Returns the offset, the epoch and the record types of each batch in the log. Types of control records are numbers.
+ * Returns the offset, the epoch and the record types of each batch in the metadata log. The type of a control record is
+ * given as its numeric id.
  */
 function contents(quorum: MetadataQuorum) {
   return [...quorum.log.batches(0)].flatMap((bytes) =>

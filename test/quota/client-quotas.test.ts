@@ -20,7 +20,7 @@ const quotasOf = (list: readonly Quota[]) =>
     }),
   )
 
-/** Returns a node on which each client id has these quotas. */
+/** Sets up a node's quota enforcement, with `values` as the quotas of every client id. */
 function node(values: Record<string, number>) {
   const time = new ManualTime()
   const security = { ...EMPTY_IMAGE.security, quotas: quotasOf([[{ 'client-id': null }, values]]) }

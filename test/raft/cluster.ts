@@ -62,7 +62,10 @@ export interface NodeOptions {
   readonly mayHaveLostLog?: boolean
 }
 
-/** Network and disks of the nodes in a test. */
+/**
+ * The interface through which a test node sends requests and syncs its log. The test's implementation decides when
+ * these operations complete.
+ */
 export interface Network {
   readonly time: ManualTime
   readonly random: SeededRandom
@@ -88,7 +91,7 @@ export class TestNode {
   /** Counts how often the node has started. Responses to requests from before the latest start are dropped. */
   life = 0
   isUp = false
-  /** High watermark reported since the last start. */
+  /** The latest high watermark that the node has reported since it last started, or -1 if it has reported none. */
   highWatermark = -1
   readonly #network: Network
   readonly #pending = new Map<number, (answer: Reply) => void>()
@@ -176,7 +179,7 @@ export class TestNode {
     this.#input(() => this.raft.receive({ ...request, token, listener: LISTENER } as RaftRequest))
   }
 
-  /** Settles the first pending request of this API, with a response or an error. */
+  /** Completes the node's first pending request of this API, with `body` as the response. */
   answer(apiKey: number, body: object): void {
     this.#settle(apiKey, body as Answer)
   }

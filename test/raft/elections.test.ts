@@ -6,7 +6,10 @@ import { Simulation } from './simulation.ts'
 
 const NOW = { epoch: 1, offset: 1 }
 
-/** Starts one of three voters, without a connection to the others, in epoch 3 and with one record of epoch 1. */
+/**
+ * Starts one voter of a quorum of three, cut off from the other two. The voter is in epoch 3, and its log has one
+ * record from epoch 1.
+ */
 function isolatedVoter({ leaderId = -1 } = {}): { sim: Simulation; node: TestNode } {
   const sim = new Simulation(3)
   const log = new MemoryLog()

@@ -3,7 +3,10 @@ import { MemoryLog, staticVoter } from './cluster.ts'
 import { partitionOf, request, type Vote, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
-/** Starts a static voter whose metadata directory was empty without having been formatted by a user. */
+/**
+ * Starts a voter of a static quorum with an empty log. No user has formatted its metadata directory, so the voter must
+ * assume that it may have lost an earlier log.
+ */
 function emptyVoter() {
   const sim = new Simulation(5)
   const staticVoters = [1, 2, 3].map(staticVoter)

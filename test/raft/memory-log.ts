@@ -19,7 +19,7 @@ interface Snapshot {
 
 type VoterHistory = { voters: VoterSet; offset: number }[]
 
-/** A log in memory that can lose what is not synced. */
+/** An in-memory Raft log. A simulated power failure drops the records that have not been synced. */
 export class MemoryLog implements LogView {
   startOffset = 0
   syncedOffset = 0
@@ -166,7 +166,7 @@ export class MemoryLog implements LogView {
     if (voters) this.#voters.push({ voters, offset: id.offset - 1 })
   }
 
-  /** Loses records that are not synced, except those below `kept`. */
+  /** Simulates a power failure: drops the unsynced records, except those below the offset `kept`. */
   losePower(kept: number): void {
     this.truncateTo(Math.max(this.syncedOffset, Math.min(kept, this.endOffset)))
     this.syncedOffset = this.endOffset

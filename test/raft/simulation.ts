@@ -16,7 +16,10 @@ import {
 import { type Entry, MemoryLog } from './memory-log.ts'
 import { API_VERSIONS } from './transcript.ts'
 
-/** Faults of network and disks. `loss` and `duplication` are chances out of 1000. */
+/**
+ * The settings for injected network and disk faults. `loss` and `duplication` are the chances, out of 1000, that a
+ * message is lost or duplicated.
+ */
 export interface Faults {
   readonly loss: number
   readonly duplication: number
@@ -214,7 +217,7 @@ export class Simulation implements Network {
     }
   }
 
-  /** Injects random faults for this time, then ends all of them. */
+  /** Runs the simulation with random faults for `ms` milliseconds, and then ends all faults. */
   injectFaults(ms: number): void {
     const endMs = this.time.monotonicMs() + ms
     this.faults = MANY_FAULTS
@@ -244,7 +247,7 @@ export class Simulation implements Network {
     else if (node.isUp && node.highWatermark > node.log.startOffset) this.#takeSnapshot(node)
   }
 
-  /** Asks the leader to remove the node from the voters, or to add it. */
+  /** Asks the leader to remove the node from the voter set if it is a voter, or else to add it. */
   #changeVoters({ id }: TestNode): void {
     const { leader } = this
     if (leader === undefined || leader.log.kraftVersion === 0) return

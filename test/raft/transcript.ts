@@ -19,7 +19,8 @@ import type { Entry } from './memory-log.ts'
 const STEP_MS = 5
 
 /**
- * Runs a script of commands, and records all messages and what each node had to do.
+ * Runs a test script against simulated Raft nodes, and records every message and every action of the nodes as text.
+ * A script can use these commands:
  *
  *   nodes COUNT [static]   starts this many voters, by default in the log, otherwise by configuration
  *   observer ID            starts a broker

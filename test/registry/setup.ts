@@ -1,7 +1,10 @@
 import type { Test } from 'tap'
 import { type BrokerOptions, startBroker } from '../../src/library/start-broker.ts'
 
-/** Returns an Avro record whose fields are strings. A name that ends with `?` has a default. */
+/**
+ * Returns an Avro record schema with string fields of these names. A field gets a default value if its name ends with
+ * `?`.
+ */
 export const record = (name: string, ...fields: string[]): string =>
   JSON.stringify({
     type: 'record',

@@ -11,7 +11,10 @@ const SET_FOR_TOPIC = 1
 const EARLIEST = -2
 const READ_COMMITTED = 1
 
-/** A client that finds leaders and coordinators through one node. */
+/**
+ * A test client that reads records and groups from a cluster. It looks up partition leaders and coordinators through a
+ * single bootstrap node.
+ */
 export class Reader {
   readonly port: number
 

@@ -3,8 +3,8 @@ import { join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 
 /**
- * The folders with files from earlier releases. The first folder, in the repository, has each release's flags, routes
- * and one small data directory. The second folder is optional and has further files.
+ * The folders that hold fixtures from earlier releases. The first is in the repository, and has each release's
+ * command-line flags, HTTP routes and one small data directory. The second is optional and has further files.
  */
 const FOLDERS = ['test/fixtures/released', '../shared/released'].map((folder) => resolve(folder)).filter(existsSync)
 

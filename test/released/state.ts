@@ -1,4 +1,5 @@
-// Describes a cluster's state, except its records and classic groups, in the format of a release's state.txt.
+// This module describes a cluster's state as text, for comparison with the file state.txt that was saved with an
+// earlier release. The description omits records and classic groups.
 
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ShareConsumer, TOPIC } from '../api/share-harness.ts'
@@ -40,7 +41,10 @@ async function groups(reader: Reader): Promise<string[]> {
   return lines
 }
 
-/** Fetches as a member, and leaves without acknowledging: the records remain to be delivered. */
+/**
+ * Describes a share group's configs and the offsets that it still has to deliver. To find these offsets, it joins the
+ * group, fetches, and leaves without acknowledging anything.
+ */
 async function shareState(reader: Reader, groupId: string): Promise<string> {
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configurationKeys: null }]
   const { results } = await reader.ask(reader.port, (wire) => wire.send(API_KEY.DESCRIBE_CONFIGS, 4, { resources }))
@@ -56,7 +60,10 @@ async function shareState(reader: Reader, groupId: string): Promise<string> {
   return `${settings.join(', ')}, still to deliver of ${TOPIC}-0 [${offsets.join(', ')}]`
 }
 
-/** Returns the offsets of all available records. A record that was delivered several times comes in a fetch of its own. */
+/**
+ * Fetches as a share group member until no records are left, and returns the acquired offsets. Several fetches may be
+ * needed, because the broker sends a record that has been redelivered often in a response of its own.
+ */
 async function acquireAll(member: ShareConsumer): Promise<number[]> {
   const offsets: number[] = []
   for (;;) {

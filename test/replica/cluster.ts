@@ -42,15 +42,22 @@ const LISTENER = { listener: 'PLAINTEXT', remote: { host: '127.0.0.1', port: 1 }
 
 export type BrokerConfigValues = ConfigOf<typeof logConfig> & ConfigOf<typeof replicaConfig>
 
-/** One broker of a cluster: log, replicas, and the handlers for requests of other brokers. */
+/**
+ * A simulated broker in a replication test. It has logs, a replica manager, and handlers for the requests of other
+ * brokers.
+ */
 export class Node {
   readonly id: number
   readonly disk: MemoryDisk
-  /** False while the broker receives no metadata. */
+  /**
+   * Whether new metadata records reach this broker. A test sets it to false to leave the broker with stale metadata.
+   */
   receivesMetadata = true
-  /** False while the broker neither sends requests nor receives responses. */
+  /**
+   * Whether the broker's network works. While this is false, the broker neither sends requests nor receives responses.
+   */
   isConnected = true
-  /** Broker epoch. */
+  /** The broker epoch that this broker got when it last registered. */
   epoch = -1
   image: MetadataImage = EMPTY_IMAGE
   readonly #cluster: Cluster
@@ -158,7 +165,10 @@ export class Node {
     this.replicas.applyChanges(delta.topics.localChanges(this.id), delta.configs, this.image)
   }
 
-  /** Handles a request of another broker, with encoding and decoding. */
+  /**
+   * Handles a request from another broker. The request and the response are encoded and decoded, as they would be on a
+   * real network.
+   */
   async serve<Q extends Message<never>, S extends Message<never>>(
     request: Q,
     response: S,
@@ -273,7 +283,7 @@ export class Cluster {
     this.fence(id, false)
   }
 
-  /** Registers a new incarnation of a broker, fenced. */
+  /** Registers a new incarnation of a broker. The broker starts out fenced. */
   register(id: number, rack: string | null = null): void {
     const node = this.node(id)
     node.epoch = this.records.length
@@ -435,7 +445,7 @@ export class Cluster {
     return results[0]!
   }
 
-  /** Returns the partition's segments on the disk of a broker. */
+  /** Returns the concatenated contents of the partition's segment files on a broker's disk. */
   bytes(id: number, topic = 't'): Buffer {
     const files = [...this.node(id).disk.files()].filter(
       ([path]) => path.startsWith(`/data/${topic}-0/`) && path.endsWith('.log'),
@@ -443,7 +453,10 @@ export class Cluster {
     return Buffer.concat(files.map(([, content]) => content))
   }
 
-  /** Handles AlterPartition with the most important checks of the controller. */
+  /**
+   * Handles an AlterPartition request in place of the controller. It makes only the most important of the real
+   * controller's checks.
+   */
   async alterPartition(node: Node, request: typeof AlterPartitionRequest.Input): Promise<AlterPartitionResponse> {
     this.alterRequests.push(request)
     while (!this.controllerResponds) await new Promise<void>((resolve) => this.held.push(resolve))
@@ -506,7 +519,7 @@ const configRecord = (
   value: { resourceType, resourceName, name, value },
 })
 
-/** Enough time for all followers to learn the high watermark. */
+/** A time span that allows enough fetch rounds for all followers to learn the high watermark. */
 export const ROUNDS_MS = 2_000
 
 /** Returns a cluster with topic t (three replicas, min.insync.replicas 2), led by broker 1 and fully in sync. */

@@ -31,7 +31,10 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-/** A cluster under random faults, with the records that it has acknowledged to clients. */
+/**
+ * One run of the property test. It applies random faults to a cluster, and tracks which records the cluster has
+ * acknowledged to clients.
+ */
 class Trial {
   readonly cluster: Cluster
   readonly acked: { offset: number; value: string }[] = []

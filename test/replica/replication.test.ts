@@ -292,7 +292,10 @@ t.test('a broker counts replication traffic and the lag of its replicas', async 
   t.same([follower.fetchers!.maxLag, [...follower.fetchers!.lags()].map(({ lag }) => lag)], [0, [0]])
 })
 
-/** Makes flushes wait from `hold` until `release`, for files that are opened after this call. */
+/**
+ * Returns the functions `hold` and `release`. After `hold`, every fsync on this disk blocks until `release` is called.
+ * This affects only files that are opened from now on.
+ */
 function holdSyncs(disk: MemoryDisk) {
   const waiting: (() => void)[] = []
   let isHeld = false

@@ -32,7 +32,7 @@ import { ManualTime } from '../../src/testing/manual-time.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
-/** The result of a fetch that has not asked for file ranges. */
+/** A fetch result whose records are all buffers in memory, rather than ranges of a segment file. */
 type FetchedInMemory = Omit<FetchPartitionResult, 'records'> & { records: readonly Buffer[] }
 
 export const BROKER_ID = 1
@@ -76,7 +76,10 @@ export async function loadLogs(options: WorldOptions) {
   return { options, time, disk, values, logs }
 }
 
-/** A replica manager on a memory disk and a manual clock, fed by metadata records. */
+/**
+ * A test fixture that runs a replica manager with an in-memory disk and a manual clock. Tests drive it by applying
+ * metadata records.
+ */
 export class World {
   readonly time: ManualTime
   readonly disk: MemoryDisk

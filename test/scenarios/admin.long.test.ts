@@ -103,7 +103,7 @@ const upsertion = (name: string) => {
   return { name, mechanism: SCRAM_SHA_256, iterations: 4096, salt, saltedPassword: salted }
 }
 
-/** Creates a client of b1 with its own address and user. */
+/** Creates a client of broker 1 that connects from `address` and logs in as `user` with SASL. */
 function clientAt(c: ScenarioCluster, address: string, mechanism: string, user: string) {
   const client = c.workload.client(address)
   client.authenticate(saslClient({ mechanism, user, password: `${user}-secret` }, new SeededRandom(1)))
@@ -141,7 +141,7 @@ t.test('the controller authorizes forwarded requests by the principal and addres
   t.ok([...security.acls.values()].some((acl) => (acl as { principal: string }).principal === 'User:carol'))
   t.ok(security.scram.has(scramKey({ name: 'first', mechanism: SCRAM_SHA_256 })))
 
-  // b1 itself is a super user, but its clients are not.
+  // Broker 1 is a super user, but the requests that it forwards for its clients must not get its rights.
   const refused = [TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED]
   t.same(await clientAt(c, '10.0.0.8', SCRAM, 'alice').createAll('second'), refused, 'alice from another address')
   t.same(await clientAt(c, '10.0.0.7', SCRAM, 'bob').createAll('second'), refused, 'another user from the same address')
@@ -163,7 +163,10 @@ t.test('the controller authorizes forwarded requests by the principal and addres
   t.notOk(c.image.topics.byName.has('fourth'))
 })
 
-/** Returns the topic's segment.bytes and its source: 1 topic, 2 broker, 3 default of all brokers, 4 file. */
+/**
+ * Returns the value of the topic's segment.bytes and its config source. The sources are 1 for the topic's config, 2 for
+ * the broker's dynamic config, 3 for the dynamic default of all brokers, and 4 for the configuration file.
+ */
 async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, number]> {
   const resources = [{ resourceType: TOPIC, resourceName: 't', configurationKeys: ['segment.bytes'] }]
   const { results } = await c.ask(id, API_KEY.DESCRIBE_CONFIGS, { resources }, { version: 4 })
@@ -228,7 +231,7 @@ async function update(c: ScenarioCluster, feature: string, maxVersionLevel: numb
   return (await c.ask(1, API_KEY.UPDATE_FEATURES, { featureUpdates })).errorCode
 }
 
-/** Returns the supported features of a node with a lower maximum for one of them. */
+/** Returns the feature ranges that this release supports, but with the highest level of `feature` lowered to `max`. */
 const lacking = (feature: string, max: number) =>
   new Map([...SUPPORTED_FEATURES].map(([name, range]) => [name, name === feature ? { ...range, max } : range]))
 

@@ -43,7 +43,7 @@ export interface ClusterSpec {
   readonly brokers?: number
   /** Number of separate controllers, with ids from 101. Default: the first three brokers are controllers too. */
   readonly controllers?: number
-  /** Whether the voters are in the metadata log and can change (KIP-853). */
+  /** If true, the quorum is dynamic (KIP-853): its voter set is stored in the metadata log and can be changed. */
   readonly dynamic?: boolean
   readonly config?: Config
   /** Additional settings of one node. */
@@ -94,7 +94,7 @@ export class ScenarioCluster {
     if (spec.login) this.client.authenticate(spec.login)
   }
 
-  /** Adds a machine, which is off until `boot`. */
+  /** Adds a simulated machine to the cluster. Its node does not run until the test calls `boot`. */
   addNode(id: number, options: SimNodeOptions = {}): SimNode {
     const isBroker = id < CONTROLLERS
     const isController = !isBroker || this.voters.includes(id)
@@ -215,7 +215,7 @@ export class ScenarioCluster {
     await this.until(() => this.node(id).state === 'down', `node ${id} has stopped`, limitMs)
   }
 
-  /** Cuts the links between a node and others. */
+  /** Cuts the network links between node `id` and each of the nodes in `others`. */
   cut(id: number, others: readonly number[]): void {
     for (const other of others) if (other !== id) this.world.network.cut(`n${id}`, `n${other}`)
   }
@@ -242,7 +242,10 @@ export class ScenarioCluster {
     return this.outcome(send().catch(again))
   }
 
-  /** Sends a request without running the simulation. */
+  /**
+   * Sends a request to a broker, but does not advance the simulation. The response arrives only after the caller has
+   * advanced it.
+   */
   send<Key extends ApiKey>(
     id: number,
     key: Key,
@@ -284,7 +287,10 @@ export class ScenarioCluster {
     return records ? valuesOf(records) : []
   }
 
-  /** Returns the log of a replica as hexadecimal text, from the disk of a node that need not run. */
+  /**
+   * Reads a replica's log from its node's disk, and returns the bytes as hexadecimal text. This also works while the
+   * node is down.
+   */
   bytes(id: number, topic = 't', index = 0): string {
     const files = [...this.node(id).disk.files()].filter(
       ([path]) => path.startsWith(`/data/${topic}-${index}/`) && path.endsWith('.log'),

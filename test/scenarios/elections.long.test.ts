@@ -80,7 +80,8 @@ t.test(
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)
-    // b1 gets a record that no other replica has. Then leadership changes three times.
+    // Broker 1 is isolated, so that it gets a record that no other replica has. Afterwards the partition's leader
+    // changes three times.
     c.cut(1, [2, 3, CONTROLLER])
     t.equal((await c.outcome(c.produce(1, ['lost'], { acks: 1 }))).errorCode, ErrorCode.NONE)
     await c.until(() => c.partition().leader === 2, 'b2 leads')

@@ -54,7 +54,8 @@ t.test('acks=all fails if the ISR shrinks below min.insync.replicas while it wai
 t.test('a slow follower delays acks=all until it catches up or leaves the ISR (F5)', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   const now = () => c.world.time.monotonicMs()
-  // Only the fetches stop. If the process were paused for 10 s, the broker would be fenced first.
+  // Only the link to the leader is cut, so broker 3 stops fetching but keeps sending heartbeats. Pausing its process
+  // for 10 s instead would get it fenced first.
   c.cut(3, [1])
   const first = watched(c, ['a'])
   await c.run(10_000)

@@ -114,7 +114,7 @@ t.test('clients get only NOT_LEADER_OR_FOLLOWER during a controlled shutdown (F2
   codes.delete(ErrorCode.NONE)
   codes.delete(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   t.same([...codes], [])
-  // Without idempotence a record that is sent again may be stored twice.
+  // Duplicates are removed before the comparison, because without idempotence a retried record may be stored twice.
   t.same(
     [...new Set(await c.read(2))],
     Array.from({ length: acknowledged }, (_, i) => `r${i}`),

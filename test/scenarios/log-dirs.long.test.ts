@@ -39,7 +39,7 @@ const dirOf = (c: ScenarioCluster, id: number): string => c.replica(id).log.dir.
 const other = (dir: string): string => (dir === 'data' ? 'more' : 'data')
 const directoryId = (c: ScenarioCluster, id: number, dir: string): string =>
   c.components(id).logs.dirs.find(({ path }) => path === `/${dir}`)!.id!
-/** Returns the directory of the replica in the metadata. */
+/** Returns the id of the log directory to which the cluster metadata assigns this broker's replica. */
 const known = (c: ScenarioCluster, id: number): string => c.partition().directories[c.partition().replicas.indexOf(id)]!
 
 async function moveTo(c: ScenarioCluster, id: number, dir: string): Promise<number> {

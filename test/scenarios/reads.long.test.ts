@@ -49,7 +49,8 @@ async function open(c: ScenarioCluster): Promise<Session> {
 }
 
 t.test('new fetch sessions evict idle ones when all slots are used (F34)', async (t) => {
-  // The cache has eight shards, so each gets two slots. The two followers occupy one slot each.
+  // The fetch session cache has eight shards, so each shard gets two of these slots. The sessions of the two followers
+  // occupy one slot each.
   const slots = 16
   const config = { 'max.incremental.fetch.session.cache.slots': String(slots) }
   const c = await scenario(t, { controllers: 1, config })

@@ -13,7 +13,8 @@ import {
 t.test('a principal stays the same after encoding and decoding', (t) => {
   const principals = [ANONYMOUS, userPrincipal('alice'), { type: 'Robot', name: 'ä:b', tokenAuthenticated: true }]
   for (const principal of principals) t.same(decodePrincipal(encodePrincipal(principal)), principal)
-  // The encoding has an int16 version 0, two compact strings, a boolean, and no tagged fields.
+  // The expected bytes are the version 0 as an int16, the principal's type and name as compact strings, a boolean, and
+  // an empty list of tagged fields.
   t.equal(encodePrincipal(userPrincipal('al')).toString('hex'), `000005${'55736572'}03${'616c'}0000`)
   t.end()
 })

@@ -22,7 +22,10 @@ const authenticate = (authBytes: Buffer, version = 2) =>
   requestFrame(API_KEY.SASL_AUTHENTICATE, version, 3, { authBytes })
 const bare = (token: Buffer) => Buffer.concat([Buffer.from([0, 0, 0, token.length]), token])
 
-/** Starts a server with SASL. `asked` contains the requests that passed the authenticator. */
+/**
+ * Starts a server that requires SASL. The returned array `asked` collects the requests that the authenticator has let
+ * through to the server.
+ */
 async function server({ maxReauthMs = 0, maxTokenBytes = 1000 } = {}) {
   const asked: IncomingRequest[] = []
   const dispatch = (request: IncomingRequest): Reply => {

@@ -15,7 +15,10 @@ const SMALL_SEGMENTS = { 'internal.segment.bytes': '1500', 'file.delete.delay.ms
 const CLOCK_ERROR_MS = 4000
 /** Number of keys that each producer writes again and again. */
 const KEYS = 5
-/** Every second record of a producer has a short-lived key, which gets a final tombstone after this many records. */
+/**
+ * The lifetime of a short-lived key, counted in records of its producer. Every second record has such a key, and the
+ * last write to the key is a tombstone.
+ */
 const LIFE_OF_KEY = 12
 /** One in this many records has a key that is never written again, so that the compacted log keeps several segments. */
 const UNIQUE_KEY_EVERY = 4
@@ -58,7 +61,10 @@ export function keyOf(value: string): string {
 /** Returns whether a producer writes a tombstone in place of this value. */
 export const isDeletion = (value: string): boolean => numberOf(value) % LIFE_OF_KEY === LIFE_OF_KEY - 2
 
-/** Checks that retention was allowed to remove all acknowledged records in [from, to). */
+/**
+ * Checks that all acknowledged records in the offset range [from, to), which retention has deleted, were old enough to
+ * be deleted.
+ */
 export function checkExpired(history: PartitionHistory, from: number, to: number, nowMs: number): void {
   for (const [offset, sentMs] of history.sentMs) {
     must(

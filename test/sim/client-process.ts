@@ -22,7 +22,10 @@ const RETRIABLE: ReadonlySet<number> = new Set<ErrorCode>([
   ErrorCode.UNSTABLE_OFFSET_COMMIT,
 ])
 
-/** A client process that can be killed. From then on it sends nothing, and its methods throw `KilledError`. */
+/**
+ * Simulates a client process that can be killed. After the kill it sends no requests, and its methods throw
+ * `KilledError`.
+ */
 export class ClientProcess {
   readonly client: ClusterClient
   readonly #trace: Trace
@@ -66,7 +69,10 @@ export class ClientProcess {
     return this.sleep(20 + this.client.random.below(200))
   }
 
-  /** Sends a request to the coordinator of a group or transactional id until the response is final. */
+  /**
+   * Sends a request to the coordinator of a group or transactional id, and retries until it gets a response without a
+   * retriable error.
+   */
   async askCoordinator<Answer extends { readonly errorCode: number }>(
     keyType: KeyType,
     key: string,

@@ -28,7 +28,10 @@ export class ClusterClient {
   readonly #connections = new Map<string, Promise<Peer>>()
   #metadata: MetadataResponse | undefined
   #login: SaslClientAuthenticator | undefined
-  /** Leaders by topic id and partition. Metadata with an older leader epoch is ignored (KIP-320). */
+  /**
+   * The leader and leader epoch of each partition, keyed by topic id and partition. An entry is never replaced by
+   * metadata with an older leader epoch (KIP-320).
+   */
   readonly #leaders = new Map<string, { readonly id: number; readonly epoch: number }>()
   #refreshing: Promise<void> | undefined
 

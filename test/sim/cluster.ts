@@ -10,7 +10,10 @@ const MAX_VOTERS = 3
 export interface ClusterPlan {
   readonly brokers: number
   readonly voters: readonly number[]
-  /** Whether the voters are in the metadata log (kraft.version 1, KIP-853), so that any node can become a voter. */
+  /**
+   * Whether the quorum is dynamic (kraft.version 1, KIP-853). Its voter set is then stored in the metadata log, and any
+   * node can become a voter.
+   */
   readonly isDynamic: boolean
   /** Whether one node gets an empty disk during the run. In a static quorum it loses only its metadata directory. */
   readonly losesDisk: boolean
@@ -24,14 +27,17 @@ export interface ClusterPlan {
   readonly hasCleanup: boolean
   readonly hasGroups: boolean
   /**
-   * Whether the run concentrates on crashes at disk operations. Nearly all its faults are then such crashes, and files
-   * change often.
+   * Whether the run mainly tests crashes between two disk operations. Nearly all injected faults are then such crashes,
+   * and the brokers are configured to change their files often.
    */
   readonly hasDiskCrashes: boolean
   readonly flags: readonly Readonly<Record<string, string>>[]
 }
 
-/** Chooses the nodes and their configuration. Timeouts are short, so that much happens in a simulated minute. */
+/**
+ * Chooses the nodes of a simulated cluster and their configuration at random. The timeouts are short, so that many
+ * elections and other events fit into a simulated minute.
+ */
 export function planCluster(
   random: SeededRandom,
   brokers: number,

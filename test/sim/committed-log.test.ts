@@ -30,7 +30,7 @@ function logWithEpochs(records: readonly Record[], epochs?: readonly number[]): 
   } as VerifiedLog
 }
 
-/** Returns the kind of the violation that a check throws. */
+/** Runs `check`, and returns the `kind` of the invariant violation that it throws, or undefined if it throws none. */
 function kindOf(check: () => void): string | undefined {
   try {
     check()

@@ -43,8 +43,9 @@ export interface ConsumerOptions {
    */
   readonly onCommitted?: (offset: number, value: string) => void
   /**
-   * Called when the records from offset `from` on were deleted, and the log now starts at `to`. Giving this callback
-   * also allows gaps between offsets, as retention and compaction cause them.
+   * Called when the consumer finds that the records from offset `from` up to the new log start offset `to` have been
+   * deleted. If this callback is given, the consumer also tolerates the offset gaps that retention and compaction
+   * cause.
    */
   readonly onReset?: (history: PartitionHistory, from: number, to: number) => void
 }
@@ -100,7 +101,10 @@ export class Consumer {
     }
   }
 
-  /** Sends one request to the leader. */
+  /**
+   * Looks up the partition's leader, and sends one Fetch or ListOffsets request. Refreshes the metadata if the request
+   * fails.
+   */
   async poll(): Promise<void> {
     const leader = await this.#client.findLeader(this.topic, this.partition, () => !this.#stopped)
     if (leader === undefined) return
@@ -146,7 +150,8 @@ export class Consumer {
     const { errorCode, responses } = await this.#client.request(nearby ?? address, API_KEY.FETCH, body)
     const answer = responses[0]?.partitions[0]
     const code = (errorCode || (answer?.errorCode ?? ErrorCode.NONE)) as ErrorCode
-    // A follower may not have this offset yet.
+    // OFFSET_OUT_OF_RANGE is expected when reading from a follower, because the follower may not have replicated this
+    // offset yet.
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && nearby !== undefined) return code
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && this.#options.onReset) return this.#reset(leader)
     this.#checkResult(code, 'a fetch')
@@ -185,14 +190,18 @@ export class Consumer {
     return [errorCode as ErrorCode, offset]
   }
 
-  /** Checks that the end offset never decreases. */
+  /**
+   * Asks the leader for the partition's end offset with ListOffsets, and checks that the offset has not decreased.
+   * Returns the response's error code.
+   */
   async latest(leader: Leader): Promise<ErrorCode> {
     const { address, epoch } = leader
     const endBefore = Math.max(this.#knownEnd, this.position)
     const [errorCode, offset] = await this.#listOffset(leader, LATEST)
     if (errorCode !== ErrorCode.NONE) return errorCode
-    // Retention also removes records of open transactions, on each replica at its own time. As in Apache Kafka, the last
-    // stable offset then depends on the replica's log start.
+    // The end offset of a read_committed consumer may decrease if the topic has retention. Retention also deletes
+    // records of open transactions, and each replica does so at a different time. The last stable offset then differs
+    // between replicas, as it does in Apache Kafka.
     const mayDecrease = this.#isolationLevel === READ_COMMITTED && this.#options.onReset !== undefined
     must(
       offset >= endBefore || mayDecrease,

@@ -40,11 +40,14 @@ export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicat
 }
 
 /**
- * Describes when to crash a node. The first disk operation that matches `begins` starts a window of `span` operations,
- * and the crash happens at one operation in that window.
+ * Describes when to crash a node. Counting starts at the first disk operation that matches `begins`, and the node
+ * crashes at one of the `span` operations from there on.
  */
 export interface Aim {
-  /** Matches the kind and the path of an operation, such as 'remove /data/orders-0/00000000000000000000.log'. */
+  /**
+   * A pattern for the disk operation from which the crash may happen. It is matched against the operation's kind and
+   * path, such as 'remove /data/orders-0/00000000000000000000.log'.
+   */
   readonly begins: RegExp
   readonly span: number
 }
@@ -70,7 +73,10 @@ export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const
 
-/** Returns whether a node may be killed: no other node has lost power and may still lack records (see `Nemesis`). */
+/**
+ * Returns whether the simulator may kill this node. It may not while another node still lacks records after a power
+ * loss, because the two faults together could lose acknowledged records.
+ */
 const mayKill = ({ nodes }: World, node: SimNode): boolean => nodes.every((other) => other === node || !other.unclean)
 
 /**
@@ -102,7 +108,10 @@ export function crashAtDiskOperation(
   }
 }
 
-/** Picks two kinds of crash moments, since some kinds are rare. The node crashes at whichever kind occurs first. */
+/**
+ * Chooses at random during which sequence of disk operations a node is to crash. Some sequences are rare, so two are
+ * chosen, and the node crashes during whichever occurs first.
+ */
 export function pickAim(random: SeededRandom): Aim {
   const aims = Object.values(AIMS)
   const [one, other] = [aims[random.below(aims.length)]!, aims[random.below(aims.length)]!]

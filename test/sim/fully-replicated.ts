@@ -2,8 +2,8 @@ import type { SimNode } from './sim-node.ts'
 import type { World } from './world.ts'
 
 /**
- * Returns whether every node is up, has all log directories, and is in the ISR of all its partitions. If so, no node
- * lacks committed data, so this also resets `unclean`.
+ * Returns whether every node is up, has all its log directories, and is in the ISR of all its partitions. If so, it
+ * also clears each node's `unclean` flag, which marks a node that may lack committed data after a power loss.
  */
 export function isFullyReplicated({ nodes }: World): boolean {
   if (!areInSync(nodes, nodes)) return false

@@ -5,7 +5,7 @@ export class PartitionHistory {
   readonly name: string
   /** Values acknowledged with acks=all, by offset. */
   readonly acknowledged = new Map<number, string>()
-  /** Time at which a record was sent first, if its producer has noted it. */
+  /** The time at which each record was first sent, by offset. Only some producers record this time. */
   readonly sentMs = new Map<number, number>()
   /** Values read by any consumer, by offset. */
   readonly read = new Map<number, string>()
@@ -21,7 +21,10 @@ export class PartitionHistory {
     if (sentMs !== undefined) this.sentMs.set(offset, sentMs)
   }
 
-  /** Checks that the record is the same as in earlier reads: a committed record never changes. */
+  /**
+   * Stores a record that a consumer has read. Checks that earlier reads of this offset returned the same value, since a
+   * committed record must never change.
+   */
   addRead(offset: number, value: string): void {
     this.#checkSame(this.read, offset, value, 'read')
     this.#checkSame(this.acknowledged, offset, value, 'read')

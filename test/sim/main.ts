@@ -9,7 +9,10 @@ const REPORT_EVERY = 100
 const TRACE_LINES = 200
 const MAX_FAILURES = 10
 
-/** Runs one seed in this process, and prints its trace if asked or if it fails. */
+/**
+ * Runs the simulation for one random seed in this process. Prints the run's event trace if `trace` is set or if the run
+ * fails.
+ */
 async function replay({ trace, crashPoints, ...options }: SimOptions): Promise<boolean> {
   if (crashPoints) return replayCrashPoints(options.seed)
   const outcome = await simulate({ ...options, keepAll: trace })
@@ -30,7 +33,7 @@ async function replayCrashPoints(seed: number): Promise<boolean> {
   return violation === undefined
 }
 
-/** Runs many seeds in several processes. */
+/** Runs the simulation for many random seeds, spread over several processes. */
 async function sweep(options: SimOptions): Promise<boolean> {
   const { seed, seeds, minutes, brokers, transactions, cleanup, groups, diskCrashes, crashPoints, jobs } = options
   const startedMs = performance.now()

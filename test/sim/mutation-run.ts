@@ -8,20 +8,23 @@ import { runPool, type SeedReport } from './pool.ts'
 
 export interface MutationOptions {
   readonly seed: number
-  /** Maximum number of seeds in which a bug must be found. */
+  /** The maximum number of simulation runs, each with its own seed, that may be used to find one inserted bug. */
   readonly seeds: number
   readonly minutes: number
   readonly jobs: number
   readonly brokers: number | undefined
   readonly transactions: boolean
-  /** Mutations to run; empty for all. */
+  /** The names of the bugs to insert into the program. If the list is empty, all known bugs are tried. */
   readonly names: readonly string[]
   print(line: string): void
 }
 
 const REPOSITORY = resolve(import.meta.dirname, '../../..')
 
-/** Inserts each bug into a copy of the program and runs seeds until it is found. Returns true if all are found. */
+/**
+ * Tests the simulator itself. It inserts each known bug into a copy of the program, and simulates that copy with
+ * different seeds until a run fails. Returns true if every bug is found.
+ */
 export async function runMutations(options: MutationOptions): Promise<boolean> {
   const { names } = options
   const unknown = names.filter((name) => MUTATIONS.every((mutation) => mutation.name !== name))

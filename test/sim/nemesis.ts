@@ -19,7 +19,10 @@ const DISK_CRASH_PAUSE_MS = 700
 
 interface Fault {
   readonly weight: number
-  /** Injects the fault. Returns a function that ends it; undefined if it ends by itself or is not possible now. */
+  /**
+   * Injects the fault, and returns a function that ends it. Returns undefined if the fault ends by itself, or cannot be
+   * injected at present.
+   */
   begin(): (() => void) | undefined
 }
 
@@ -88,7 +91,10 @@ export class Nemesis {
     }
   }
 
-  /** Restarts nodes that went down by themselves while no faults are injected. */
+  /**
+   * Starts every node that is down, such as a node that has halted by itself. Does nothing unless fault injection is
+   * paused.
+   */
   bootStoppedNodes(): void {
     for (const node of this.#world.nodes) if (this.#isPaused) node.boot()
   }
@@ -100,7 +106,10 @@ export class Nemesis {
     })
   }
 
-  /** Sometimes injects a fault into a node at a critical moment, or shortly after. */
+  /**
+   * Handles a log line of a node. If the line reports a vote, an election or an ISR change, a fault is sometimes
+   * injected into that node, at once or shortly afterwards.
+   */
   #onNodeLog(node: SimNode, what: string): void {
     if (
       this.#isPaused ||
@@ -146,8 +155,9 @@ export class Nemesis {
 
   #plan(): Fault[] {
     const random = this.#random
-    // Each seed weights the kinds of faults differently, and most seeds disable some kinds. The enabled faults then
-    // meet states that are rare when all kinds occur. A power loss, for instance, needs all replicas to be in sync.
+    // Each run gives the kinds of faults different weights, and most runs disable some kinds entirely. This lets the
+    // remaining faults occur in cluster states that would otherwise be rare. A power loss, for instance, is injected
+    // only while all replicas are in sync.
     const skipsFaults = random.below(3) > 0
     const weight = () => (skipsFaults && random.below(2) === 0 ? 0 : 1 + random.below(random.below(3) === 0 ? 10 : 3))
     return [
@@ -192,7 +202,7 @@ export class Nemesis {
     return () => node.boot()
   }
 
-  /** Kills and restarts a node before any timeout detects it. */
+  /** Kills a node, and restarts it so quickly that no timeout on the other nodes expires. */
   #killAndRestart(node: SimNode): undefined {
     if (node.state === 'down' || !this.#mayKill()) return
     node.kill('written')
@@ -267,9 +277,9 @@ export class Nemesis {
   }
 
   /**
-   * Replaces the disk of a node, at most once per run. The other voters must form a majority, since a voter with a new
-   * disk cannot vote for a while: in a dynamic quorum until it is added again (KIP-853), and in a static quorum until
-   * it has caught up.
+   * Replaces a node's disk with an empty one, at most once per run. This is done only if the other voters form a
+   * majority, because a voter with a new disk cannot vote for a while. In a dynamic quorum it must first be added again
+   * (KIP-853), and in a static quorum it must first catch up.
    */
   #loseDisk(node: SimNode): (() => void) | undefined {
     const { nodes } = this.#world

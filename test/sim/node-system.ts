@@ -33,7 +33,10 @@ export interface NodeSystemOptions {
  */
 const ROUNDING_MS = 1e-6
 
-/** The simulated system of one machine: a drifting clock, a disk with latency, and calls that stop during a pause. */
+/**
+ * Simulates the operating system of one machine. Its clock drifts, its disk has latency, and it holds back all
+ * callbacks while the process is paused.
+ */
 export class NodeSystem implements System {
   readonly clock: Clock
   readonly timers: Timers

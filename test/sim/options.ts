@@ -11,7 +11,10 @@ export interface SimOptions {
   readonly crashPoints: boolean
   readonly trace: boolean
   readonly mutations: boolean
-  /** Mutations to run; empty for all. */
+  /**
+   * The names of the bugs to insert into the program for mutation testing. If the list is empty, all known bugs are
+   * tried.
+   */
   readonly names: readonly string[]
 }
 

@@ -1,6 +1,9 @@
 import type { Timers } from '../../src/base/time.ts'
 
-/** Runs all calls into a node (timers, network, disk). While the node's process is paused it queues them in order. */
+/**
+ * Runs the timer, network and disk callbacks of a simulated node. While the node's process is paused, the callbacks are
+ * queued in order instead.
+ */
 export class PausableCalls {
   readonly #timers: Timers
   readonly #onRun: () => void
@@ -49,7 +52,7 @@ export class PausableCalls {
     for (const call of queued) this.#timers.soon(() => this.run(call))
   }
 
-  /** Drops queued calls, when a paused process is killed. */
+  /** Drops the queued callbacks. It is called when a paused process is killed. */
   discard(): void {
     this.#isHalted = false
     this.#queued = undefined

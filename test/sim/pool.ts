@@ -17,7 +17,10 @@ export interface SeedReport {
   readonly hash: number
   readonly simulatedMs: number
   readonly acknowledged: number
-  /** The number of crash points that were tried. It is 0 for a simulation of a cluster. */
+  /**
+   * The number of disk states from which a crash-recovery run has tried to recover. It is 0 for a run that simulates a
+   * whole cluster.
+   */
   readonly crashPoints: number
   readonly counts: Readonly<Record<string, number>>
   readonly violation?: { readonly kind: string; readonly message: string }
@@ -51,7 +54,9 @@ const WORKER_FLAGS = [
 
 const WORKER = fileURLToPath(new URL('./worker.js', import.meta.url))
 
-/** Runs seeds in several processes. Each process runs one seed at a time. */
+/**
+ * Distributes simulation runs, one for each seed, over several worker processes. Each worker does one run at a time.
+ */
 export async function runPool({ jobs, tasks, worker = WORKER, report }: PoolOptions): Promise<void> {
   const queue = tasks[Symbol.iterator]()
   let stopped = false

@@ -38,7 +38,7 @@ interface Batch {
   tries: number
 }
 
-/** Errors after which the batch is sent again. Any other error is a violation. */
+/** The errors after which the producer sends a batch again. An unexpected error fails the simulation. */
 export const RETRIABLE: readonly ErrorCode[] = [
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.NOT_ENOUGH_REPLICAS,
@@ -50,7 +50,10 @@ export const RETRIABLE: readonly ErrorCode[] = [
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]
 
-/** Writes to one partition, and adds acknowledged records to the history. */
+/**
+ * A simulated producer that writes to one partition. It records each acknowledged record, so that the simulator can
+ * later check that none was lost.
+ */
 export class Producer {
   readonly options: ProducerOptions
   #stopped = false
@@ -176,9 +179,9 @@ export class Producer {
   }
 
   /**
-   * Returns true if the error leaves open whether the batch was written. This happens because a producer snapshot has
-   * only the producer's last batch: a broker that has loaded a snapshot rejects a retry of an earlier batch as out of
-   * order, although the log contains that batch.
+   * Returns true if, after this error, the producer cannot tell whether the batch was written. A producer snapshot
+   * stores only each producer's last batch. So a broker that has loaded a snapshot rejects a retry of an earlier batch
+   * as out of order, although that batch is in its log.
    */
   #isOutcomeUnknown({ tries }: Batch, code: ErrorCode | undefined): boolean {
     return code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && tries > 1 && this.options.window > 1

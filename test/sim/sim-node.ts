@@ -27,6 +27,8 @@ export const STOP_LIMIT_MS = 20_000
 export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 
 /**
+ * The life-cycle state of a simulated node. These are the transitions and their causes:
+ *
  * down     -> starting    boot()
  * starting -> up          serves clients
  * up       -> stopping    stop(): controlled shutdown
@@ -35,8 +37,8 @@ export const CLUSTER_ID = 'c2ltdWxhdG9yLWNsdXN0ZQ'
 type State = 'down' | 'starting' | 'up' | 'stopping'
 
 /**
- * The ways in which a node can crash. 'partial' is a power failure that is simulated by `MemoryDisk.losePower`. On a
- * disk without a journal, the kind 'journaled' is used instead.
+ * The ways in which a node can crash. 'partial' is a power failure that `MemoryDisk.losePower` simulates from the
+ * disk's record of its changes. If the disk keeps no such record, the kind 'journaled' is used instead.
  */
 export type Crash = CrashKind | 'partial'
 
@@ -77,7 +79,10 @@ export class SimNode {
   lostMetadataEnd = 0
   /** Synced end offset of the metadata log when the node last went down. */
   #syncedMetadataEnd = 0
-  /** Log directory that a fault has made unusable, its id, and how to restore it. */
+  /**
+   * The log directory that an injected fault has made unusable, with its directory id and a function that restores it.
+   * It is undefined if no directory is broken.
+   */
   #broken: { readonly dir: string; readonly id: string | undefined; repair(): void } | undefined
   bootCount = 0
   /** Called before each change of the disk. If it returns a crash, the node crashes before that change. */
@@ -121,7 +126,7 @@ export class SimNode {
     return this.#calls.isPaused
   }
 
-  /** Does what `odradek storage format` does on an empty disk, for a quorum whose voters are in the log. */
+  /** Formats the node's empty disk for a dynamic quorum (KIP-853), as `odradek storage format` does. */
   format(firstVoters: FirstVoters, { ignoreFormatted = false } = {}): void {
     const { time, random } = this.#world
     const clock = { wallMs: () => Math.floor(time.wallMs()), monotonicMs: () => time.monotonicMs() }
@@ -233,8 +238,8 @@ export class SimNode {
   }
 
   /**
-   * Starts the node, but not in the instant in which the previous process was killed: sockets that it was just opening
-   * must be closed first.
+   * Starts the node. If its previous process was killed at this very instant, the start is delayed, so that any sockets
+   * that the old process was opening are closed first.
    */
   boot(): void {
     if (this.state !== 'down') return
@@ -385,7 +390,9 @@ export class SimNode {
     this.#diedMs = this.#world.time.monotonicMs()
   }
 
-  /** Handles a process that has exited by itself. That is a violation, unless the simulated faults explain it. */
+  /**
+   * Handles a node process that has exited by itself. The simulation fails unless an injected fault explains the exit.
+   */
   #ended(killable: KillableSystem, how: string, error: Error): void {
     if (this.#killable !== killable) return
     this.#note(how, { error })

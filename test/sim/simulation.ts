@@ -15,7 +15,10 @@ import { Violation } from './violation.ts'
 import { type TopicPlan, Workload } from './workload.ts'
 import { World } from './world.ts'
 
-/** Time limit for a cluster without faults to become healthy, see `findUnhealthy`. */
+/**
+ * The time within which the cluster must become healthy when no faults are being injected. `findUnhealthy` defines what
+ * healthy means.
+ */
 const PROGRESS_WITHIN_MS = 60_000
 /**
  * The time limit for the final verification. It is long, since share consumers may still have thousands of records to
@@ -64,8 +67,8 @@ export interface Outcome {
 }
 
 /**
- * Runs one seed: starts a cluster, injects faults while clients work, then stops the faults and verifies that the
- * cluster recovers and has lost no acknowledged record.
+ * Runs one simulation, which is fully determined by its seed. It starts a cluster, and injects faults while clients use
+ * the cluster. It then ends the faults, and verifies that the cluster recovers and has lost no acknowledged record.
  */
 export async function simulate(options: SimulationOptions): Promise<Outcome> {
   const { seed, brokers, groups: isLight = false, diskCrashes = false, keepAll = false } = options
@@ -158,7 +161,10 @@ async function finishTransactions(world: World, transactions: TransactionWorkloa
   await until(world, 'transactions', () => findOpenTransactions(world))
 }
 
-/** Runs the simulation until `missing` returns nothing. Reports a violation after `withinMs`. */
+/**
+ * Advances the simulation until `missing`, which lists unmet conditions, returns an empty list. Fails the run if that
+ * takes longer than `withinMs`.
+ */
 async function until(
   world: World,
   what: string,
@@ -177,7 +183,9 @@ async function until(
   world.trace.note('simulation', `${what}: done`)
 }
 
-/** Runs the simulation until `work` is done. Returns false after a violation. */
+/**
+ * Advances the simulation until the promise `work` has settled. Returns false if the run has failed in the meantime.
+ */
 async function finished(world: World, what: string, work: Promise<void>, withinMs?: number): Promise<boolean> {
   let isDone = false
   work.then(

@@ -1,4 +1,7 @@
-/** A broken invariant. `kind` is a short phrase that is the same for all violations of one kind. */
+/**
+ * The error that is thrown when the simulator finds a broken invariant. `kind` is a short phrase that names the
+ * invariant, without the details of this occurrence.
+ */
 export class Violation extends Error {
   override name = 'Violation'
   readonly kind: string

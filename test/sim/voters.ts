@@ -54,7 +54,7 @@ export class Voters {
     if (quorum === undefined || quorum.errorCode !== ErrorCode.NONE) return
     const { leaderId, currentVoters, observers } = quorum
     const added = this.#pick(observers.filter((observer) => !this.#isLost(observer)))
-    // Removing the leader takes the most steps, so half of the removals choose it.
+    // Half of the removals target the quorum's leader, because removing the leader is the most complex case.
     const leaders = currentVoters.filter(({ replicaId }) => replicaId === leaderId)
     const leavers = this.#client.random.below(2) === 0 && leaders.length > 0 ? leaders : currentVoters
     const removed = currentVoters.length > 1 ? this.#pick(leavers) : undefined
@@ -63,8 +63,9 @@ export class Voters {
   }
 
   /**
-   * Returns whether a replica has lost its disk. The leader still lists it as observer, and would accept it as a voter
-   * that never votes, because it has fetched within the last hour (KIP-853).
+   * Returns whether this replica of the metadata log was on a disk that has been lost. The leader lists such a replica
+   * as an observer for an hour after its last fetch. The leader would also accept it as a voter (KIP-853), although it
+   * can never vote.
    */
   #isLost({ replicaDirectoryId }: Replica): boolean {
     return this.#world.nodes.some(({ lostDirectoryId }) => lostDirectoryId === replicaDirectoryId)

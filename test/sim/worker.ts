@@ -2,7 +2,10 @@ import { runCrashPoints } from './crash-points/crash-points.ts'
 import type { SeedReport, SeedTask } from './pool.ts'
 import { simulate } from './simulation.ts'
 
-/** Child process of the pool: runs each seed that it receives, and sends a report. */
+/**
+ * This file runs as a worker process of the simulator. For each seed that the parent process sends, it runs a
+ * simulation and sends back a report.
+ */
 process.on('message', async (task: SeedTask) => {
   const { seed } = task
   const outcome = task.crashPoints

@@ -138,7 +138,7 @@ export class Workload {
     }
   }
 
-  /** Producers send no new batches, but retry the pending ones. */
+  /** Makes the producers stop creating batches. They keep retrying the batches that are still pending. */
   stopProducing(): void {
     for (const producer of this.producers) producer.stop()
     this.transactions?.stop()
@@ -218,8 +218,8 @@ export class Workload {
     // That producer may lack idempotence, and so may write a record twice.
     const second = this.transactions || isLight ? kinds.length : random.below(4)
     const chosen = [kinds[0]!, ...(second < 3 && !isCleaned(topic) ? [kinds[second]!] : [])]
-    // Some producers write slowly. With few writes, a node's outdated state often still looks current, which reveals
-    // other bugs than heavy load does.
+    // Some producers write slowly, because a light load reveals different bugs than a heavy load. With few writes, a
+    // node's outdated state often still looks current.
     const isSlow = hasDiskCrashes ? !isCompacted(topic) : random.below(3) === 0 || isLight
     const pauseMs = isSlow ? 1000 + random.below(4000) : 150 + random.below(hasDiskCrashes ? 200 : 600)
     for (const [index, kind] of chosen.entries()) {

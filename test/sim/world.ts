@@ -9,7 +9,10 @@ import { SimNode, type SimNodeOptions } from './sim-node.ts'
 import { Trace } from './trace.ts'
 import { Violation } from './violation.ts'
 
-/** Reads from the disk of at least this size are sent as file ranges, and smaller reads in buffers, so both occur. */
+/**
+ * A fetch that reads at least this many bytes from disk is sent straight from the file, and a smaller one is copied
+ * into buffers. The threshold is low, so that a simulation exercises both paths.
+ */
 const MIN_RANGE_BYTES = 512
 
 /** The simulated time that passes between two iterations of the real event loop. */
@@ -31,7 +34,10 @@ export interface Checker {
   check(touched: ReadonlySet<SimNode>): void
 }
 
-/** Simulated machines, network and clock. The seed determines everything that happens. */
+/**
+ * Holds the machines, the network and the clock of one simulation run. Everything that happens in the run is determined
+ * by a random seed.
+ */
 export class World {
   readonly time = new ManualTime()
   readonly random: SeededRandom
@@ -85,7 +91,7 @@ export class World {
     for (const [beginning, event] of COUNTED_LINES) if (message.startsWith(beginning)) this.count(event)
   }
 
-  /** Records the first violation, which stops the run. */
+  /** Fails the simulation run with this error, which stops the run. Only the first error is kept. */
   fail(error: unknown): void {
     if (this.violation !== undefined) return
     if (error instanceof DiskError && this.#isExpected(error)) return

@@ -14,12 +14,18 @@ const VALUE_BYTES = 50_000
 const NOISE = randomBytes(2 * VALUE_BYTES)
 /** Offsets that are this far apart have the same key, so that compaction has records to remove. */
 export const KEYS = 400
-/** The bytes before this position of a batch are its offset, its size and the leader epoch, which the broker sets. */
+/**
+ * The position of the magic byte in a record batch. It is preceded by the base offset, the batch length and the leader
+ * epoch, of which the broker rewrites the offset and the epoch.
+ */
 const MAGIC_POSITION = 16
 
 let topicsCreated = 0
 
-/** A topic with one partition, in which each batch is a function of its offset, so that readers can check each byte. */
+/**
+ * A test topic with one partition. The content of each batch is computed from its offset, so that a reader can verify
+ * every byte that it receives.
+ */
 export class CheckedTopic {
   readonly name: string
   /** The offset that the next batch gets. */
@@ -64,7 +70,7 @@ export class CheckedTopic {
       nextOffset = baseOffset + 1
       checkedBytes += bytes.length
     }
-    // The broker's limit for the memory of responses can cut the last batch off.
+    // The response may end with an incomplete batch, because the broker limits the memory that Fetch responses use.
     const rest = records!.subarray(checkedBytes)
     if (rest.length > MAGIC_POSITION) {
       const offset = Number(rest.readBigInt64BE(0))

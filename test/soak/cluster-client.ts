@@ -139,7 +139,7 @@ export class ClusterClient {
     }
   }
 
-  /** Sends one request to the broker `to`. @throws PeerError if there is no response */
+  /** Sends one Produce request to the broker with the id `to`. @throws PeerError if there is no response */
   async produce(
     to: number,
     topic: string,
@@ -156,7 +156,10 @@ export class ClusterClient {
     return responses[0]!.partitionResponses[0]!
   }
 
-  /** Sends one Fetch request as a consumer that reads uncommitted records. `next` is the offset after all batches. */
+  /**
+   * Sends one Fetch request with the isolation level read_uncommitted. The result's `next` is the offset that follows
+   * the last returned batch.
+   */
   async fetch(from: number, topic: string, index: number, fetchOffset: number) {
     const partitions = [{ partition: index, fetchOffset, partitionMaxBytes: 1 << 20 }]
     const body = {
@@ -201,7 +204,7 @@ export class ClusterClient {
     }
   }
 
-  /** Returns leader and epoch of the metadata quorum. */
+  /** Returns the node id of the metadata quorum's leader, and its leader epoch. */
   async controller(): Promise<{ leader: number; epoch: number }> {
     const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
     const answer = await this.any((peer) => peer.send(API_KEY.DESCRIBE_QUORUM, { topics }))
@@ -211,7 +214,7 @@ export class ClusterClient {
     return { leader: partition.leaderId, epoch: partition.leaderEpoch }
   }
 
-  /** Returns eligible leader replicas and last known leader (KIP-966). */
+  /** Returns a partition's eligible leader replicas and its last known leader (KIP-966). */
   async eligible(topic: string, index = 0): Promise<{ elr: readonly number[]; lastKnown: readonly number[] }> {
     const answer = await this.any((peer) =>
       peer.send(API_KEY.DESCRIBE_TOPIC_PARTITIONS, {

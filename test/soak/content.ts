@@ -21,8 +21,8 @@ const FILLER = Buffer.from('the quick brown fox jumps over the lazy dog and 0123
 const LARGEST = 20_000
 
 /**
- * Returns record number `n` of a partition. Its content is computed from n and the partition's salt, so it need not be
- * kept.
+ * Returns record number `n` of a partition. Its content is computed from `n` and from `salt`, the partition's random
+ * seed. The test can therefore verify a record without having stored it.
  */
 export function recordOf(salt: number, n: number, firstTimestamp: number): RecordInput {
   const hash = mix(salt, n)

@@ -25,15 +25,19 @@ const SEGMENTS = { 'segment.bytes': '8000000' }
  * while the other two brokers take turns to fail.
  */
 const STEADY_BROKER = 3
-/** A number of batches that is too large both for a log's in-memory cache and for the buffers of a socket. */
+/**
+ * The number of batches in a large read. Together they fit neither into a log's in-memory cache nor into a socket's
+ * buffers.
+ */
 const MANY_BATCHES = 250
 /** The number of connections that the brokers and controllers may open to each other in the course of a run. */
 const NODE_CONNECTIONS = 6
 const WITHIN_MS = 90_000
 
 /**
- * Consumers check every byte of old records, while retention, compaction, the deletion of topics and truncation remove
- * those records. Slow consumers hold their responses open meanwhile, and some disconnect in the middle of a response.
+ * Runs the soak test for Fetch. Consumers verify every byte of old records, while retention, compaction, topic deletion
+ * and truncation remove those records. Slow consumers leave their responses unread in the meantime, and some disconnect
+ * in the middle of a response.
  */
 export function fetchesSoak(run: SoakRun): Promise<Outcome> {
   const start = () => Nodes.start({ random: run.random, roles: separate(1), config: CONFIG })
@@ -176,7 +180,8 @@ class FetchesSoak {
       await second.stop()
       await topic.append(wire, MANY_BATCHES, -1)
     })
-    // The kernel takes the small response whole, while the large response waits in the broker.
+    // Two Fetch responses are left unread. The small one fits entirely into the kernel's socket buffers, while most of
+    // the large one stays queued in the broker.
     const held = await Promise.all([12, MANY_BATCHES].map((count) => hold(first, topic, count)))
     first.pause()
     await second.start()
@@ -221,13 +226,16 @@ async function checkWholeLog(wire: Wire, topic: CheckedTopic, saltAt: (offset: n
   await until(WITHIN_MS, `${topic.name} could not be read to its end`, readOn, (next) => next === topic.endOffset)
 }
 
-/** Returns what the open descriptors of a node refer to. The list is empty without sendfile, which needs Linux. */
+/**
+ * Returns the files and sockets that a node's process has open. The list is empty on systems where the broker does not
+ * use sendfile, which needs Linux.
+ */
 function descriptorsOf({ pid }: SoakNode): string[] {
   return (hasSendfile() ? readdirSync(`/proc/${pid}/fd`) : []).flatMap((fd) => {
     try {
       return [readlinkSync(`/proc/${pid}/fd/${fd}`)]
     } catch {
-      // The descriptor has been closed since the listing.
+      // The error is ignored, because the node may have closed this file descriptor after the descriptors were listed.
       return []
     }
   })

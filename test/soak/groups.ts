@@ -4,7 +4,7 @@ import { type Peer, PeerError } from '../../src/net/peer.ts'
 import type { SeededRandom } from '../../src/testing/seeded-random.ts'
 import { expect } from './content.ts'
 
-/** Selects version 8 of OffsetCommit and OffsetFetch, which still names topics instead of topic ids. */
+/** Selects version 8 of OffsetCommit and OffsetFetch, which identifies topics by name rather than by id. */
 const BY_NAME = { version: 8 }
 const SESSION_MS = 1_800_000
 

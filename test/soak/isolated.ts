@@ -10,7 +10,10 @@ import { type Checks, type Outcome, type SoakRun, say, withNodes } from './outco
 import { Probe } from './probe.ts'
 import { sleep, spread } from './waiting.ts'
 
-/** Environment variable with the prefix of the namespaces, set for the process inside the clients' namespace. */
+/**
+ * The environment variable that passes the name prefix of the network namespaces to the child process that runs inside
+ * the clients' namespace.
+ */
 const PREFIX_VARIABLE = 'ODRADEK_SOAK_NAMESPACE'
 const PARTITIONS = 3
 const ISOLATED_MS = 12_000
@@ -18,7 +21,10 @@ const PRODUCE_TIMEOUT_MS = 500
 
 const hostOf = (id: number): string => `10.91.7.${id}`
 
-/** One network namespace for each node, and one for the clients, connected by a bridge. */
+/**
+ * Manages the test's Linux network namespaces. There is one for each node and one for the clients, and a bridge
+ * connects them.
+ */
 class Namespaces {
   readonly hub: string
   readonly #names: string[]
@@ -65,7 +71,7 @@ class Namespaces {
       try {
         ip('netns', 'del', name)
       } catch {
-        // The namespace does not exist if `create` has failed.
+        // A failure to delete the namespace is ignored, because the namespace may not exist if `create` has failed.
       }
     }
   }
@@ -84,8 +90,9 @@ function ip(...args: string[]): void {
 }
 
 /**
- * Isolates a leader from the controller and its followers, but not from its clients, which keep writing. No record that
- * it acknowledges with acks=all may be lost. Runs itself again in a network namespace that can reach all nodes.
+ * Cuts a partition leader off from the controller and its followers, while its clients keep writing to it. No record
+ * that it acknowledges with acks=all may be lost. The test first restarts itself as a child process in a network
+ * namespace from which all nodes are reachable.
  */
 export async function isolatedSoak(run: SoakRun): Promise<Outcome> {
   const prefix = process.env[PREFIX_VARIABLE]
@@ -101,7 +108,10 @@ export async function isolatedSoak(run: SoakRun): Promise<Outcome> {
   return runInNamespace(namespaces, `odradek${process.pid}`, run.seed)
 }
 
-/** Runs the same command in the clients' namespace. Passes on its output, and returns its outcome. */
+/**
+ * Runs this soak test again as a child process inside the clients' network namespace. Forwards the child's output, and
+ * returns its outcome.
+ */
 async function runInNamespace(namespaces: Namespaces, prefix: string, seed: number): Promise<Outcome> {
   const command = ['netns', 'exec', namespaces.hub, process.execPath, ...process.argv.slice(1), '--seed', String(seed)]
   const child = spawn('ip', command, {

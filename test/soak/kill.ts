@@ -28,8 +28,9 @@ export interface SoakOptions {
 }
 
 /**
- * Kills a broker process with SIGKILL at a random moment under load and restarts it, `count` times. After each restart
- * all that it has acknowledged must exist, once and in order; see verify.ts, groups.ts and topics.ts.
+ * Kills a broker process with SIGKILL at a random moment under load and restarts it, `count` times. After each restart,
+ * every acknowledged record must exist exactly once and in order. Acknowledged offset commits, topic creations and
+ * topic deletions must have survived too.
  */
 export async function killSoak(options: SoakOptions): Promise<{ passed: number; failed: number }> {
   const soak = new KillSoak(options)
@@ -164,7 +165,8 @@ class KillSoak {
 
   async #loadAndKill(broker: RunningBroker): Promise<void> {
     const { program } = broker
-    // Each worker gets a new connection, on which it first resends the requests that got no response in the last round.
+    // These are the test's clients. Each gets a new connection, on which it first resends any requests that were
+    // unanswered when the broker was killed.
     const workers = [...this.#producers, ...this.#groups, this.#topics]
     const peers = await Promise.all(workers.map(() => this.#connect(broker)))
     const running = workers.map((worker, index) => worker.run(peers[index]!))

@@ -53,7 +53,10 @@ export class Ledger {
     return this.#next[partition]! - this.#acknowledged[partition]!.size
   }
 
-  /** Checks that each acknowledged record is at its offset, and that the log has no other records, all in order. */
+  /**
+   * Checks the records that were read from a partition. Each acknowledged record must be at its acknowledged offset.
+   * Every record must be one that the producer has sent, and the records must be in the order of sending.
+   */
   verify(partition: number, stored: readonly Stored[]): void {
     const name = `${this.topic}-${partition}`
     const found = new Map<number, number[]>()

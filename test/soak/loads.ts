@@ -7,7 +7,10 @@ import { sleep, within } from './waiting.ts'
 
 const FLUSH_WITHIN_MS = 120_000
 
-/** A producer that writes continuously until `stop`, which waits for the pending responses. */
+/**
+ * A producer that writes continuously until its method `stop` is called. That method waits for the responses to all
+ * pending requests.
+ */
 export interface Load {
   readonly ledger: Ledger
   /** Errors that the client reported to the application. */
@@ -33,8 +36,8 @@ export class KafkaJsLoad implements Load {
   #ending = false
 
   constructor(brokers: string[], ledger: Ledger, random: SeededRandom, { pauseMs = 30, patient = false } = {}) {
-    // The retries are set on the client: as a producer option they would not apply to reconnects, which can also fail
-    // `send`.
+    // The retry settings are passed to the kafkajs client rather than to the producer. Producer options do not apply to
+    // reconnecting, and a failed reconnect also makes `send` fail.
     const retry = patient ? { retry: PATIENT } : {}
     const kafka = new Kafka({ clientId: ledger.topic, brokers, logLevel: logLevel.NOTHING, ...retry })
     this.#producer = kafka.producer({ idempotent: ledger.exact })
@@ -71,10 +74,10 @@ export class KafkaJsLoad implements Load {
   }
 }
 
-/** Consumer group of kafkajs with default settings. */
+/** Runs a consumer group with the kafkajs client and its default settings, and records what the group reads. */
 export class KafkaJsGroup {
   readonly errors: string[] = []
-  /** `topic/partition/offset` of each record read. */
+  /** The records that the group has read, each as a string of the form `topic/partition/offset`. */
   readonly seen: Set<string> = new Set()
   readonly #consumer: Consumer
   readonly #topics: string[]
@@ -167,8 +170,8 @@ export class KcatLoad implements Load {
   }
 
   /**
-   * Records an acknowledgement from kcat's log. The line has only the offset, but with a single producer message n is
-   * at offset n.
+   * Parses a line of kcat's log, and records the acknowledgement that it reports. The line gives only an offset. That
+   * identifies the message, because the partition has a single producer, so message n is at offset n.
    */
   #onLogLine(partition: number, line: string): void {
     const [, offset] = /Message delivered to partition \d+ \(offset (\d+)\)/.exec(line) ?? []

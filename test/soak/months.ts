@@ -16,11 +16,14 @@ import { Checks, type Outcome, type SoakRun, say } from './outcome.ts'
 const MONTHS = 6
 const DAYS_OF_MONTH = 30
 const DAY_MS = 86_400_000
-/** Usage should be stable by the end of this month, because the longest default retention or expiry is 7 days. */
+/**
+ * The simulated month by whose end the broker's resource usage must have stopped growing. This leaves enough time,
+ * because the longest default retention or expiry period is 7 days.
+ */
 const SETTLED_MONTH = 2
 /**
- * A later month's peak may exceed the settled peak by this factor, since segments, compactions and snapshots come in
- * cycles.
+ * The factor by which a month's peak resource usage may exceed the peak of the month in which usage should have
+ * levelled off. Some variation is normal, because segment rolls, compactions and snapshots occur in cycles.
  */
 const TOLERANCE = 1.15
 

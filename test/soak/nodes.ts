@@ -15,7 +15,10 @@ const PORTS = { first: 18_000, count: 10_000 }
 
 export type Role = 'broker' | 'controller'
 
-/** The broker program that runs a node with a server.properties file. */
+/**
+ * Describes how to run a broker implementation, either Odradek or Apache Kafka, as a node that is configured by a
+ * server.properties file.
+ */
 export interface NodeProgram {
   /** Formats the log directories; called before the first start. */
   format?(file: string): Promise<void>
@@ -32,7 +35,7 @@ export const ODRADEK: NodeProgram = {
 
 export interface NodesOptions {
   readonly random: SeededRandom
-  /** Roles of the nodes 1, 2, 3, ... */
+  /** The process roles of each node. The first entry is for node id 1, the second for node id 2, and so on. */
   readonly roles: readonly (readonly Role[])[]
   /** Configuration of all nodes, without ids, listeners, voters and log directories. */
   readonly config: Readonly<Record<string, string>>
@@ -75,7 +78,7 @@ export class SoakNode {
   readonly #runner: NodeProgram
   #isFormatted = false
   #program: Program | undefined
-  /** Last log lines of each ended process. */
+  /** The last lines that each earlier process of this node logged before it exited. */
   readonly logs: string[] = []
 
   constructor(
@@ -122,7 +125,7 @@ export class SoakNode {
     this.#keepLog()
   }
 
-  /** Freezes the process, whose connections stay open. */
+  /** Suspends the node's process. Its connections stay open. */
   pause(): void {
     this.#program!.signal('SIGSTOP')
   }

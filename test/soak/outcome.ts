@@ -31,7 +31,7 @@ export class Checks {
     say(`${holds ? 'ok' : 'NOT OK'} - ${name}${why === '' ? '' : `: ${why}`}`)
   }
 
-  /** Runs a check that throws a Violation if it fails. */
+  /** Runs one named check and records its result. The function `check` signals a failure by throwing a Violation. */
   async run(name: string, check: () => void | Promise<void>): Promise<void> {
     try {
       await check()

@@ -42,9 +42,9 @@ export class SoakPartition {
   next = 0
   /** Sequence number of the next record, for idempotent producers. */
   sequence = 0
-  /** Number of records in each batch sent, by the number of its first record. */
+  /** Maps the serial number of each sent batch's first record to the number of records in that batch. */
   readonly sent = new Map<number, number>()
-  /** Base offset of each acknowledged batch, by the number of its first record. */
+  /** Maps the serial number of each acknowledged batch's first record to the batch's base offset. */
   readonly acknowledged = new Map<number, number>()
   /** One past the largest acknowledged offset. */
   acknowledgedEnd = 0
@@ -82,7 +82,8 @@ export class SoakPartition {
   }
 
   acknowledge({ first, count }: Batch, baseOffset: number): void {
-    // With one idempotent producer and no lost or duplicated records, a record's number is its offset.
+    // If the producer is idempotent, a record's offset must equal its serial number, because the partition has no other
+    // producer and no record may be lost or duplicated.
     const wanted = this.idempotent ? first : undefined
     expect(
       wanted === undefined || wanted === baseOffset,
@@ -136,7 +137,10 @@ export class SoakProducer {
     }
   }
 
-  /** Resends requests without a response. Only for idempotent producers, whose duplicates the broker detects. */
+  /**
+   * Resends the requests that got no response. A producer that is not idempotent drops them instead, because the broker
+   * could not detect its duplicates.
+   */
   async settle(peer: Peer): Promise<void> {
     await this.#resend(peer)
   }

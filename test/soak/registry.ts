@@ -29,7 +29,9 @@ interface Registered {
   readonly schema: string
 }
 
-/** The schema registries of three nodes, and the registrations that they have acknowledged. */
+/**
+ * A client for the schema registries of three nodes. It remembers the schema registrations that they have acknowledged.
+ */
 class Registries {
   /** The registry's URL by node id. The port changes with each start. */
   readonly urls = new Map<number, string>()
@@ -183,7 +185,9 @@ async function failUnderLoad(nodes: Nodes, registries: Registries, faults: numbe
 }
 
 /**
- * Resumes a paused leader, for which requests are waiting already.
+ * Sends requests for the newest schema ids to a paused former leader of `_schemas`, and then resumes that node. Checks
+ * that it does not report these schemas as missing.
+ *
  * @param unreachable nodes that are paused in the meantime, so that the former leader cannot learn of its successor
  */
 async function askFormerLeader(

@@ -21,7 +21,10 @@ import { startBrokerProcess } from '../../node/broker-process.ts'
 
 const unixOnly = { skip: process.platform === 'win32' && 'needs owners, modes and symbolic links' }
 
-/** Creates what a killed process leaves: a private directory with a marker that is not locked. */
+/**
+ * Creates a temporary directory as a killed process leaves it behind: its marker file exists, but no process holds a
+ * lock on that file.
+ */
 function abandoned(tmp: string, name = 'odradek-AbC123'): string {
   const dir = join(tmp, name)
   mkdirSync(dir, { mode: 0o700 })

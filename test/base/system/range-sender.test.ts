@@ -25,7 +25,10 @@ function rangeOf(position: number, length: number, more: Partial<FileRange> = {}
   return { isExternal: true, file, position, length, onUnreadable() {}, release() {}, ...more }
 }
 
-/** Returns a writer, and the socket of its peer, which does not read yet. */
+/**
+ * Opens a TCP connection. Returns both sockets and a SocketWriter for the server's end. The client's end, `peer`, does
+ * not read yet.
+ */
 async function connected() {
   const server = net.createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -6,7 +6,10 @@ import { runCommand } from '../command.ts'
 
 const sample = (name: string) => readFileSync(`test/cli/compose/files/${name}.yml`, 'utf8').replaceAll('\r\n', '\n')
 
-/** Runs the command on a file with this content. Returns its result, and the content of the file afterwards. */
+/**
+ * Runs `odradek compose` on a Compose file with this content. Returns the command's result, and the content of the file
+ * afterwards.
+ */
 async function compose(t: Test, content: string | Buffer, ...flags: string[]) {
   const path = join(t.testdir({ 'compose.yml': content }), 'compose.yml')
   const result = await runCommand(['compose', path, ...flags])

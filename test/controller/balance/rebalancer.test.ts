@@ -105,7 +105,7 @@ class TestCluster {
     return BigInt(this.image.cluster.brokers.get(id)!.epoch)
   }
 
-  /** Reports all live replicas as in sync. */
+  /** Completes a partition's reassignment by reporting to the controller that all its live replicas are in sync. */
   async #completeReassignment({ index, leader, leaderEpoch, partitionEpoch, replicas }: PartitionImage): Promise<void> {
     if (!this.alive.has(leader)) return
     const inSync = replicas.filter((id) => this.alive.has(id))

@@ -37,7 +37,7 @@ import { ManualTime } from '../../../src/testing/manual-time.ts'
 import { SeededRandom } from '../../../src/testing/seeded-random.ts'
 import { MemoryLog } from '../memory-log.ts'
 
-/** A share coordinator that accepts everything and keeps nothing. */
+/** A stub of the share coordinator that reports success for every request and stores no state. */
 const NO_SHARE_STATE: SharePorts = {
   states: { initialize: async () => NO_STATE, delete: async () => NO_STATE, summarize: async () => NO_STATE },
   endOffsets: async (partitions) => partitions.map(() => ({ errorCode: 0, offset: 0 })),
@@ -152,7 +152,10 @@ export class Harness {
     return topicId
   }
 
-  /** Sends ConsumerGroupHeartbeat. With epoch 0 the member subscribes to orders unless `input` says otherwise. */
+  /**
+   * Sends ConsumerGroupHeartbeat. A joining member (epoch 0) subscribes to the topic `orders` unless `input` says
+   * otherwise.
+   */
   beat(
     memberId: string,
     memberEpoch: number,
@@ -223,7 +226,7 @@ export class Harness {
     )
   }
 
-  /** Commits offsets in a transaction, by default of producer 7 for group g. */
+  /** Sends TxnOffsetCommit. By default the producer id is 7 and the group is `g`. */
   commitInTransaction(version: number, input: Partial<typeof TxnOffsetCommitRequest.Input>): Watched<CommitResult[]> {
     const producer = { transactionalId: 'mine', producerId: 7n, producerEpoch: 0 }
     const request = throughBytes(TxnOffsetCommitRequest, version, { groupId: 'g', topics: [], ...producer, ...input })

@@ -312,7 +312,8 @@ t.test('a member that lost its connection during the join expires after the reba
   const g = await Harness.start()
   const [leader, lost, last] = (await g.stable('a', 'b', 'c')).ids as [string, string, string]
   const parked = [g.join(3, { memberId: leader }), g.join(3, { memberId: lost })]
-  // The loop lasts longer than the session timeout, so that the former session expires.
+  // This loop advances the clock by more than the session timeout, so that a session that began before the loop would
+  // expire.
   for (const _ of [1, 2, 3]) {
     t.match(await g.now(g.heartbeat(3, { memberId: last })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
     await g.time.run(5000)

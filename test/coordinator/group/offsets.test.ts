@@ -436,7 +436,8 @@ t.test('offsets of an open transaction are unstable and do not expire', async (t
   t.match(await g.now(g.fetch(7, { groupId: 'g', topics })), { topics: [{ partitions: [{}, { errorCode: 0 }] }] })
   g.newRecords()
   await g.time.run(8 * DAY_MS)
-  // Offsets of the open transaction stay, and so do their groups.
+  // Only committed offsets expire. The offsets that are pending in the open transaction are kept, so their groups are
+  // not deleted either.
   t.same(g.newRecords().map(summaryOf), [
     'offset g orders-0 deleted',
     'offset g orders-1 deleted',

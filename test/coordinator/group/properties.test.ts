@@ -85,7 +85,9 @@ class TestClients {
     await g.time.settle()
   }
 
-  /** Lets time pass, so that every response arrives that does not depend on a further request. */
+  /**
+   * Advances the clock without sending requests, so that the pending requests that only wait for a timer are answered.
+   */
   async rest(ms: number): Promise<void> {
     this.#release()
     this.g.log.failNext = undefined

@@ -17,7 +17,10 @@ import type { TranscriptTarget } from './transcript-player.ts'
 const PARTITIONS = 3
 const TRANSACTION_COORDINATOR = 1
 
-/** The transaction coordinator of a running Apache Kafka with one broker, to record transcripts. */
+/**
+ * A client for the transaction coordinator of a running single-broker Apache Kafka. It is used to record the responses
+ * that the tests expect from our coordinator.
+ */
 export class ApacheKafka implements TranscriptTarget {
   readonly requests: TranscriptTarget['requests'] = {
     initProducerId: (request) => this.#initProducerId(request),
@@ -32,7 +35,7 @@ export class ApacheKafka implements TranscriptTarget {
     this.#peer = peer
   }
 
-  /** Connects and waits until the coordinator serves. */
+  /** Connects to Apache Kafka, and waits until its transaction coordinator is ready to answer requests. */
   static async connect(port: number): Promise<ApacheKafka> {
     const peer = await Peer.connect({ system: createSystem(), address: { host: '127.0.0.1', port }, clientId: 'test' })
     const topic = { name: 'orders', numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] }

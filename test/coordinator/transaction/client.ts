@@ -79,8 +79,8 @@ export class Client {
   }
 
   /**
-   * Appends a record as the partition's leader would. For an old client, it first verifies the transaction with the
-   * coordinator (KIP-890).
+   * Appends a record as the partition's leader would. If the producer uses the transaction protocol from before
+   * KIP-890, the coordinator is first asked to verify that the partition is in the transaction.
    */
   #append(producer: Producer, index: number, verify: () => ErrorCode): ErrorCode {
     const partition = this.#world.partitions[index]!

@@ -44,8 +44,8 @@ export class ProducerIds {
 }
 
 /**
- * Partition leaders in memory, which record the transaction markers that they accept. Partitions of the topic `gone` do
- * not exist.
+ * Simulates the leaders of data partitions, and records the transaction markers that they accept. The topic named
+ * `gone` is treated as nonexistent.
  */
 export class PartitionLeaders implements MarkerPorts {
   /** The broker id of each partition's leader. Broker 1 leads the partitions that have no entry. */
@@ -198,7 +198,8 @@ export class Harness {
   }
 
   /**
-   * Runs all pending work without advancing the clock, and returns the response. Commits wait while the log is held.
+   * Runs all pending work without advancing the clock, and returns the response. Appends stay uncommitted while the
+   * log's `isHeld` is set.
    */
   async #settled<T>(response: Promise<T>): Promise<T> {
     await this.time.settle()

@@ -4,7 +4,7 @@ import { Harness } from './harness.ts'
 
 const { NONE } = ErrorCode
 
-/** Returns a harness with an open transaction in these partitions. */
+/** Returns a test coordinator that has an open transaction, to which these partitions have been added. */
 async function withTransaction(...partitions: string[]) {
   const h = await Harness.start()
   const producer = await h.init()

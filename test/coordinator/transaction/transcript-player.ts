@@ -4,7 +4,10 @@ import { type Producer, partitionsOf } from './harness.ts'
 
 type Awaitable<F> = F extends (...parameters: infer P) => infer R ? (...parameters: P) => R | Promise<R> : never
 
-/** A transaction coordinator: the one under test, or Apache Kafka. */
+/**
+ * The transaction coordinator to which a test script's requests are sent. It is either our own coordinator or that of a
+ * running Apache Kafka.
+ */
 export interface TranscriptTarget {
   readonly requests: {
     [Name in keyof Omit<TransactionRequests, 'partitionFor' | 'leadership' | 'list'>]: Awaitable<
@@ -98,7 +101,10 @@ export class TranscriptPlayer {
     return [found.state, this.#nameOf(found), ...partitions].join(' ')
   }
 
-  /** Keeps the producer id and epoch of a response, if it has any. */
+  /**
+   * Stores the producer id and epoch of a response, if it has them, for the producer called `name`. Returns the
+   * response formatted as a line of text.
+   */
   #keep(name: string, { errorCode, ...producer }: { errorCode: ErrorCode } & Producer): string {
     if (producer.producerId === -1) return errorName(errorCode)
     this.#producers.set(name, producer)

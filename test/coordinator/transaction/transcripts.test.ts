@@ -5,9 +5,10 @@ import { Harness } from './harness.ts'
 import { TranscriptPlayer, type TranscriptTarget } from './transcript-player.ts'
 
 /**
- * Compares the coordinator with transcripts of Apache Kafka 4.4.0; see TranscriptPlayer for their format. To record them
- * again, start Apache Kafka with transaction.abort.timed.out.transaction.cleanup.interval.ms=100 and give its port on
- * 127.0.0.1 as APACHE_KAFKA in the environment.
+ * These tests compare the coordinator's responses with transcripts: scripts of requests, with the responses that Apache
+ * Kafka 4.4.0 gave. `TranscriptPlayer` describes their format. To record them again, start Apache Kafka on 127.0.0.1
+ * with transaction.abort.timed.out.transaction.cleanup.interval.ms=100, and set the environment variable APACHE_KAFKA
+ * to its port.
  */
 const folder = new URL('../../../../test/coordinator/transaction/transcripts/', import.meta.url)
 const port = process.env.APACHE_KAFKA

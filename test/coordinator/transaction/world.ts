@@ -16,8 +16,8 @@ const NO_CLIENT_TRANSACTIONS: Pick<CoordinatorLog, 'refusalOf' | 'verify'> = {
 }
 
 /**
- * One partition of `__transaction_state` with replicas. A new leader has all committed batches, and perhaps those that
- * the former leader had not committed yet.
+ * Simulates one replicated partition of `__transaction_state`. After an election, the new leader has all committed
+ * batches. It may also have the batches that the former leader had not committed yet.
  */
 class ReplicatedLog {
   /** While this is true, the high watermark does not advance, so appended batches stay uncommitted. */
@@ -86,14 +86,17 @@ export interface ClientTransaction {
 interface ProducerState {
   epoch: number
   coordinatorEpoch: number
-  /** The producer's records that await a transaction marker, each with its index in its transaction's `outcomes`. */
+  /**
+   * The producer's records for which no transaction marker has been written yet. Each entry has the record's
+   * transaction, and the record's index in that transaction's `outcomes` array.
+   */
   readonly open: { transaction: ClientTransaction; index: number }[]
 }
 
-/** A partition of a topic, with the checks of Apache Kafka's producer state. */
+/** A simulated data partition that validates each write against the producer's state, as Apache Kafka does. */
 class Partition {
   isReachable = true
-  /** Whether the next WriteTxnMarkers loses its request or its response. */
+  /** If this is set, the request or the response of the next WriteTxnMarkers call is lost. */
   loses: 'request' | 'response' | undefined
   readonly #producers = new Map<number, ProducerState>()
 
@@ -135,8 +138,8 @@ class Partition {
 const PARTITIONS = 3
 
 /**
- * A series of transaction coordinators, each replacing the previous coordinator, and the partitions that producers
- * write to. Broker 1 leads all these partitions.
+ * A simulated cluster for transaction tests. It has the data partitions, which are all led by broker 1, and a
+ * transaction coordinator that can be replaced by a new one, as in a failover.
  */
 export class World implements MarkerPorts {
   readonly time = new ManualTime()
@@ -174,7 +177,7 @@ export class World implements MarkerPorts {
     this.#coordinators.push(coordinator)
   }
 
-  /** Tells the former coordinators that they have lost an election. */
+  /** Shuts down all coordinators that have been replaced, as happens when they learn of the election. */
   stopFormer(): void {
     for (const former of this.#coordinators.splice(0, this.#coordinators.length - 1)) former.shutdown()
   }

@@ -148,7 +148,10 @@ class Workload {
     this.w.reopenUnclean({ recoveryPoint, logStartOffset, ...(compactedTo !== undefined && { compactedTo }) })
   }
 
-  /** Compares what a read_committed reader finds with all that was written. */
+  /**
+   * Reads the log as a read_committed consumer. Throws if it finds a record that was never committed, or if the latest
+   * record of a key is missing. Only an expired tombstone may be missing.
+   */
   check(): void {
     const { log, time } = this.w
     const found = new Map<string, number[]>()

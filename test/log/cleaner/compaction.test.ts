@@ -22,7 +22,10 @@ interface Producer {
   isTransactional?: boolean
 }
 
-/** Appends 'a=1 b=2' as one batch; 'a=' is a tombstone. */
+/**
+ * Appends one batch with the records in `text`, which are written as key=value pairs such as 'a=1 b=2'. A pair without
+ * a value, such as 'a=', is a tombstone.
+ */
 function put(w: LogWorld, text: string, producer?: Producer): void {
   const records = text.split(' ').map((record) => {
     const [key = '', value = ''] = record.split('=')

@@ -11,7 +11,10 @@ const SELF = 1
 /** The simulated time that it takes to apply the metadata of one partition. */
 const PARTITION_MS = 1
 
-/** Creates a publisher on a manual clock, and collects what it applies. */
+/**
+ * Creates a BrokerMetadataPublisher with a manual clock, and records the metadata changes that it applies to the
+ * broker.
+ */
 function createPublisher() {
   const soon: (() => void)[] = []
   const events: string[] = []

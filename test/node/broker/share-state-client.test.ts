@@ -9,7 +9,10 @@ import { ManualTime } from '../../../src/testing/manual-time.ts'
 const ACKNOWLEDGED = 2
 const key = { groupId: 'g', topicId: 'b3JkZXJzb3JkZXJzb3JkZQ', partition: 0 }
 
-/** Returns a client on broker 1 whose coordinator, broker 2, answers after 40 ms. */
+/**
+ * Returns broker 1's client for share group state. The share coordinator is on broker 2, and answers each request after
+ * 40 ms.
+ */
 function setUp() {
   const time = new ManualTime()
   const sent: WriteShareGroupStateRequest['topics'][number]['partitions'] = []

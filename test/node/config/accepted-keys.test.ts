@@ -5,7 +5,10 @@ import { acceptedKeys } from '../../../src/node/config/accepted-keys.ts'
 import { brokerConfig } from '../../../src/node/config/config.ts'
 import { BROKER_KEYS, keysOf, TOPIC_KEYS } from './kafka-4.4-keys.ts'
 
-/** Keys whose defaults differ, so that a single node starts without a file and groups form without a delay. */
+/**
+ * The keys whose defaults differ from Apache Kafka's. Our defaults let a single node start without a configuration
+ * file, and let consumer groups form without a delay.
+ */
 const OWN_DEFAULTS = [
   'controller.listener.names',
   'group.initial.rebalance.delay.ms',

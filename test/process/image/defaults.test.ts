@@ -16,7 +16,10 @@ interface Situation {
   options?: StartOptions
 }
 
-/** Returns the options and the configuration of a container with these variables. */
+/**
+ * Returns the options and the configuration with which the broker would start in a container that has these environment
+ * variables.
+ */
 function started(environment: Record<string, string>, situation: Situation = {}) {
   const { files = {}, mounts = [], isWritable = true, isStartedByScript = false, options } = situation
   const completed = withContainerDefaults<StartOptions>({ ...options, environment }, false, {

@@ -53,7 +53,8 @@ t.test('the WebAssembly fallbacks of snappy and lz4 give the same results as the
   const putBack = withPackageLoader(onlyWasm)
   t.teardown(putBack)
   const written = codecs.map((codec, index) => {
-    // Bytes 19 and 20 of the LZ4 frame are the offset of its first match.
+    // The compressed data is overwritten to make it invalid. For LZ4 the damage starts at byte 19, where the frame
+    // stores the distance of its first back-reference.
     const damaged = Buffer.from(native[index]!).fill(0xff, codec === Codec.LZ4 ? 19 : 24, 40)
     t.throws(() => decompress(codec, damaged), { code: ErrorCode.UNKNOWN_SERVER_ERROR })
     t.ok(decompress(codec, native[index]!).equals(data))

@@ -1,6 +1,7 @@
 /**
- * A zstd frame with one record, in which one bit of a Huffman stream is flipped, so that the stream does not end where
- * it should. A 64-bit libzstd, as in Apache Kafka and in `node:zlib`, decodes the frame. The WebAssembly refuses it.
+ * A slightly damaged zstd frame with one record. One bit of a Huffman stream is flipped, so that the stream does not
+ * end where it should. The 64-bit libzstd in Apache Kafka and in `node:zlib` decodes the frame anyway, but the
+ * WebAssembly decoder rejects it.
  */
 export const ODD_ZSTD_FRAME: Buffer = Buffer.from(
   `KLUv/WA2AEUGAGYTMRuQJUkbv767u7u7O8VeWqsqHrkpRS6VmRnaz1osACkAJwDaoWg05GXxqTyCSVMkDt0TqWUb24LZeMgGy7ViioqQI42W

@@ -1,4 +1,5 @@
-// Each case was also given to the Java client 4.4.0, which reads the accepted data and fails on the refused data.
+// Each test input in this file was also given to the Java client 4.4.0. That client reads the inputs that we accept,
+// and fails on those that we reject.
 import { createRequire } from 'node:module'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
@@ -24,7 +25,10 @@ const LZ4_WITH_CHECKSUM = '04224d186440a7'
 const END = '00000000'
 const stored = (bytes: Buffer): Buffer => join(int32(0x80000000 + bytes.length), bytes)
 
-/** Returns an LZ4 block with the first bytes of `plain`: 12 literals, matches of these lengths, and last literals. */
+/**
+ * Encodes the beginning of `plain` as an LZ4 block. The block has 12 literal bytes, then back-references with the
+ * lengths in `matches`, and finally `lastLiterals` literal bytes.
+ */
 function lz4Block(plain: Buffer, matches: number[], lastLiterals: number): Buffer {
   const sequences = matches.map((length, index) => {
     const literals = plain.subarray(0, index === 0 ? 12 : 0)
@@ -40,7 +44,10 @@ function lz4Block(plain: Buffer, matches: number[], lastLiterals: number): Buffe
 const snappyHeader = (version: string) => `82534e4150505900${version}${version}`
 const snappyBlock = compress(Codec.SNAPPY, SMALL).subarray(16)
 const emptyMembers = (count: number): Buffer => Buffer.concat(Array(count).fill(gzipSync('')))
-/** Returns a zstd frame with a content size, this window descriptor, and one raw block. */
+/**
+ * Wraps `plain` in a zstd frame with one uncompressed block. The header states the content size, and has `window` as
+ * its window descriptor, the byte that encodes the size of the decoder's window.
+ */
 const zstdFrame = (window: string, plain: Buffer): Buffer =>
   join('28b52ffd80', window, int32(plain.length), int32((plain.length << 3) | 1).subarray(0, 3), plain)
 

@@ -30,8 +30,8 @@ function withRecordBytes(batch: Buffer, codec: Codec, recordBytes: Buffer): Batc
 }
 
 /**
- * Returns the batch compressed as zstd frames of these sizes. The codec yields each frame as one piece, in reused
- * memory.
+ * Compresses a batch's records as a series of zstd frames whose uncompressed lengths cycle through `sizes`. On
+ * decompression, each frame becomes a separate chunk, and the chunks reuse the same memory.
  */
 function inPieces(batch: Buffer, sizes: readonly number[], body = batch.subarray(BatchField.RECORDS)): BatchView {
   const frames = [compress(Codec.ZSTD, Buffer.alloc(0))]

@@ -20,7 +20,10 @@ export const avro = parser('AVRO')
 export const protobuf = parser('PROTOBUF')
 export const jsonSchema = parser('JSON')
 
-/** Returns code and path of each reason why `reader` cannot read `writer`. */
+/**
+ * Lists the incompatibilities that keep the schema `reader` from reading data written with the schema `writer`. Each is
+ * given as its code and its path in the schema.
+ */
 export const problems = (reader: Schema, writer: Schema): string[] =>
   reader.incompatibilities(writer).map(({ code, path }) => `${code} ${path}`)
 

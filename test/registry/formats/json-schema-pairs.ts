@@ -112,7 +112,10 @@ function acceptor(schema: object): (value: Json) => boolean {
   }
 }
 
-/** Changes schemas at random. Returns the changes that were called compatible but refuse a value of the old schema. */
+/**
+ * Makes random changes to JSON schemas to test the compatibility check. The result's `wrong` lists each change that the
+ * check accepted although the new schema rejects a value that the old schema allows.
+ */
 export function checkChanges(seed: number, pairs: number): { compatible: number; values: number; wrong: string[] } {
   const generate = new Generator(seed)
   const result = { compatible: 0, values: 0, wrong: [] as string[] }
@@ -131,8 +134,9 @@ export function checkChanges(seed: number, pairs: number): { compatible: number;
 }
 
 /**
- * Returns the schemas and values about which the validator and Ajv disagree. It leaves out the keywords "unevaluated",
- * for which Ajv compiles code that sometimes throws.
+ * Compares our JSON Schema validator with the Ajv library on random input, and returns the schemas and values on which
+ * they disagree. The `unevaluated*` keywords are not tested, because the code that Ajv generates for them sometimes
+ * throws.
  */
 export function checkValidator(seed: number, schemas: number): string[] {
   const generate = new Generator(seed)

@@ -50,8 +50,8 @@ t.test('any JSON number either keeps all its digits when it is encoded and decod
   const decimal = { type: 'bytes', logicalType: 'decimal', precision: 40, scale: 15 }
   const sameText = (given: string, back: string) => back === `{"n":${given}}`
   const sameValue = (given: string, back: string) => exact(back) === exact(given)
-  // Returns whether two texts mean the same double: printed with as many digits as were given, the result has those
-  // digits.
+  // Returns whether a number has survived a round trip through a double. The result `back` must equal the input
+  // `given`, either exactly or after rounding to as many significant digits as the input has.
   const sameDouble = (given: string, back: string) => {
     const count = String(exact(given)).replace(/^-|0+$/g, '').length
     return sameValue(given, back) || exact(JSON.parse(back).n.toPrecision(count)) === exact(given)

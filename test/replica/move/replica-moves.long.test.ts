@@ -40,7 +40,10 @@ const dirOf = (w: World): string => path.dirname(w.partition('t').log.dir)
 const asked = (w: World): (string | undefined)[] =>
   w.reported.map(({ directory }) => w.logs.dirs.find(({ id }) => id === directory)?.path)
 
-/** Returns the folders of t-0 and their kind, such as '/b future'. */
+/**
+ * Lists the folders of partition t-0 on the disk. Each entry has the log directory and the kind of folder, such as '/b
+ * future' for a future replica in /b.
+ */
 function folders(disk: MemoryDisk): string[] {
   const dirs = new Set([...disk.files().keys()].map((file) => path.dirname(file)))
   return [...dirs].flatMap((dir) => {
@@ -63,7 +66,10 @@ async function values(w: World): Promise<string[]> {
   return found
 }
 
-/** Confirms a move to /b in the metadata, after which the replica must have these records there. */
+/**
+ * Completes a move by assigning the replica to the log directory /b in the metadata. Asserts that the replica is then
+ * in /b and has the `expected` values.
+ */
 async function completeMove(t: Test, w: World, expected: string[]): Promise<void> {
   assignDirectory(w, 'b')
   await w.time.settle()
@@ -388,7 +394,7 @@ t.test('replicas move one at a time, in order of topic names, within the configu
   for (const topic of ['a', 'b', 'd']) t.equal(path.dirname(w.partition(topic).log.dir), '/b')
 })
 
-/** Starts the broker again on the same disk. The metadata has the replica in `dir`. */
+/** Restarts the broker on the same disk, with metadata that assigns the replica to the log directory `dir`. */
 async function restarted(
   w: World,
   dir: string,
@@ -486,7 +492,10 @@ t.test(
   },
 )
 
-/** Moves a replica under load on a broker whose disk fails from operation `at` on. */
+/**
+ * Moves a replica to another log directory while records are being produced. The broker's disk fails from its operation
+ * number `at` on.
+ */
 async function moveOnFailingDisk(at: number, config: Record<string, string>) {
   const w = await world(config)
   await fill(w, 10)

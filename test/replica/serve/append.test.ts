@@ -167,7 +167,8 @@ t.test(
     const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
     await w.produce(sent())
     await w.fetch([{ fetchOffset: 1, currentLeaderEpoch: 0 }], { replicaId: 2 })
-    // The first entry duplicates a committed batch. Its response waits for the second entry.
+    // The batch for partition 0 is a duplicate of a committed batch. The response to the whole request still waits for
+    // the new batch for partition 1.
     const appended = w.append([{ records: sent() }, { partition: 1, records: batch(['b']) }], { acks: -1 })
     w.change('t', 0, { isr: [1] })
     await w.time.settle()

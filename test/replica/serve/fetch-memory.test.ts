@@ -82,7 +82,8 @@ t.test('Fetch v2 responses are not shortened when no memory is free', async (t) 
   w.createTopic('t')
   for (let i = 0; i < 3; i++) await w.produce(batchOf(1000))
   w.replicas.fetchMemory.take(MAX_FETCHED_BYTES)
-  // A shorter response could end within the first message. Old clients would then report that the message is too large.
+  // Although the memory for fetches is used up, the response must not be cut short. If it ended within the first
+  // message, old clients would report that the message is too large.
   const { records } = await w.fetchOne({}, { apiVersion: 2, maxBytes: 2147483647 })
   t.ok(size(records) > 2000)
 })

@@ -13,7 +13,10 @@ async function world(...args: Parameters<World['createTopic']>[1][]): Promise<Wo
   return made
 }
 
-/** Exposes the result of a promise without waiting for it. */
+/**
+ * Returns an object that receives the promise's result once it resolves, so that a test can inspect the result without
+ * awaiting it.
+ */
 function watch<T>(promise: Promise<T>) {
   const watched: { value: T | undefined } = { value: undefined }
   promise.then((value) => {
@@ -481,7 +484,8 @@ t.test('with any limits and offsets, a fetch returns an unchanged, contiguous ra
           const got = Buffer.concat(records)
           left = Math.max(0, left - got.length)
           if (got.length > 0) first = false
-          // A disk read may omit a last part that is too short for a batch header.
+          // A read from disk may return slightly fewer bytes than expected, because it omits a trailing fragment that
+          // is shorter than a batch header.
           const short = expected - got.length
           const isExact = short === 0 || (cold && short > 0 && short < BATCH_OVERHEAD && got.length >= head)
           return errorCode === 0 && isExact && got.equals(all.subarray(0, got.length))

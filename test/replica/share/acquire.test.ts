@@ -30,7 +30,10 @@ const step = fc.record({
   batchSize: fc.nat(6),
   isStrict: fc.boolean(),
   batchesRead: fc.integer({ min: 1, max: 4 }),
-  /** For each locked offset in turn: accept it, release it, or keep it. */
+  /**
+   * The state that the consumer gives each acquired record, in order. It accepts the record (ACKNOWLEDGED), releases it
+   * (AVAILABLE), or keeps its lock (ACQUIRED).
+   */
   outcomes: fc.array(fc.constantFrom(ACKNOWLEDGED, AVAILABLE, ACQUIRED), { maxLength: 8 }),
 })
 

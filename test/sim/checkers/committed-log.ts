@@ -86,7 +86,10 @@ export class CommittedLog {
     if (committed > this.end) this.end = committed
   }
 
-  /** Checks the leader epoch cache, which determines where followers truncate. */
+  /**
+   * Checks that a replica's leader epoch cache reports the right epoch for the batch at `offset`. A wrong entry would
+   * make followers truncate at the wrong offset.
+   */
   #checkEpoch(replica: string, log: Log, offset: number, epoch: number): void {
     const known = log.epochOf(offset)
     must(

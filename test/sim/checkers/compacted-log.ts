@@ -24,7 +24,10 @@ export class CompactedLog {
   readonly #writes: Write[] = []
   /** Writes of open transactions, by producer id. */
   readonly #open = new Map<number, Write[]>()
-  /** Offset at which a log was last compared. A reopened log is a new object. */
+  /**
+   * For each log, the offset at which its contents were last checked. A reopened log is a new object, so it starts
+   * without an entry.
+   */
   readonly #comparedAt = new WeakMap<Log, number>()
   #end = 0
 

@@ -12,7 +12,7 @@ interface Seen {
   leaderEpoch: number
   isLeader: boolean
   highWatermark: number
-  /** The ISR at the last check. A change of it counts only if the replica is the leader. */
+  /** The ISR at the last check. A change of the ISR triggers a new check only if this replica is the leader. */
   isr: readonly number[]
 }
 
@@ -24,9 +24,9 @@ const isUnchanged = (seen: Seen | undefined, now: Seen): boolean =>
   (!now.isLeader || seen.isr === now.isr)
 
 /**
- * Checks replicas of partitions: there is one leader per epoch; a new leader has all committed records; members of the
- * ISR have the same records as the leader up to its high watermark; no committed record is lost or changed; all
- * replicas of a compacted partition serve the same keys.
+ * Checks the invariants of partition replication. Each epoch has one leader, and a new leader has all committed
+ * records. The members of the ISR have the same records as the leader up to its high watermark. No committed record is
+ * lost or changed. All replicas of a compacted partition serve the same keys.
  */
 export class PartitionChecker implements Checker {
   readonly #world: World
@@ -115,8 +115,9 @@ export class PartitionChecker implements Checker {
   }
 
   /**
-   * Returns whether a member of the ISR may lack records: a machine that lost power stays in the ISR until the
-   * controller detects it. Once it has left, it must catch up.
+   * Returns whether a member of the ISR is allowed to lack records. This is the case after a power loss, because the
+   * node stays in the ISR until the controller notices. Once the node has left the ISR, it must have all records when
+   * it rejoins.
    */
   #mayLack({ unclean, host, id, powerLosses }: SimNode, { topicId, index, isr, leaderEpoch }: Partition): boolean {
     if (!unclean) return false

@@ -10,11 +10,12 @@ import type { Checker, World } from '../world.ts'
  * the directory to which the metadata assigns that replica. The checks assume that topic names are not reused.
  */
 export class PlacementChecker implements Checker {
-  /** `bootCount` of a node when its directories were last checked. */
+  /** For each node, how many times it had booted when its log directories were last checked. */
   readonly #listed = new Map<SimNode, number>()
 
   constructor(world: World) {
-    // The hook must not throw, since the node's own code would catch the exception.
+    // This callback runs inside the node's code whenever it renames a file or directory. It must not throw, because the
+    // node would catch the exception.
     world.onRename = (node, from, to) => {
       try {
         this.#checkRename(node, from, to)

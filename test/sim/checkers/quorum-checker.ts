@@ -41,8 +41,9 @@ export class QuorumChecker implements Checker {
   }
 
   /**
-   * Checks that a majority of the voters may have all committed records. Skipped right after a change of the voters,
-   * since new voters need not have what the previous ones committed.
+   * Checks that a majority of the voters have all committed records. A voter whose log cannot be inspected is assumed
+   * to have them. The check is skipped right after the voter set has changed, since new voters need not have what the
+   * previous voters committed.
    */
   #countVoters(leader: SimNode, voters: VoterSet, highWatermark: number): void {
     const isOld = this.#voters.get(leader) === voters

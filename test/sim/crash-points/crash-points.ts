@@ -7,7 +7,10 @@ import { CrashWorkload, openLogs } from './crash-workload.ts'
 import { checkRecovered, type Expectation } from './partition-model.ts'
 
 const STEPS = 40
-/** Only one in this many crash points is tried, since neighbouring points leave nearly the same disk. */
+/**
+ * A crash is simulated before only one in this many disk operations, since crashes at consecutive operations leave
+ * nearly the same disk contents.
+ */
 const TRIED_ONE_IN = 3
 
 export interface CrashPointsOutcome {

@@ -89,7 +89,7 @@ export function openLogs(disk: MemoryDisk, time: ManualTime): Promise<LogManager
   })
 }
 
-/** Random operations on the logs of two topics, one with retention and one with compaction. */
+/** Performs random operations on the logs of two topics. One topic uses retention, and the other uses compaction. */
 export class CrashWorkload {
   readonly time: ManualTime
   readonly partitions: readonly WrittenPartition[]
@@ -193,7 +193,10 @@ export class CrashWorkload {
     partition.durable = Math.min(partition.durable, log.logEndOffset)
   }
 
-  /** Moves the replica to the other directory, as the broker does: copy, flush, assign, replace. */
+  /**
+   * Moves the replica to the other log directory in the same steps as the broker. It copies the log, flushes the copy,
+   * assigns the new directory in the metadata, and replaces the old log.
+   */
   async #move(partition: WrittenPartition): Promise<void> {
     const current = partition.log(this.#logs)
     const target = this.#logs.dirs.find(({ id }) => id !== this.#logs.dirOf(current)?.id)!

@@ -30,8 +30,9 @@ export interface Expectation {
 const textOf = ({ key, value }: Pick<WrittenRecord, 'key' | 'value'>): string => `${key}=${value}`
 
 /**
- * Checks a recovered log against the expectations from before and after the step in which the machine crashed. A record
- * must be in the log if both expectations require it.
+ * Checks the contents of a log that was recovered after a crash. The crash interrupted a step of the workload, so there
+ * are two expectations: one from before that step and one from after it. A record must be in the log if both require
+ * it.
  *
  * @throws Violation
  */

@@ -7,9 +7,10 @@ import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 const OFFSETS_MISSED = 10
 
 /**
- * A follower of a compacted partition is told to fetch the whole log again, and crashes while it empties its own log.
- * It then follows another leader, which demands a full fetch only if that leader has removed tombstones or transaction
- * markers itself. The follower must not join the ISR while some of its records are missing.
+ * This script tests that a follower with missing records does not join the ISR. The leader of a compacted partition
+ * tells a follower to fetch the whole log again, and the follower crashes while it is emptying its own log. The
+ * follower then gets a new leader. That leader asks for a full fetch only if it has removed tombstones or transaction
+ * markers itself.
  */
 export const interruptedCopy: FaultScript = function* (context) {
   const { world, random } = context
@@ -19,7 +20,8 @@ export const interruptedCopy: FaultScript = function* (context) {
   const [absent, restarted] = (random.below(2) === 0 ? followers : followers.toReversed()) as [SimNode, SimNode]
   const isInSync = ({ id, state }: SimNode) =>
     state === 'up' && world.newestImage!.topics.byName.get(COMPACTED_TOPIC)!.partitions.get(0)!.isr.includes(id)
-  // The log needs a segment in the middle that can go missing.
+  // Waits until the follower's log has at least three segments, so that a crash during their deletion can leave a gap
+  // in the middle.
   yield () => (compactedReplicaOf(absent)?.log.segments.length ?? 0) > 2
   const end = compactedReplicaOf(absent)!.log.logEndOffset
   absent.kill('written')
@@ -34,7 +36,7 @@ export const interruptedCopy: FaultScript = function* (context) {
   const onCrash = () => {
     hasCrashed = true
   }
-  // The first leader loses its leadership without a restart.
+  // The original leader is paused, so that it loses its leadership without being restarted.
   leader.pause()
   crashAtDiskOperation(world, absent, { aim: AIMS.truncation, random, onCrash })
   absent.boot()

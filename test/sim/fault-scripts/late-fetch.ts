@@ -37,7 +37,7 @@ export const lateFetch: FaultScript = function* (context) {
 interface Roles {
   readonly leader: SimNode
   readonly follower: SimNode
-  /** The leader's replica. */
+  /** The leader's replica of the partition that the script has picked. */
   readonly partition: Partition
 }
 

@@ -8,8 +8,9 @@ import { compactedReplicaOf, type FaultScript } from './script-context.ts'
 const ABSENCE_MS = 18_000
 
 /**
- * A replica of a compacted partition is away while the other replicas remove tombstones and transaction markers. When
- * it has caught up and become leader, it must serve the same keys and committed records as the other replicas.
+ * This script keeps one replica of a compacted partition offline while the other replicas remove tombstones and
+ * transaction markers. Once that replica has caught up and become leader, it must serve the same keys and committed
+ * records as the others.
  */
 export const longAbsence: FaultScript = function* (context) {
   const { world, random } = context

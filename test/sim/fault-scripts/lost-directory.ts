@@ -7,15 +7,16 @@ import type { FaultScript, ScriptContext } from './script-context.ts'
 const OBSERVE_MS = 3000
 
 /**
- * The last in-sync replica restarts without its log directory. The partition must have no leader until the directory is
- * back: if the replica led with an empty log, the others would truncate theirs.
+ * This script restarts a partition's last in-sync replica without its log directory. The partition must stay leaderless
+ * until the directory is back. If the replica became leader with an empty log, the other replicas would truncate their
+ * logs.
  */
 export const lostDirectory: FaultScript = function* (context) {
   const roles = pickReplicas(context)
   if (roles === undefined) return
   const { holder, others, partition, dir } = roles
   context.cut(holder, ...others)
-  // A replica that was killed is not an eligible leader after its restart (KIP-966).
+  // The other replicas are killed and restarted, so that they stop being eligible leader replicas (KIP-966).
   for (const other of others) {
     const before = epochOf(context, other)
     other.kill('written')
@@ -46,7 +47,10 @@ interface Roles {
   partition(): PartitionImage | undefined
 }
 
-/** Picks a partition without replicas on the active controller, which must stay connected. */
+/**
+ * Picks a partition for the script. None of its replicas is on the active controller's node, because the script must
+ * not disconnect that node.
+ */
 function pickReplicas(context: ScriptContext): Roles | undefined {
   const { world, random, controller } = context
   const candidates: Roles[] = []

@@ -36,7 +36,10 @@ interface Roles {
   partition(): PartitionImage | undefined
 }
 
-/** Picks a partition without replicas on the active controller, which must stay connected. */
+/**
+ * Picks a partition for the script. None of its replicas is on the active controller's node, because the script must
+ * not disconnect that node.
+ */
 function pickReplicas(context: ScriptContext): Roles | undefined {
   const { world, random, controller } = context
   const candidates: Roles[] = []

@@ -23,7 +23,9 @@ export class Deliveries {
   readonly #records = new Map<string, RecordState>()
 
   /**
-   * Checks an acquired record.
+   * Checks a record that a member has just acquired. The record must not exceed the delivery limit, and must not have
+   * been accepted or rejected before.
+   *
    * @param askedMs when the member sent its request; undefined if it went to a broker that may no longer lead the
    *   partition, and therefore knows nothing of later acknowledgements
    */

@@ -42,7 +42,7 @@ export class GroupWorkload {
     )
   }
 
-  /** Makes the share group read from the start, and starts the members. */
+  /** Configures the share group to begin at the earliest offset, and starts the members of all groups. */
   async start(admin: ClusterClient): Promise<void> {
     const { groupId } = SHARE_PROTOCOL
     const configs = [{ name: 'share.auto.offset.reset', value: 'earliest' }]
@@ -65,7 +65,10 @@ export class GroupWorkload {
     return this.#groups.flatMap((group) => group.unsettled())
   }
 
-  /** Waits until the stored state of the share group has no lag, and checks that the group has skipped no record. */
+  /**
+   * Waits until the share group's stored state shows that no records are left to deliver. Then checks that the group
+   * has not skipped any record.
+   */
   async verify(): Promise<void> {
     const { history, partitionsOf, newClient } = this.#options
     const process = new ClientProcess(newClient('verify-share'), this.#world.trace)

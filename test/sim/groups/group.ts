@@ -20,7 +20,10 @@ export interface GroupOptions {
 export class SimulatedGroup {
   readonly #world: World
   readonly #options: GroupOptions
-  /** The newest process of each member. */
+  /**
+   * The current process of each member. A member gets a new process each time its previous one has left the group or
+   * was killed.
+   */
   readonly #members: Member[] = []
   #isCalm = false
 
@@ -39,8 +42,8 @@ export class SimulatedGroup {
   }
 
   /**
-   * Returns the reasons why the group has not settled. In a settled group every member has work, and all work has a
-   * member.
+   * Returns the reasons why the group's assignment is not final yet. It is final when the partitions or tasks are all
+   * assigned, and are spread over the members.
    */
   unsettled(): string[] {
     const { protocol, items } = this.#options

@@ -15,7 +15,9 @@ const LEASE_MS = 0.9 * SESSION_MS
 const NOTHING: Assignment = { active: [], standby: [] }
 const EPOCH = { JOIN: 0, LEAVE: -1, STATIC_LEAVE: -2 } as const
 
-/** Errors after which a member gives up its assignment and joins again. Any other error is a violation. */
+/**
+ * The errors after which a member gives up its assignment and joins again. An unexpected error fails the simulation.
+ */
 const REMOVED: readonly number[] = [
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_MEMBER_EPOCH,
@@ -32,7 +34,7 @@ export interface MemberOptions {
   onChange(): void
 }
 
-/** One process that is a member of a group, until it leaves or is killed. */
+/** Simulates a client process that joins a group, and stays a member until it leaves or is killed. */
 export class Member {
   readonly process: ClientProcess
   readonly #world: World
@@ -132,8 +134,8 @@ export class Member {
   }
 
   /**
-   * Commits an offset to prove that the coordinator is current. A replaced coordinator may still answer heartbeats, but
-   * cannot commit.
+   * Commits an offset to find out whether the broker at `address` is still the group's coordinator. A replaced
+   * coordinator may still answer heartbeats, but it cannot commit offsets.
    */
   async #commit(address: HostPort): Promise<boolean> {
     const { client } = this.process

@@ -5,7 +5,7 @@ export const GROUP_TOPICS = ['orders', 'events'] as const
 export const SESSION_MS = 6000
 export const DELIVERY_LIMIT = 10
 
-/** Returns the configuration of a cluster with groups. */
+/** Returns the broker configs for a simulation run that includes consumer, share and streams groups. */
 export function groupFlags(random: SeededRandom, brokers: number): Record<string, string> {
   const ofKinds = ['consumer', 'share', 'streams'].flatMap((kind) => [
     [`group.${kind}.session.timeout.ms`, SESSION_MS],

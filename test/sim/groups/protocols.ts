@@ -4,8 +4,8 @@ import type { ClusterClient } from '../cluster-client.ts'
 import { GROUP_TOPICS } from './plan.ts'
 
 /**
- * The rebalance timeout is longer than a run, since a member removed for being slow would not notice, and would keep
- * using its partitions.
+ * The rebalance timeout is longer than a whole simulation run, so that no member is removed for being slow. Such a
+ * member would not notice its removal, and would keep using its partitions.
  */
 const REBALANCE_TIMEOUT_MS = 3_600_000
 

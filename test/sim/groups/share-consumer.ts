@@ -72,7 +72,10 @@ export class ShareConsumer {
     return fetched.every(({ errorCode }) => errorCode === ErrorCode.NONE)
   }
 
-  /** Returns whether a broker leads a partition by the newest metadata, and has applied that metadata. */
+  /**
+   * Returns whether a broker is the partition's leader according to the cluster's newest metadata, and has already
+   * applied that leadership locally.
+   */
   #leads(brokerId: number, partition: number): boolean {
     const { nodes, newestImage } = this.#world
     const { loader, broker } = nodes.find(({ id }) => id === brokerId)!.components ?? {}

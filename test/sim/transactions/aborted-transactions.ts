@@ -9,7 +9,7 @@ type Aborted = NonNullable<FetchResponse['responses'][number]['partitions'][numb
 export class AbortedTransactions {
   /** The aborted transactions that start after the current batch, in the order of their first offsets. */
   readonly #upcoming: Aborted
-  /** Producers whose transaction at the current batch is aborted. */
+  /** The ids of the producers that are inside an aborted transaction at the offset of the current batch. */
   readonly #producerIds = new Set<number>()
 
   constructor(aborted: Aborted | null) {

@@ -60,7 +60,8 @@ export class BatchSender {
   }
 
   /**
-   * Returns NONE once all batches are acknowledged. After any other result, each batch may or may not be in its log.
+   * Sends one batch for each entry of `writes`, with retries. Returns NONE once all batches are acknowledged. After any
+   * other result, each batch may or may not have been written.
    */
   async send(producer: ProducerIdentity, writes: readonly PartitionWrite[]): Promise<ErrorCode> {
     const { client } = this.#process

@@ -7,16 +7,16 @@ import type { Checker, World } from '../world.ts'
 const SETTLED_AFTER_MS = 5000
 
 /**
- * Tracks which leaders each node knows for a coordinator's internal topic. A node that was cut off may still act as a
- * coordinator, or send requests to a former coordinator. It may then reject producers that got a newer epoch from the
- * current coordinator.
+ * Tracks which brokers each node believes to be the coordinators, that is, the leaders of the coordinator's internal
+ * topic. A node that was cut off may still act as a coordinator, or send requests to a former coordinator. It may then
+ * reject producers that got a newer epoch from the current coordinator.
  */
 export class CoordinatorChanges implements Checker {
   readonly #world: World
   readonly #name: string
   /** The metadata of the coordinator's internal topic, as each node last saw it. */
   readonly #known = new Map<SimNode, TopicImage | undefined>()
-  /** Newest leader epoch of each partition that any node has known. */
+  /** For each partition of the coordinator's internal topic, the highest leader epoch that any node has seen. */
   readonly #newest = new Map<number, number>()
   #changedMs = 0
 
@@ -37,7 +37,7 @@ export class CoordinatorChanges implements Checker {
     }
   }
 
-  /** Whether all running nodes have known the same coordinators for a while. */
+  /** Whether all running nodes agree on which brokers are the coordinators, and no coordinator has changed recently. */
   get isSettled(): boolean {
     if (this.#world.time.monotonicMs() - this.#changedMs < SETTLED_AFTER_MS) return false
     const running = this.#world.nodes.filter(({ state }) => state !== 'down')

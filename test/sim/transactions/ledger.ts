@@ -4,9 +4,12 @@ import type { CommittedRecords } from './committed-records.ts'
 /** The records that a client wrote in one transaction, and what the client knows about the transaction's outcome. */
 export class ClientTransaction {
   readonly name: string
-  /** Values of the records in topics that keep all records, whether acknowledged or not. */
+  /**
+   * The values that this transaction has sent, acknowledged or not. Records for topics with retention or compaction are
+   * left out.
+   */
   readonly values: string[] = []
-  /** Number of records in all topics. */
+  /** The total number of records that this transaction has sent, to any topic. */
   written = 0
   #isCommitRequested = false
   #outcome: 'committed' | 'aborted' | undefined
@@ -59,7 +62,7 @@ export class Ledger {
     return value
   }
 
-  /** Checks a record that a read_committed consumer got. */
+  /** Checks that a record which a read_committed consumer has received does not belong to an aborted transaction. */
   checkRead(partition: string, value: string): void {
     const transaction = this.#byValue.get(value)
     must(

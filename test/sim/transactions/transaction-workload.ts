@@ -50,7 +50,10 @@ export interface TransactionWorkloadOptions {
   readonly isBrief?: boolean
 }
 
-/** Transactional producers of several versions, and the checks of what read_committed consumers get. */
+/**
+ * Runs transactional producers that use different protocol versions, and checks the records that read_committed
+ * consumers receive from them.
+ */
 export class TransactionWorkload {
   readonly #world: World
   readonly #options: TransactionWorkloadOptions
@@ -108,7 +111,10 @@ export class TransactionWorkload {
     return this.#ids.every(({ isDone }) => isDone)
   }
 
-  /** Reads all partitions with read_committed. Checks the outcome of each transaction and the offsets of processors. */
+  /**
+   * Reads all partitions with read_committed, and checks the outcome of each transaction. Also checks that the offsets
+   * committed by the read-process-write clients match their output.
+   */
   async verify(): Promise<void> {
     const { newClient, history } = this.#options
     for (const { topic, partition } of this.#complete) {

@@ -17,7 +17,10 @@ export interface ClientVersions {
   readonly endTxn: number
 }
 
-/** First EndTxn version that bumps the epoch. Clients that use it leave it to brokers to add partitions. */
+/**
+ * The first version of EndTxn that bumps the producer epoch. A client that uses this version does not send
+ * AddPartitionsToTxn, because the brokers add the partitions.
+ */
 const EPOCH_BUMP_SINCE = 5
 const ADD_PARTITIONS_VERSION = 3
 
@@ -31,11 +34,17 @@ export interface TransactionalClientOptions {
   readonly timeoutMs: number
   readonly versions: ClientVersions
   readonly nowMs: () => number
-  /** Whether another process may have taken the transactional id, or outdated coordinators may answer. */
+  /**
+   * Returns whether a fencing error is legitimate at present. It is if another process may have taken over the
+   * transactional id, or if a former coordinator may still be answering requests.
+   */
   readonly mayBeFenced: () => boolean
 }
 
-/** Errors for a producer that was replaced or whose transaction has timed out. */
+/**
+ * The error codes that a producer gets after it has been replaced by another producer, or after its transaction has
+ * timed out.
+ */
 const FENCED: ReadonlySet<number> = new Set<ErrorCode>([
   ErrorCode.PRODUCER_FENCED,
   ErrorCode.INVALID_PRODUCER_EPOCH,
@@ -52,8 +61,8 @@ const TIMEOUT_TOLERANCE_MS = 5000
 const MAX_TRIES = 20
 
 /**
- * A transactional producer. Sends what a real client of the same versions sends, and checks the responses: only a
- * producer that was replaced, or whose transaction has timed out, may be fenced.
+ * A simulated transactional producer. It sends the same requests as a real client with the same protocol versions. It
+ * also checks that it is fenced only if it may have been replaced or its transaction may have timed out.
  */
 export class TransactionalClient {
   readonly #process: ClientProcess
@@ -115,7 +124,7 @@ export class TransactionalClient {
     return isCommit
   }
 
-  /** Writes to several partitions. @throws AbortableError */
+  /** Writes records to several partitions as part of the current transaction. @throws AbortableError */
   async write(writes: readonly PartitionWrite[]): Promise<void> {
     if (!this.#bumpsEpoch) await this.#addPartitions(writes)
     const code = await this.#batches.send(this.#producer, writes)
@@ -160,7 +169,8 @@ export class TransactionalClient {
     this.#process.note(`${how} ${transaction.name}: ${errorName(answer.errorCode as ErrorCode)}`)
     if (answer.errorCode !== ErrorCode.NONE) {
       this.#check(this.#mayBeFenced() && FENCED.has(answer.errorCode), 'EndTxn', answer.errorCode)
-      // The outcome is known only after a single attempt. After retries, an earlier attempt may have committed.
+      // The transaction is known to be aborted only if the first EndTxn request was rejected. If the request was
+      // retried, an earlier attempt may have committed the transaction.
       if (tries === 1) transaction.end('aborted')
       throw new FencedError(errorName(answer.errorCode as ErrorCode))
     }

@@ -35,7 +35,10 @@ export class TransactionalId {
   readonly #options: TransactionalIdOptions
   #isStopped = false
   #generation = 0
-  /** Processes that have not got a response to their first request. */
+  /**
+   * The generation numbers of the client processes that are still waiting for the response to their first
+   * InitProducerId request.
+   */
   readonly #starting = new Set<number>()
   /** Processes that have not ended. */
   readonly #running = new Set<ClientProcess>()
