@@ -164,7 +164,10 @@ function checkShape(value: unknown, shape: Shape, place: string): void {
   }
 }
 
-/** Checks the topic names, and that groups name only dumped partitions. A valid topic name is a safe file name. */
+/**
+ * Checks that each topic name is valid, and therefore safe to use as a file name. Also checks that the groups refer
+ * only to partitions that are in the dump.
+ */
 function checkNames({ topics, groups }: Manifest): void {
   const partitionCounts = new Map<string, number>()
   for (const { name, partitions } of topics) {

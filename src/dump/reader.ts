@@ -21,8 +21,8 @@ const READ_BYTES = 1024 * 1024
 export interface TopicFacts {
   records: number
   /**
-   * The maximum timestamp of the topic's oldest batch, which decides when retention first deletes records. It is
-   * Infinity if no batch has a timestamp.
+   * The maximum timestamp in the topic's oldest batch. This timestamp determines when retention first deletes records.
+   * It is Infinity if no batch has a timestamp.
    */
   oldestMs: number
   /** The size of the largest partition. */

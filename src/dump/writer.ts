@@ -73,7 +73,7 @@ export class DumpWriter {
     })
   }
 
-  /** Waits until the files of the finished dump and their directories are on the disk, and survive a power failure. */
+  /** Syncs the files and directories of the finished dump to disk, so that they survive a power failure. */
   sync(): void {
     // Windows syncs only files that are open for writing, and it cannot sync directories.
     for (const file of [...this.#segmentFiles, join(this.#dir, MANIFEST_FILE)]) syncPath(file, 'r+')

@@ -56,7 +56,9 @@ function userCache(): string {
   return real
 }
 
-/** Creates a directory unless it exists, and checks that it is no link and that only this user can change it. */
+/**
+ * Creates a directory unless it exists. Checks that it is not a symbolic link, and that only this user can change it.
+ */
 function privateDirectory(parent: string, name: string): string {
   const directory = join(fs.realpathSync(parent), name)
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 })

@@ -8,7 +8,10 @@ import { INDEX_ASSET, type ProgramIndex, unpack } from './unpack.ts'
 
 const ENTRY = join('bin', 'odradek.js')
 
-/** Returns the path of the unpacked entry script, and removes that path from the arguments of a child process. */
+/**
+ * Returns the path of the unpacked entry script. If this process was started with `fork`, it also removes that path
+ * from `process.argv`.
+ */
 function entryScript(): string {
   // In a child process started with `fork`, the first argument is the path of the entry script. The parent has already
   // unpacked the files, so that path can be used directly.

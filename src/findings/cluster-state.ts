@@ -14,22 +14,31 @@ import { TimeLimit } from './time-limit.ts'
 export interface ClusterState extends Report {
   /** The ids of all registered brokers. */
   readonly brokers: readonly number[]
-  /** The ids of the brokers and controllers that are down or cut off, also if the metadata still lists them. */
+  /** The ids of the brokers and controllers that are down or cut off, even if the metadata still lists them. */
   readonly down: readonly number[]
   /** The ids of the brokers that have answered, and are not cut off. */
   readonly answering: readonly number[]
   /** The node id of the active controller. It is null if there is no active controller, or if it is unknown. */
   readonly controllerId: number | null
-  /** The ids of the quorum's voters, which are known without an active controller too. Empty if they are unknown. */
+  /**
+   * The ids of the quorum's voters. They can be known even if there is no active controller. The list is empty if they
+   * are unknown.
+   */
   readonly voters: readonly number[]
-  /** The brokers that run, but that this client cannot reach at their advertised address, with the reasons. */
+  /**
+   * The brokers that are running but that this client cannot reach at their advertised addresses. It maps each broker
+   * id to the reason.
+   */
   readonly unreachable: ReadonlyMap<number, string>
 }
 
 export interface StateOptions {
-  /** The time after which nodes that have not answered count as not answering. The default is 2 seconds. */
+  /** How many milliseconds to wait for the nodes to answer. The default is 2 seconds. */
   readonly withinMs?: number
-  /** Says whether the client can send requests to a broker. Other brokers are judged only by what the controller knows. */
+  /**
+   * Returns whether the client can send requests to a given broker. If it cannot, that broker's state is judged only by
+   * what the controller knows.
+   */
   readonly canAsk?: ((nodeId: number) => boolean) | undefined
 }
 

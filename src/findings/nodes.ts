@@ -40,9 +40,12 @@ export interface ProbedBroker extends BrokerInfo {
 export interface Nodes {
   readonly brokers: readonly ProbedBroker[]
   readonly hasBootstrapAnswered: boolean
-  /** The metadata quorum as its leader describes it. It is undefined for a Kafka that has no metadata quorum. */
+  /** The metadata quorum as its leader describes it. It is undefined if the cluster has no metadata quorum. */
   readonly quorum: QuorumInfo | Error | undefined
-  /** The ids of the brokers that did not answer, although they keep fetching from the active controller. */
+  /**
+   * The ids of the brokers that did not answer this client, although they keep fetching the metadata log from the
+   * active controller.
+   */
   readonly runningElsewhere: ReadonlySet<number>
 }
 
@@ -50,7 +53,10 @@ export interface Nodes {
 export const known = <Value>(answer: Value | Error | undefined): Value | undefined =>
   answer instanceof Error ? undefined : answer
 
-/** Returns the sorted ids of the quorum's voters, according to its leader, or else according to a broker. */
+/**
+ * Returns the sorted ids of the quorum's voters. They are taken from the quorum leader's answer if there is one, and
+ * otherwise from a broker's answer.
+ */
 export function votersOf({ brokers, quorum }: Nodes): number[] {
   const ofLeader = known(quorum)?.currentVoters.map(({ replicaId }) => replicaId)
   const [ofBroker] = brokers.flatMap(({ evidence }) => known(evidence)?.quorum ?? [])
@@ -114,7 +120,10 @@ export function silenceOf(quorum: QuorumInfo, id: number): number | undefined {
   return lastMs < 0 ? undefined : lastFetchOf(quorum, quorum.leaderId) - lastMs
 }
 
-/** Returns whether the quorum's leader reports the times of fetches, which version 0 of DescribeQuorum does not have. */
+/**
+ * Returns whether the quorum's leader reports when each node last fetched. Version 0 of DescribeQuorum has no field for
+ * these times.
+ */
 export const hasFetchTimes = (quorum: QuorumInfo): boolean => lastFetchOf(quorum, quorum.leaderId) >= 0
 
 const lastFetchOf = ({ currentVoters, observers }: QuorumInfo, id: number): number =>
@@ -169,7 +178,8 @@ function isConclusive(first: QuorumInfo, last: QuorumInfo, brokers: readonly Pro
   if (lastFetchOf(last, last.leaderId) - lastFetchOf(first, first.leaderId) >= UNREACHABLE_SILENT_MS) return true
   const isClear = ({ id, failure, isFenced }: ProbedBroker) =>
     !failure || isFenced || running.has(id) || (silenceOf(last, id) ?? 0) >= UNREACHABLE_SILENT_MS
-  // A newly elected quorum leader has not seen a fetch from the other voters yet, so their state may be unknown.
+  // A newly elected quorum leader may not have seen a fetch from every voter yet. The state of such a voter is unknown,
+  // unless it is also one of the brokers.
   const isKnown = (id: number) => silenceOf(last, id) !== undefined || brokers.some((broker) => broker.id === id)
   return brokers.every(isClear) && last.currentVoters.every(({ replicaId }) => isKnown(replicaId))
 }

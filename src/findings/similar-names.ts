@@ -18,7 +18,7 @@ function isTypo(one: string, other: string): boolean {
   return Math.min(one.length, other.length) >= MIN_WORD_LENGTH && nearestName([other], one, 1) !== undefined
 }
 
-/** Finds the topics whose names differ from a name only in case, in separators, or by a typo in one word. */
+/** Finds the topics whose names differ from a given name only in case, in separators, or by a typo in one word. */
 export class SimilarNames {
   readonly #topics: readonly { readonly name: string; readonly words: readonly string[]; readonly plain: string }[]
 

@@ -19,7 +19,10 @@ import { type Group, type GroupOffset, groupsOf, offsetsOf, topicsOf } from './g
 import { Unchecked } from './report.ts'
 import { count } from './words.ts'
 
-/** The search for a record that is neither a transaction marker nor aborted gives up after this many fetches. */
+/**
+ * The maximum number of fetches in a search for committed records. The search skips transaction markers and the records
+ * of aborted transactions.
+ */
 const MAX_FETCHES = 3
 /** The time that the nodes are given to answer, before they count as down. */
 const NODES_WITHIN_MS = 5000
@@ -194,8 +197,8 @@ export class Survey {
       return found
     }
     const starts = await at(OFFSET_OF.EARLIEST)
-    // The end offset is asked for first. Otherwise new records could put it above the last stable offset, which would
-    // look like an open transaction.
+    // Ask for the end offset before the last stable offset. In the opposite order, records that arrive between the two
+    // requests would put the end offset above the last stable offset, which would look like an open transaction.
     const ends = await at(OFFSET_OF.LATEST)
     const stables = await at(OFFSET_OF.LATEST, ISOLATION.READ_COMMITTED)
     for (const partition of led) {

@@ -9,7 +9,10 @@ export class NoAnswer extends ClientError {
   }
 }
 
-/** A time limit that several requests share, so that a node that hangs delays the result only by this limit. */
+/**
+ * A time limit that several requests share. However many requests go to a node that hangs, they delay the result by
+ * about this limit in total.
+ */
 export class TimeLimit {
   readonly #system: Pick<System, 'clock' | 'timers'>
   readonly #startMs: number

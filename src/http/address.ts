@@ -9,7 +9,10 @@ export interface HttpAddress extends HostPort {
 export const httpUrl = (address: HttpAddress): string =>
   `${address.isHttps ? 'https' : 'http'}://${formatHostPort(address)}`
 
-/** Parses `host:port` or a port alone, which means 127.0.0.1. Returns undefined for any other text. */
+/**
+ * Parses either `host:port` or a port alone. In the second case the host is 127.0.0.1. Returns undefined for any other
+ * text.
+ */
 export function parseHttpAddress(text: string): HttpAddress | undefined {
   const match = /^(?:https?:\/\/)?(?:(?:\[([^\]]+)\]|([^:[\]/]+)):)?(\d{1,5})\/?$/.exec(text.trim())
   const port = Number(match?.[3])

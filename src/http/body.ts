@@ -127,8 +127,8 @@ async function addItems(
 }
 
 /**
- * Parses JSON, and yields to the event loop after decoding the bytes: either step can take 100 ms for a very long
- * string.
+ * Decodes the bytes to text and parses the text as JSON. It yields to the event loop between these two steps, because
+ * each can take 100 ms for a very long string.
  */
 async function parsed(bytes: Buffer, parse: Parse, where = ''): Promise<unknown> {
   const isTiny = bytes.length <= TINY_BYTES

@@ -9,7 +9,9 @@ import type { Shape } from './shape.ts'
  */
 export interface EndpointDescription<F extends Fields = Fields, Answer = unknown, Path extends string = string> {
   readonly method: 'GET' | 'POST' | 'DELETE'
-  /** The path of the route. A segment in braces is a parameter, and the parameter `{id}` is a whole number. */
+  /**
+   * The path of the route. A segment in braces is a parameter. A parameter that is named `{id}` must be a whole number.
+   */
   readonly path: Path
   readonly doc: string
   /** The input fields. They are in the body for a POST, and in the query for other methods. */
@@ -53,8 +55,8 @@ export const fieldsByPlace = ({ method, fields = {} }: EndpointDescription): { q
   method === 'POST' ? { query: {}, body: fields } : { query: fields, body: {} }
 
 /**
- * Returns the validated input of a request. A query field in the body, or the reverse, is refused: if it were ignored,
- * a request to delete one item could delete everything.
+ * Returns the validated input of a request. A field is refused if it is sent in the body but belongs in the query, or
+ * the other way round. If such a field were ignored, a request to delete one item could delete everything.
  *
  * @throws HttpError
  */

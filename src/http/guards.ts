@@ -15,7 +15,10 @@ export const noWebPages =
     if (headers.origin !== undefined) throw new HttpError(403, message)
   }
 
-/** Refuses requests from web pages of other origins. A user can still follow a link from such a page. */
+/**
+ * Refuses requests from web pages of other origins. Navigation is still allowed, so a user can follow a link from such
+ * a page to this server.
+ */
 export const sameOrigin: Guard = ({ method, headers }) => {
   const { origin, host, 'sec-fetch-site': site = 'none' } = headers
   const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document'

@@ -30,8 +30,8 @@ export interface LongList {
 }
 
 /**
- * Measures JSON text without parsing it, and finds where its long lists can be cut. It does not check the syntax. The
- * outermost value is not counted, and an empty list or object counts as if it had one item.
+ * Counts the values in JSON text without parsing it, and finds where its long arrays can be split. It does not check
+ * the syntax. The outermost value is not counted, and an empty array or object counts as if it had one item.
  */
 export class JsonOutline {
   readonly longLists: LongList[] = []

@@ -13,7 +13,8 @@ export interface HttpRequest {
   /**
    * Reads the body as a JSON object, which is empty if there is no body. It may be called only once for a request.
    *
-   * @param parse replaces JSON.parse. It gets the body, and the items of a long list as several shorter lists.
+   * @param parse is used instead of JSON.parse. A long array is left out of the body that it receives, and is passed to
+   *   it in further calls, as several shorter arrays.
    * @throws HttpError
    */
   json(maxBytes: number, parse?: (text: string) => unknown): Promise<Record<string, unknown>>

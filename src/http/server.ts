@@ -10,7 +10,8 @@ import type { HttpRequest, Reply, RouteTable } from './routes.ts'
 
 export interface HttpServer {
   /**
-   * The address that the server listens on. If port 0 was asked for, it has the port that the operating system chose.
+   * The address that the server listens on. If port 0 was requested, the address contains the port that the operating
+   * system chose.
    */
   readonly address: HttpAddress
   /** Stops listening, and closes the open connections. */
@@ -29,7 +30,10 @@ export interface HttpServerOptions {
   readonly tls?: { secureHttp(server: Server): () => void } | undefined
 }
 
-/** Opens a server that does not keep the process alive. @throws NetworkError if it cannot listen at the address */
+/**
+ * Opens an HTTP server, which does not prevent the process from exiting. Throws a NetworkError if it cannot listen at
+ * the address.
+ */
 export async function openHttpServer({ at, key, tables, tls }: HttpServerOptions): Promise<HttpServer> {
   const answer = router(tables)
   const server = createServer(async (incoming, response) => {

@@ -16,8 +16,8 @@ export class ActivityLog {
   readonly #wallMs: () => number
   #events: SeenGroupEvent[] = []
   /**
-   * The transactions and producers that existed at the last reset. They are left out of the lists until they change. A
-   * reset does not remove them from the broker, so that their clients can continue.
+   * The transactions and producers that existed at the last reset. The activity lists that a test can query omit them
+   * until they change. A reset does not remove them from the broker, so that their clients can continue.
    */
   #earlier: ReadonlySet<string> = new Set()
 

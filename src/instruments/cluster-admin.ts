@@ -19,8 +19,8 @@ const MARKERS_WITHIN_MS = 1000
 export async function replaceTopics(view: ClusterView, topics: readonly TopicToCreate[]): Promise<void> {
   const before = topics.map(({ name }) => view.findTopic(name)?.id)
   await Promise.all(view.brokers.map(abortTransactions))
-  // Wait for the transaction markers, which would otherwise land in the new topics. Markers for leaderless partitions
-  // are dropped with the old topics.
+  // Wait until the markers of the aborted transactions are written, since they would otherwise land in the recreated
+  // topics. Markers for partitions without a leader are dropped when the old topics are deleted.
   await view.waits.atMost(MARKERS_WITHIN_MS, () => !view.hasEndingTransaction)
   await withController(view, async (broker) => {
     for (const { registry } of view.nodes()) registry?.expectDeletion()
@@ -33,7 +33,10 @@ export async function replaceTopics(view: ClusterView, topics: readonly TopicToC
   await applied(view, (image) => image.offset >= offset && isNew(image))
 }
 
-/** Creates `_schemas` if the nodes run a schema registry, and registers the schemas that the start options give. */
+/**
+ * Creates `_schemas` if the nodes run a schema registry, and registers the schemas that are listed in the start
+ * options.
+ */
 export async function prepareRegistry(view: ClusterView, schemas: readonly StartSchema[]): Promise<void> {
   if (view.nodes().every(({ registry }) => registry === undefined)) return
   const { registry } = await view.controller()
@@ -70,7 +73,10 @@ export async function moveLeader(view: ClusterView, topic: string, index: number
   await applied(view, (image) => partitionIn(image)?.leader === nodeId)
 }
 
-/** Calls `send` with the broker on the active controller's node, and again if another controller is elected meanwhile. */
+/**
+ * Calls `send` with the broker that runs on the active controller's node. If the call fails because another controller
+ * has been elected, it is retried with the broker on that controller's node.
+ */
 export async function withController(view: ClusterView, send: (broker: BrokerPart) => Promise<void>): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const { broker } = await view.controller()

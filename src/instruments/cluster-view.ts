@@ -85,8 +85,8 @@ export class ClusterView {
 
   /**
    * Returns the current leader of a partition, ignoring a replica that still acts as leader in an old epoch. A newly
-   * elected leader is not returned until it knows its high watermark, unless too few replicas are in sync for it to
-   * find out.
+   * elected leader is not returned until it knows its high watermark. The exception is a leader that cannot learn its
+   * high watermark because too few replicas are in sync.
    */
   findLeader(topic: string, index: number): Leader | undefined {
     const known = this.findTopic(topic)

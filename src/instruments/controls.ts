@@ -58,8 +58,8 @@ export interface Activity {
 export interface TestClock {
   readonly now: Date
   /**
-   * Sets the clock forward by a duration such as `90s` or `7d`, or by milliseconds. Sessions, transactions and records
-   * that are too old then expire at once. Resolves when retention and compaction have run.
+   * Sets the clock forward by a duration such as `90s` or `7d`, or by a number of milliseconds. Sessions, transactions
+   * and records that are then too old expire at once. Resolves when retention and compaction have run.
    */
   advance(duration: string | number, options?: AdvanceOptions): Promise<void>
 }
@@ -150,7 +150,10 @@ export interface RecordFields {
   readonly key?: RecordData | undefined
   /** The record's value, or null for a tombstone. */
   readonly value: RecordData
-  /** The headers: either an object by name, with a list of values for a repeated header, or a list of all headers. */
+  /**
+   * The record's headers, in one of two forms. The first is an object that maps each header name to its value, or to a
+   * list of values if the header is repeated. The second is a list of all headers.
+   */
   readonly headers?:
     | Readonly<Record<string, RecordData>>
     | readonly { readonly key: string; readonly value: RecordData }[]
@@ -159,7 +162,7 @@ export interface RecordFields {
   readonly timestamp?: Date | number | undefined
   /**
    * The partition to write to. By default the key is hashed as in Kafka's Java client, and a record without a key goes
-   * to 0.
+   * to partition 0.
    */
   readonly partition?: number | undefined
   /** Encodes the key by the latest schema of this subject of the schema registry. */
@@ -208,7 +211,10 @@ export interface TestControls {
    * call. If any record is invalid, nothing is written.
    */
   produce(topic: string, records: readonly RecordToProduce[]): Promise<ProducedRecord[]>
-  /** Returns all committed records of a topic. Partitions keep their order, and are merged by timestamp. */
+  /**
+   * Returns all committed records of a topic. The records of different partitions are merged by timestamp, and the
+   * records of each partition keep their order.
+   */
   messages(topic: string): Promise<StoredMessage[]>
   messages<Value = unknown>(topic: string, options: DecodeOptions): Promise<DecodedMessage<Value>[]>
   /**
@@ -224,7 +230,10 @@ export interface TestControls {
   waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
   /** Resolves when all members of a group have their partitions; rejects after 10 seconds. */
   waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>
-  /** Resolves with the offsets of a group when it has committed all records of its topics; rejects after 10 seconds. */
+  /**
+   * Waits until a group has consumed all records of its topics and committed its offsets, and resolves with those
+   * offsets. By default it rejects after 10 seconds.
+   */
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
   /** Makes the replica on a node the leader of a partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>

@@ -26,9 +26,9 @@ export interface StoredBatches {
 }
 
 /**
- * Puts stored batches into a new partition at their own offsets. Snapshots and dumps are both restored in this way. The
- * leader must run in this process, and the followers fetch from it as usual. Resolves when all in-sync replicas have
- * the batches.
+ * Appends stored batches to a new partition at their original offsets. Snapshots and dumps are both restored in this
+ * way. The partition's leader must run in this process, and the followers fetch from it as usual. Resolves when all
+ * in-sync replicas have the batches.
  *
  * @throws FillError, WaitTimeout
  */

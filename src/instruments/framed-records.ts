@@ -7,7 +7,10 @@ import type { DecodedMessage, StoredMessage } from './controls.ts'
 
 const codecs = new WeakMap<SchemaLookup, RecordCodec>()
 
-/** Returns the codec that encodes and decodes records by their schemas. @throws RangeError without a schema registry */
+/**
+ * Returns the codec that encodes and decodes records by their schemas. Throws a RangeError if no schema registry is
+ * running.
+ */
 async function codecOf(view: ClusterView, user: string): Promise<RecordCodec> {
   const lookup = view.nodes().find(({ registry }) => registry !== undefined)?.registry?.lookup
   if (lookup === undefined)

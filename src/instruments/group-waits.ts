@@ -94,8 +94,8 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
     if (partition === undefined) return `${topic}-${index} has no leader`
     const { offset = -1 } = offsets.find((one) => one.topic === topic && one.partition === index) ?? {}
     if (!(await hasRecordsFrom(partition, offset))) {
-      // Conclude that there is no lag only if the leader's high watermark is current. After a restart of all replicas
-      // it comes from an old checkpoint, and committed records may lie above it.
+      // Conclude that there is no lag only if the leader's high watermark is current. After a restart of all replicas,
+      // the high watermark comes from an old checkpoint, and committed records may lie above it.
       if (partition.knowsLatest) continue
       return `the new leader of ${topic}-${index} does not know its high watermark, since too few replicas are in sync`
     }
@@ -107,7 +107,7 @@ async function lagIn(view: ClusterView, topic: string, offsets: readonly Committ
 
 /**
  * Returns whether a committed record exists at or after an offset. Transaction markers and aborted records do not count
- * as lag, since some clients never commit past their last record.
+ * as lag, since some clients never commit an offset beyond the last record that they have received.
  */
 async function hasRecordsFrom(partition: Partition, from: number): Promise<boolean> {
   for await (const batch of committedBatches(partition, { from, readBytes: PEEK_BYTES }))

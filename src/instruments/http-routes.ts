@@ -367,8 +367,8 @@ export const ROUTES: readonly (ControlEndpoint & Command)[] = [
 ]
 
 /**
- * All HTTP routes of the test controls: those that `odradek control` calls, plus the routes that write records and
- * run chaos, whose command-line counterparts are `odradek produce` and `odradek chaos`.
+ * All HTTP routes of the test controls. They are the routes that `odradek control` calls, the route that writes records
+ * (like `odradek produce`), and the routes that inject failures (like `odradek chaos`).
  */
 export const ALL_ROUTES: readonly ControlEndpoint[] = [
   ...ROUTES,

@@ -28,7 +28,7 @@ export interface InstrumentsOptions {
    * pending.
    */
   readonly logger: Logger
-  /** Returns the topics, the schemas and the dump that the start options give. A reset returns to them. */
+  /** Returns the topics, the schemas and the dump that are listed in the start options. A reset restores this data. */
   initialData(): InitialData
   /** Returns the running nodes. */
   nodes(): readonly NodeComponents[]

@@ -31,8 +31,8 @@ const MAX_UNENCODED = 10_000
 const writesByTopic = new WeakMap<ClusterView, OrderedTasks<string>>()
 
 /**
- * Keeps writes to a topic in the order of the calls, since a long write yields to the event loop. Short writes do not
- * wait for each other.
+ * Runs the writes to a topic in the order of the calls. A long write yields to the event loop, so later writes must
+ * queue behind it. A short write starts at once if no write is queued.
  */
 function inOrder<T>(view: ClusterView, topic: string, isLong: boolean, write: () => Promise<T>): Promise<T> {
   if (!writesByTopic.has(view)) writesByTopic.set(view, new OrderedTasks())
@@ -54,7 +54,8 @@ export async function produce(
   brokerMs: number,
 ): Promise<ProducedRecord[]> {
   const records = [...listOfRecords(given, 'produce')]
-  // A short list is converted before this function returns, so that its caller may reuse the objects.
+  // Convert the first group of records to bytes before this function returns. For a short list that covers all records,
+  // so the caller may reuse its objects at once.
   const [first = []] = inSteps(checkedRecords(records, 'produce'))
   const steps = function* () {
     yield first
@@ -87,7 +88,7 @@ export type Write = () => Promise<ProducedRecord[]>
  * writing is a separate step, nothing is written if any record is invalid.
  *
  * @param nowMs timestamp of records that have none
- * @throws RangeError that names the record
+ * @throws RangeError if a record is invalid; the message names the record
  */
 export async function prepareWrite(
   view: ClusterView,
@@ -205,8 +206,8 @@ class PartitionBatches {
 async function append(view: ClusterView, topic: TopicImage, leader: Leader, { bytes, place }: EncodedBatch) {
   const { index } = leader.partition
   const batch = { topic: topic.name, topicId: topic.id, partition: index, records: bytes }
-  // Allow internal topics, so that a test can write to `_schemas`, for example to load an export. Brokers still refuse
-  // records for their own internal topics.
+  // Allow internal topics, so that a test can write to `_schemas`, for example to import exported schemas. The brokers
+  // still refuse records for the topics that only they may write, such as `__consumer_offsets`.
   const options = { acks: ACKS.ALL, timeoutMs: TIMEOUT_MS, allowInternal: true }
   // Await the append with a time limit and a way to abort, because a leader that is killed never responds.
   const { errorCode, errorMessage, baseOffset } = await view.waits.for(

@@ -17,8 +17,8 @@ interface SeededTopic extends TopicToCreate {
  * Returns the topic with initial records (a seed) added. If the topic has no partition count, it gets enough partitions
  * for the partition numbers in those records.
  *
- * @param seed a file of records in their JSON form, or the records
- * @throws ConfigError that names the file and the line, or the record
+ * @param seed either the records themselves, or the path of a file that holds them as JSON
+ * @throws ConfigError if a record is invalid; the message names the record, or the file and the line
  */
 export function seededTopic(topic: TopicToCreate, seed: string | readonly unknown[]): SeededTopic {
   const records = typeof seed === 'string' ? readSeedFile(seed) : givenRecords(topic.name, seed)

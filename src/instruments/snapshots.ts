@@ -30,7 +30,10 @@ interface Snapshot {
   readonly topics: readonly StoredTopic[]
   readonly groups: ReadonlyMap<string, readonly CommittedOffset[]>
   readonly shareGroups: ReadonlyMap<string, readonly ShareProgress[]>
-  /** How far the test clock had been set forward at the snapshot. It is restored so that records keep their age. */
+  /**
+   * How far the test clock had been set forward when the snapshot was taken. A restore sets the clock to the same
+   * shift, so that the records keep their age.
+   */
   readonly steps: ClockShift['steps']
 }
 
@@ -89,7 +92,10 @@ export class Snapshots {
     return { index, logStartOffset: log.logStartOffset, batches: copied }
   }
 
-  /** Replaces all topics and groups by those of a snapshot. @throws RangeError that names the existing snapshots */
+  /**
+   * Replaces all topics and groups by those of a snapshot. If there is no snapshot with this name, throws a RangeError
+   * that lists the existing snapshots.
+   */
   async restore(name: string): Promise<void> {
     const snapshot = this.#known.get(name)
     if (snapshot === undefined) {

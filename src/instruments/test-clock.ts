@@ -11,8 +11,8 @@ import { checkOptionNames } from './waits.ts'
  */
 const LAST_MS = Date.UTC(9999, 11, 31)
 /**
- * How long to wait for transactions to expire and for replication to catch up. The wait needs a limit, because they may
- * never finish while a node is isolated or a partition has no leader.
+ * How long to wait for transactions to expire and for replication to catch up. The wait needs a limit, because neither
+ * may happen while a node is isolated or a partition has no leader.
  */
 const SETTLED_WITHIN_MS = 2000
 
@@ -69,8 +69,8 @@ async function cleanLogs({ logs, broker }: NodeComponents): Promise<void> {
   )
   await Promise.all(
     compacted.map(async (log) => {
-      // Compaction skips the active segment, which only an append would roll. A test often sends no more records, so
-      // the roll is done here.
+      // Compaction skips the active segment, and that segment is normally rolled only when records are appended. A test
+      // often sends no more records, so roll the segment here.
       const active = log.segments.at(-1)!
       const limitMs = Math.min(log.config['segment.ms'], log.config['max.compaction.lag.ms'])
       if (log.isClosed) return

@@ -33,8 +33,9 @@ interface PendingWait {
 }
 
 /**
- * Tracks a test's pending waits, such as `waitForMessages`. A test runner may time a test out before its wait rejects,
- * and then shows no cause. So a wait is also reported when it takes long, and when it is pending at a reset or a stop.
+ * Tracks a test's pending waits, such as `waitForMessages`. If the test runner's timeout ends a test before its wait
+ * rejects, the runner shows no cause. So a warning is also logged when a wait takes long, or is still pending at a
+ * reset or a stop.
  */
 export class Waits {
   readonly #timers: Timers

@@ -104,7 +104,10 @@ export class ClusterMember {
     links.register(this.#ports.controller, this.id)
   }
 
-  /** Resolves when the node serves clients. After a stop or a kill it uses the same data and ports again. */
+  /**
+   * Starts the node, and resolves when it serves clients. After a stop or a kill, the node uses the same data and ports
+   * again.
+   */
   async start(voters: readonly string[] = this.#voters): Promise<void> {
     this.#voters = voters
     if (this.#run === undefined) await this.bind()

@@ -191,8 +191,8 @@ export class Cluster {
   }
 
   /**
-   * Stops all brokers at once, without handing over leadership, since no broker would remain to keep it. The
-   * controllers stop last.
+   * Stops all brokers at once, and then the controllers. The brokers do not hand over leadership, since no broker would
+   * remain to take it.
    */
   async stop(): Promise<void> {
     await this.chaos.close()

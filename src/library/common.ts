@@ -37,17 +37,27 @@ export interface CommonOptions {
    */
   asVersion?: string
   /**
-   * Serves the test controls over HTTP on this loopback port, for other processes; 0 chooses a free port. In a cluster,
-   * nodes 2 to N serve them on the following ports, and the controls also work while nodes are down. Default: no HTTP.
+   * Serves the test controls over HTTP on this loopback port, so that other processes can use them. The value 0 chooses
+   * a free port. In a cluster this is the port of node 1, the other nodes use the following ports, and the controls
+   * keep working while nodes are down. By default the controls are not served over HTTP.
    */
   controls?: number
-  /** Also starts a schema registry, whose address is `schemaRegistryUrl` of the result. Default: no registry. */
+  /**
+   * Also starts a schema registry. Its address is in the `schemaRegistryUrl` property of the started broker or cluster.
+   * By default there is no registry.
+   */
   schemaRegistry?: boolean | SchemaRegistryOptions
-  /** Serves the web console on a free loopback port, or on this port. Its address is `consoleUrl` of the result. */
+  /**
+   * Serves the web console on this loopback port, or on a free port if the value is true. Its address is in the
+   * `consoleUrl` property of the started broker or cluster.
+   */
   console?: boolean | number
   /** Requires clients to authenticate with SASL. Default: no authentication. */
   sasl?: SaslOptions
-  /** Creates a CA and certificates, and requires TLS. Clients find their certificates in `tls` of the result. */
+  /**
+   * Creates a CA and certificates, and requires clients to use TLS. The certificates for clients are in the `tls`
+   * property of the started broker or cluster.
+   */
   tls?: boolean | TlsOptions
   /** The level of the log, which goes to standard error. Default: error. */
   logLevel?: LogLevel

@@ -26,7 +26,7 @@ export const NetworkError: ErrorClass<NetworkError> = Network
 
 /** The error that is thrown if the broker cannot use its data directory. */
 export interface DiskError extends Error {
-  /** The code of the operating system, such as `EACCES`; `ELOCKED` if another broker uses the directory. */
+  /** The operating system's error code, such as `EACCES`. It is `ELOCKED` if another broker uses the directory. */
   readonly code: string
 }
 export const DiskError: ErrorClass<DiskError> = Disk

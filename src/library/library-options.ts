@@ -14,9 +14,9 @@ const MAX_PORT = 65_535
 const TOPIC_OPTIONS = ['partitions', 'replicationFactor', 'config', 'seed']
 
 /**
- * Validates the options common to `startBroker` and `startCluster`, and converts them to broker configs that rank like
- * command-line flags. Also returns the schemas to register, the verified dump and the log level. Throws a ConfigError
- * for an invalid option.
+ * Validates the options common to `startBroker` and `startCluster`, and converts them to broker configs, which have the
+ * same precedence as command-line flags. Also returns the schemas to register, the verified dump and the log level.
+ * Throws a ConfigError for an invalid option.
  *
  * @throws ConfigError
  */
@@ -67,7 +67,10 @@ function consoleSetting(option: boolean | number | undefined, config: Config): R
   throw new ConfigError(`console must be true, or a port; got ${option}`)
 }
 
-/** Returns the settings for the options `tls` and `sasl`; undefined without them. @throws ConfigError */
+/**
+ * Returns the broker settings for the options `tls` and `sasl`, or undefined if neither option is set. Throws a
+ * ConfigError if one of them is invalid.
+ */
 export async function securityOf(
   ...[options, sources]: Parameters<typeof localSecurity>
 ): Promise<LocalSecurity | undefined> {
@@ -75,7 +78,10 @@ export async function securityOf(
   return (await import('./local-security.ts')).localSecurity(options, sources)
 }
 
-/** Returns the settings and the schemas for the option `schemaRegistry`; undefined without it. @throws ConfigError */
+/**
+ * Returns the broker settings and the schemas for the option `schemaRegistry`, or undefined if the option is not set.
+ * Throws a ConfigError if it is invalid.
+ */
 async function registryOf(option: boolean | SchemaRegistryOptions | undefined, config: Config) {
   if (option === undefined || option === false || option === null) return undefined
   return (await import('./registry-options.ts')).registrySetup(option, config)
@@ -94,7 +100,7 @@ export function checkOptions(owner: string, options: object, known: readonly str
   }
 }
 
-/** Converts config values to strings. Throws a ConfigError for a value that is no string, number or boolean. */
+/** Converts config values to strings. Throws a ConfigError for a value that is not a string, a number or a boolean. */
 function configTexts(owner: string, config: Config): Record<string, string> {
   const texts: Record<string, string> = {}
   for (const [key, value] of Object.entries(config)) {

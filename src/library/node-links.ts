@@ -1,7 +1,10 @@
 import { type Network, NetworkError, type Socket } from '../base/network.ts'
 import type { Timers } from '../base/time.ts'
 
-/** Connections between the nodes of a cluster in one process, which tests can cut. Does not affect clients. */
+/**
+ * Manages the connections between the nodes of an in-process cluster, so that tests can cut them. The connections of
+ * clients are not affected.
+ */
 export class NodeLinks {
   readonly #network: Network
   readonly #timers: Timers

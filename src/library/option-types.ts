@@ -58,8 +58,8 @@ export interface SchemaOptions {
 
 export interface SchemaRegistryOptions {
   /**
-   * The schema registry's port on the loopback interface. By default (0) the operating system chooses it. In a cluster,
-   * nodes 2 to N use the following ports.
+   * The schema registry's port on the loopback interface. With the default of 0, the operating system chooses a port.
+   * In a cluster this is the port of node 1, and the other nodes use the following ports.
    */
   port?: number
   /**
@@ -79,13 +79,14 @@ export interface TopicOptions {
   config?: Config
   /**
    * The records that the topic has at the start and after each `reset`. A string is the path of a file in the format of
-   * `odradek consume --json`. At the start, a topic in `dataDir` gets no seed if it has ever had records.
+   * `odradek consume --json`. At the start, these records are not written if the topic already exists in `dataDir` and
+   * has ever had records.
    */
   seed?: string | readonly RecordToProduce[]
 }
 
 /**
- * Topics by name, each with its options or its number of partitions: `{ orders: 3 }`. Or a list in the form of
- * `--topic`: `['orders', 'payments:3']`.
+ * The topics to create, in one of two forms. An object maps each topic name to its options or its number of partitions:
+ * `{ orders: 3 }`. A list holds strings in the format of the `--topic` flag: `['orders', 'payments:3']`.
  */
 export type Topics = readonly string[] | Readonly<Record<string, number | TopicOptions>>

@@ -22,8 +22,8 @@ export interface ProducerChecks {
   /** For a transaction marker: its transaction version (KIP-1228). Default: 0. */
   transactionVersion?: number | undefined
   /**
-   * The result of `startVerification`. A batch that begins a transaction is accepted only with it. Null means that no
-   * verification was started, and undefined disables the check.
+   * The result of `startVerification`. A batch that begins a transaction is accepted only if it comes with such a
+   * result. Null means that no verification was started, and undefined disables the check.
    */
   verification?: Verification | null | undefined
 }
@@ -56,8 +56,8 @@ export function noteEpochs(epochs: LeaderEpochs, batches: readonly BatchView[]):
   for (const batch of batches) {
     bytes += batch.sizeInBytes
     if (batch.magic < 2) epochs.clear()
-    // If the batch's epoch is lower than the latest cached leader epoch, it replaces that cache entry. This happens
-    // when an earlier leader began the higher epoch, but none of its records reached this replica.
+    // If the batch's epoch is lower than the latest cached leader epoch, the batch's epoch replaces that cache entry.
+    // This happens when an earlier leader began the higher epoch, but none of its records reached this replica.
     else if (batch.partitionLeaderEpoch >= 0) epochs.assign(batch.partitionLeaderEpoch, batch.baseOffset)
   }
   return bytes

@@ -53,7 +53,10 @@ export class Checkpoints {
     return this.#write(checkpoint, this.#options.onFailure)
   }
 
-  /** Like `write`, but only warns if the disk is full. Use it where the older offsets in the file do no harm. */
+  /**
+   * Works like `write`, except that a full disk causes only a warning. Use it where it is harmless for the file to keep
+   * its older offsets.
+   */
   writeIfRoom(checkpoint: Checkpoint): Promise<void> {
     const { logger, onFailure } = this.#options
     return this.#write(checkpoint, (dir, error) => {
@@ -64,8 +67,9 @@ export class Checkpoints {
 
   /**
    * Synchronously rewrites each checkpoint file whose offset for this log is too high because the log was truncated.
-   * After a crash, such an offset would make new segments count as flushed, compacted or deleted. A write is seldom
-   * needed, because the truncation has already started an asynchronous write. Throws a DiskError if the write fails.
+   * After a crash, such an offset would make new segments count as flushed, compacted or deleted. Usually there is
+   * nothing to do, because the asynchronous write that the truncation started has already corrected the file. Throws a
+   * DiskError if the write fails.
    *
    * @throws DiskError
    */

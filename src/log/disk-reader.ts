@@ -41,7 +41,8 @@ export async function runAsync<T>(file: DiskFile, reading: Reading<T>): Promise<
  * Executes a generator of read requests asynchronously, using pooled buffers that are reused afterwards. If the
  * generator's result refers to one of these buffers, the generator must retain it (see base/slabs.ts).
  *
- * @param readAhead returns the bytes of a step in a slab, if their read has been started before
+ * @param readAhead returns the requested bytes in a pooled buffer if it can supply them, for example because their read
+ *   was started earlier
  */
 export async function runLending<T>(
   file: DiskFile,
@@ -74,8 +75,8 @@ export async function runLending<T>(
 const MAX_CACHED_READS = 4
 
 /**
- * Executes the reads of a search through batch headers, using pooled buffers. Headers that are in the page cache are
- * read synchronously, which costs much less than passing the read to the thread pool.
+ * Executes the reads that a search makes while it scans batch headers, using pooled buffers. Headers that are in the
+ * page cache are read synchronously, which costs much less than passing the read to the thread pool.
  */
 export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs: SlabPool): Promise<T> {
   let reads = 0
@@ -172,8 +173,9 @@ function claimedSize(buffer: Buffer, at: number): number | undefined {
 const BATCH_WINDOW_BYTES = 1024 * 1024
 
 /**
- * Calls `visit` with each whole batch in [position, end); batches of one read share a buffer. Stops after the last
- * whole batch, at bytes that are no batch, or when `visit` returns false (that batch counts as unread).
+ * Calls `visit` with each whole batch in [position, end). Batches that come from the same read share a buffer. The
+ * iteration stops after the last whole batch, at bytes that are not a batch, or when `visit` returns false. In the last
+ * case, the batch just visited counts as unread.
  *
  * @returns the position where it stopped
  */

@@ -56,7 +56,10 @@ export const canMove = (of: TopicPartition): boolean => futureDirName(of, NO_HEX
 
 export const isFutureDir = (dir: string): boolean => dir.endsWith(FUTURE_SUFFIX)
 
-/** Returns `topic-partition.<32 hex>-delete` or `-stray`, with the topic shortened if the name would be too long. */
+/**
+ * Returns the directory name `topic-partition.<32 hex>-delete` or `topic-partition.<32 hex>-stray`. The topic name is
+ * shortened if the result would be too long.
+ */
 export function suffixedDirName({ topic, partition }: TopicPartition, hex: string, kind: 'delete' | 'stray'): string {
   const rest = `-${partition}.${hex}-${kind}`
   return topic.slice(0, MAX_NAME_LENGTH - rest.length) + rest

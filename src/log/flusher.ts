@@ -48,7 +48,7 @@ export class Flusher {
 
   /**
    * The recovery point to write to the checkpoint file. It is never past the first segment with unflushed indexes,
-   * because recovery rebuilds the indexes only from the segment of the recovery point on.
+   * because recovery rebuilds indexes only for the segment that contains the recovery point and for later segments.
    */
   get checkpointOffset(): number {
     const { segments, logEndOffset } = this.#log
@@ -66,8 +66,8 @@ export class Flusher {
 
   /**
    * Schedules a flush of the segment indexes that recovery has rebuilt. The next start may trust these indexes without
-   * rebuilding them, so they must reach the disk. Closed segments are flushed in the background, because compaction
-   * cannot process them until then.
+   * rebuilding them, so they must reach the disk. The flush of closed segments starts at once in the background,
+   * because compaction cannot process a segment until it is flushed.
    */
   recovered(segments: readonly Segment[]): void {
     if (segments.length === 0) return

@@ -6,7 +6,10 @@ export interface Releasable {
 /** Indexes below this size are never freed, since the memory saved would not be worth reading them again. */
 const SMALL_BYTES = 4096
 
-/** Limits the memory for indexes that are also stored in files. Above the limit, frees those loaded earliest. */
+/**
+ * Limits the memory of indexes that are also stored in files. When the limit is exceeded, it frees the indexes that
+ * were loaded earliest.
+ */
 export class IndexMemory {
   readonly #maxBytes: number
   readonly #loaded = new Map<Releasable, number>()

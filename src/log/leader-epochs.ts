@@ -145,9 +145,10 @@ export class LeaderEpochs {
   }
 
   /**
-   * Writes the epochs that begin below `endOffset`, if the file differs.
+   * Writes the epochs that begin below `endOffset` to the checkpoint file, unless the file already has exactly these
+   * epochs.
    *
-   * @returns true if the file was replaced: the caller must sync the directory
+   * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(endOffset: number): Promise<boolean> {
     const text = this.#textBelow(endOffset)

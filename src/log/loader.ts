@@ -306,7 +306,7 @@ class Loader {
   /**
    * Opens the segments that are in the directory.
    *
-   * @returns those that must be recovered even after a clean shutdown, because an index is missing or damaged
+   * @returns the segments that must be recovered even after a clean shutdown, because an index is missing or damaged
    */
   #openSegments(): Set<Segment> {
     const bases = [...this.#names]
@@ -333,8 +333,8 @@ class Loader {
   }
 
   /**
-   * Recovers damaged segments and, after an unclean shutdown, every segment from the recovery point on. If recovery
-   * truncates a segment from the recovery point on, all later segments are removed.
+   * Recovers the damaged segments. After an unclean shutdown, it also recovers the unflushed segments, which are those
+   * from the recovery point on. If an unflushed segment has to be truncated, all later segments are removed.
    *
    * @returns true if the producer state now covers the log to its end
    */

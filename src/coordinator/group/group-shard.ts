@@ -97,8 +97,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   }
 
   /**
-   * Called after uncommitted records were reverted: removes groups that they created, and restores groups that they
-   * deleted.
+   * Called after uncommitted records were reverted. Removes the classic groups that those records created, and restores
+   * the classic groups that those records deleted.
    */
   reverted(code: ErrorCode): void {
     for (const [groupId, group] of [...this.#live]) {
@@ -201,8 +201,8 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
   #replayGroup({ groupId, value }: GroupMetadataRecord): void {
     if (value !== null) {
       this.#stored.set(groupId, value)
-      // Drop any leftover consumer group with this id. An Odradek release without consumer groups may have replaced
-      // that group without deleting its regular expression records.
+      // Drop any leftover consumer group with this id. An Odradek release that does not support consumer groups may
+      // have replaced it with a classic group, without deleting the records of its regular expressions.
       if (this.consumer(groupId)) this.#modern.delete(groupId)
       return
     }

@@ -3,8 +3,8 @@ import { xxh3 } from '../../base/xxh3.ts'
 import type { TopicDirectory } from './ports.ts'
 
 /**
- * A group stores a hash of its topics, and rebalances when the hash changes (KIP-1101). The bytes are those that Apache
- * Kafka hashes, so that a group does not rebalance when it moves between the two coordinators.
+ * A group stores a hash of its topics, and rebalances when the hash changes (KIP-1101). This module hashes exactly the
+ * same bytes as Apache Kafka, so that a group does not rebalance when it moves between Apache Kafka and Odradek.
  */
 
 const FORMAT_VERSION = Buffer.of(0)

@@ -17,7 +17,10 @@ export interface CoordinatorLog {
   append(partition: number, batch: Buffer, proof?: TransactionProof): Promise<void>
   /** Returns the error with which `append` would refuse a batch because of its producer, or NONE. */
   refusalOf(partition: number, batch: Buffer, proof: TransactionProof): ErrorCode
-  /** Makes sure that the partition belongs to a client's transaction before records are written (KIP-890). */
+  /**
+   * Checks with the transaction coordinator that the partition is part of a client's transaction (KIP-890). It is
+   * called before the transaction's records are written.
+   */
   verify(partition: number, write: TransactionalWrite): Promise<Verified>
   /** Reads whole batches from the log start offset to the log end offset, one or more per buffer. */
   read(partition: number): AsyncIterable<Buffer>
@@ -27,7 +30,7 @@ export interface CoordinatorLog {
 export interface Leadership {
   /** Returns whether this node serves the partition, or is loading it. */
   isElected(partition: number): boolean
-  /** Loads the state of a partition that this node leads. Resolves when it is loaded, or loading has failed. */
+  /** Loads the state of a partition that this node leads. Resolves when loading has either finished or failed. */
   onElection(partition: number, leaderEpoch: number): Promise<void>
   /**
    * Unloads the state of a partition that this node no longer leads. `leaderEpoch` is omitted if the partition was
@@ -42,8 +45,8 @@ export interface TransactionalWrite {
   readonly producerId: number
   readonly producerEpoch: number
   /**
-   * Whether the coordinator only verifies that the client has added the partition to the transaction, or adds the
-   * partition itself.
+   * Whether the transaction coordinator only verifies that the client has added the partition to the transaction, or
+   * adds the partition itself.
    */
   readonly operation: 'verify' | 'verify abortable' | 'add'
 }
@@ -56,8 +59,8 @@ interface Verified {
 /** The extra data that the log needs to validate a transactional batch before it appends it. */
 export interface TransactionProof {
   /**
-   * Proves that the partition was added to the transaction. It is set for batches of records, and only the log
-   * interprets it.
+   * Proves that the partition was added to the transaction. It is set for data batches but not for end markers. Only
+   * the log interprets it.
    */
   readonly verification?: unknown
   /** The transaction version (KIP-1228). It is set if the batch is an end marker. */
@@ -112,8 +115,8 @@ export interface Outcome<Record, Response> {
    */
   readonly records: readonly Record[]
   /**
-   * The response, which is sent when the records are committed. If there are no records, it waits for all earlier
-   * writes.
+   * The response, which is sent when the records are committed. If there are no records, the response is sent when all
+   * earlier writes are committed.
    */
   readonly response: Response
   /** Whether the records may be written in several batches. */

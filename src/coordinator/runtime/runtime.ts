@@ -54,14 +54,17 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
     })
   }
 
-  /** Writes the end marker of a transaction and applies it to the state. Resolves when it is committed. */
+  /** Writes the end marker of a transaction and applies it to the state. Resolves when the marker is committed. */
   endTransaction(partition: number, marker: EndMarker): Promise<ErrorCode> {
     const shard = this.#shards.get(partition)
     if (!shard) return Promise.resolve(ErrorCode.NOT_COORDINATOR)
     return new Promise((resolve) => shard.endTransaction(marker, resolve))
   }
 
-  /** Reads the state of a shard. The caller decides whether it reads uncommitted records (see TimelineMap). */
+  /**
+   * Calls `look` with the state of a shard. That function decides whether to read the committed or the latest values
+   * (see TimelineMap).
+   */
   read<T>(partition: number, look: (state: State) => T, refused: (code: ErrorCode) => T): T {
     const shard = this.#shards.get(partition)
     if (shard?.state) return look(shard.state)

@@ -105,8 +105,8 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
   }
 
   /**
-   * Loads the shard when this node becomes leader. If it is re-elected the existing state stays, since no records were
-   * lost. Resolves when the shard is loaded or loading has ended without success.
+   * Loads the shard when this node becomes leader. If the node is re-elected, the existing state is kept, since no
+   * records were lost. Resolves when the shard is loaded or loading has ended without success.
    */
   async elect(leaderEpoch: number): Promise<void> {
     if (leaderEpoch < this.#leaderEpoch) return
@@ -140,7 +140,10 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     else reply(this.availability, undefined)
   }
 
-  /** Writes the end marker of a transaction and applies it. Calls `reply` when it is committed, or with the error. */
+  /**
+   * Writes the end marker of a transaction and applies it to the state. Calls `reply` with NONE when the marker is
+   * committed, or with an error code if the write fails.
+   */
   endTransaction(marker: EndMarker, reply: (code: ErrorCode) => void): void {
     const life = this.#life
     if (this.#status !== 'active' || !life) {

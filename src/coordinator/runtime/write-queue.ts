@@ -161,8 +161,8 @@ export class WriteQueue {
   #startTimeout(batch: Batch): Timer {
     return this.#options.timers.after(this.#options.writeTimeoutMs, () => {
       if (!this.#queued.includes(batch)) settleAll(batch, ErrorCode.REQUEST_TIMED_OUT)
-      // Restart the timeout if nothing blocks the batch and it was only waiting for more records. This happens if the
-      // clock has jumped, or if the linger time is very long.
+      // Restart the timeout if nothing blocks the batch and it was only waiting for more records. Such a batch can time
+      // out if the clock has jumped, or if the linger time is very long.
       else if (this.#canAppend) batch.timeout = this.#startTimeout(batch)
       else this.#revert(this.#takeQueued(), ErrorCode.REQUEST_TIMED_OUT)
     })
@@ -185,7 +185,10 @@ export class WriteQueue {
     else timers.soon(flush)
   }
 
-  /** Appends the queued batches. After `maxBatchBytes` it yields to the event loop, and then continues. */
+  /**
+   * Appends the queued batches. Each time that it has appended `maxBatchBytes` bytes, it yields to the event loop
+   * before it continues.
+   */
   #flush(): void {
     for (let bytes = 0; bytes < this.#options.maxBatchBytes && this.#canAppend; ) {
       const batch = this.#queued[0]!

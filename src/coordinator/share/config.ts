@@ -1,8 +1,8 @@
 import { boolean, type ConfigOf, configTable, int, short, string } from '../../base/config.ts'
 
 /**
- * Configuration of the share coordinator, `__share_group_state` and dead-letter topics, with names, types, defaults and
- * bounds of Apache Kafka 4.4.
+ * The settings of the share coordinator, of `__share_group_state` and of dead-letter topics. Their names, types,
+ * defaults and bounds are those of Apache Kafka 4.4.
  */
 export const shareConfig = configTable({
   'share.coordinator.append.linger.ms': int({

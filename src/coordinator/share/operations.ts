@@ -33,9 +33,9 @@ const uninitialized = (operation: string): StateOutcome =>
   refused(invalid(`${operation} operation on uninitialized share partition not allowed.`))
 
 /**
- * The operations of the five share state APIs on one share partition. The leader epoch fences former leaders of the
- * partition, and the state epoch fences leaders that have not seen a reset of the offsets. The messages are those of
- * Apache Kafka.
+ * Implements the five share state APIs for one share partition. The leader epoch fences former leaders of the
+ * partition. The state epoch fences leaders that have not seen a reset of the offsets. The error messages match those
+ * of Apache Kafka.
  */
 export const OPERATIONS: Operations = {
   initialize(shard, key, { stateEpoch, startOffset }) {
@@ -115,8 +115,8 @@ const unknown = ({ env }: ShareShard, key: ShareKey): StateResult | undefined =>
 function tooLarge({ env }: ShareShard, { value }: StoredState, change: Progress): StateResult | undefined {
   const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
   const count = value.stateBatches.length
-  // Compute an upper bound for the number of state batches after the write. Each new batch adds up to two: itself, and
-  // one more if it splits a stored batch.
+  // Compute an upper bound for the number of state batches after the write. Each new batch increases that number by at
+  // most two: one for itself, and one more if it splits a stored batch.
   const most = count + 2 * change.stateBatches.length
   if (most <= guaranteed) return undefined
   const limit = Math.max(guaranteed, Math.min(ofPartition, ofBroker - env.storedBatches() + count))

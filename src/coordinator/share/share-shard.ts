@@ -27,8 +27,8 @@ export interface StoredState {
   /** The last snapshot, with all later updates applied to it. */
   readonly value: ShareSnapshotValue
   /**
-   * The highest leader epoch in any record. A reset of the offsets sets the leader epoch in `value` back to 0, but not
-   * this epoch.
+   * The highest leader epoch in any record of this share partition. A reset of the offsets sets the leader epoch in
+   * `value` back to 0, but leaves this field unchanged.
    */
   readonly newestLeaderEpoch: number
   /** The number of updates since the last snapshot. */

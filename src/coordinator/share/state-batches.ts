@@ -13,8 +13,8 @@ const compare = (one: StateBatch, other: StateBatch): number =>
  */
 export function combineBatches(batches: readonly StateBatch[], startOffset: number): StateBatch[] {
   const valid = batches.filter(({ firstOffset, lastOffset }) => lastOffset >= Math.max(firstOffset, startOffset))
-  // This works like a merge sort, so that many overlaps do not take quadratic time. Most inputs consist of one or two
-  // sorted lists.
+  // Split the batches into sorted lists, and merge those lists as a merge sort does. This avoids quadratic time when
+  // many batches overlap. Most inputs yield only one or two lists.
   const lists: StateBatch[][] = []
   for (const [place, batch] of valid.entries()) {
     if (place === 0 || batch.firstOffset <= valid[place - 1]!.lastOffset) lists.push([])

@@ -36,8 +36,9 @@ export function addPartitions(
 }
 
 /**
- * Returns an error code for each partition: NONE if the partition is in the open transaction. Only the transaction's
- * committed state counts, since the partition leader checks the producer's epoch again when it appends.
+ * Returns an error code for each partition, which is NONE if the partition is in the open transaction. It is safe to
+ * pass the transaction's committed state and ignore uncommitted changes, since the partition leader checks the
+ * producer's epoch again when it appends.
  */
 export function verifyPartitions(transaction: Transaction | undefined, request: AddPartitionsRequest): ErrorCode[] {
   const refusal = refusalOf(transaction, request)

@@ -1,8 +1,8 @@
 import { boolean, type ConfigOf, configTable, int, short } from '../../base/config.ts'
 
 /**
- * Configuration of the transaction coordinator and `__transaction_state`, with names, types, defaults and bounds of
- * Apache Kafka 4.4.
+ * The settings of the transaction coordinator and of `__transaction_state`. Their names, types, defaults and bounds are
+ * those of Apache Kafka 4.4.
  */
 export const transactionConfig = configTable({
   'transaction.max.timeout.ms': int({

@@ -13,13 +13,11 @@ export interface Situation {
   readonly isChanging: boolean
   readonly nowMs: number
   /**
-   * The transaction version with which the coordinator itself aborts a transaction, after a timeout or InitProducerId.
-   * It follows from the feature transaction.version.
+   * The transaction version that the coordinator uses when it aborts a transaction itself, either after a timeout or to
+   * handle InitProducerId. The version is derived from the level of the feature transaction.version.
    */
   readonly serverVersion: ClientTransactionVersion
-  /**
-   * A newly allocated producer id. It is set when the decision is repeated after it has returned PRODUCER_ID_NEEDED.
-   */
+  /** A newly allocated producer id. It is set only when a function that returned PRODUCER_ID_NEEDED is called again. */
   readonly newProducerId: number | undefined
 }
 

@@ -125,9 +125,9 @@ function bumped(
 }
 
 function retried(transaction: Transaction, request: EndTransactionRequest): Decision<ProducerIdResult> {
-  // If a client tries to commit a transaction that is already aborted, the coordinator has aborted it, for example
-  // after a timeout. Apache Kafka 4.4.0 answers INVALID_TXN_STATE in this case, which is fatal for clients
-  // (KAFKA-20785).
+  // If a client tries to commit a transaction that is already aborted, then the coordinator must have aborted it, for
+  // example after a timeout. The client therefore gets PRODUCER_FENCED. Apache Kafka 4.4.0 answers INVALID_TXN_STATE
+  // instead, which is fatal for clients (KAFKA-20785).
   const isAborted = transaction.state === 'PrepareAbort' || transaction.state === 'CompleteAbort'
   if (isAborted && request.isCommit) return refused(ErrorCode.PRODUCER_FENCED)
   const code = retryCode(transaction, request)
@@ -150,7 +150,8 @@ const preparedState = ({ isCommit }: EndTransactionRequest) => (isCommit ? 'Prep
 const isDecided = ({ state }: Transaction): boolean => state !== 'Ongoing' && state !== 'Empty'
 
 /**
- * Returns the next epoch, at most MAX_EPOCH. Transactions stored by Apache Kafka up to 4.2 may already have that epoch.
+ * Returns the next producer epoch, capped at MAX_EPOCH. The cap is needed because a transaction stored by Apache Kafka
+ * 4.2 or earlier may already have reached MAX_EPOCH.
  */
 const epochAfter = (producerEpoch: number): number => Math.min(producerEpoch + 1, MAX_EPOCH)
 

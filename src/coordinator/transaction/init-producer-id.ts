@@ -63,10 +63,8 @@ function create(situation: Situation, { transactionalId, timeoutMs }: InitProduc
 }
 
 /**
- * Whether the request comes from the producer that was initialized last.
- *
- * Apache Kafka does not compare the epoch while a transaction is open, so there a fenced producer can abort the
- * transaction of its successor.
+ * Returns whether the request comes from the producer that was initialized last. Apache Kafka does not compare the
+ * epoch while a transaction is open, which lets a fenced producer abort the transaction of its successor.
  */
 function isCurrentProducer(request: InitProducerIdRequest, transaction: Transaction): boolean {
   const { producerId, producerEpoch, lastProducerEpoch } = transaction

@@ -37,7 +37,10 @@ interface Leader {
   isFlushPlanned: boolean
 }
 
-/** The most requests in flight to one leader. It is above 1 because each request may wait for the leader's replicas. */
+/**
+ * The maximum number of requests in flight to one leader. Several are allowed, because each request may have to wait
+ * until the leader's followers have replicated its markers.
+ */
 const MAX_IN_FLIGHT = 4
 /** The most partitions in one WriteTxnMarkers request. */
 const MAX_PARTITIONS = 10_000
@@ -67,7 +70,10 @@ const TEMPORARY: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ])
 
-/** Sends end markers to partition leaders, many in one request, until they are written or a leader refuses one. */
+/**
+ * Sends transaction markers to partition leaders, combining many markers in one request. It retries a transaction's
+ * markers until all of them are written, or until a leader refuses one of them.
+ */
 export class MarkerSender {
   readonly #options: MarkerSenderOptions
   /**

@@ -27,8 +27,8 @@ export interface ProducerIdResult {
 
 /**
  * The version of the transaction protocol that a request follows (KIP-890), derived from the request's API version.
- * With 2, the coordinator bumps the epoch after each transaction, and partition leaders add partitions to it. Older
- * clients use 0.
+ * With version 2, the coordinator bumps the producer epoch after each transaction, and partition leaders add their
+ * partitions to the transaction on the client's behalf. Older clients use version 0.
  */
 export type ClientTransactionVersion = 0 | 2
 
@@ -96,13 +96,15 @@ export interface TransactionFilters {
   /** The producer ids to list. An empty list means all producers. */
   readonly producerIds: readonly number[]
   /**
-   * Lists only the ids whose last transaction began more than this many milliseconds ago, or that have no transaction.
-   * A negative value lists all ids.
+   * Restricts the list to transactional ids whose last transaction began more than this many milliseconds ago, and
+   * those that have no transaction. A negative value turns this filter off.
    */
   readonly openForMs: number
 }
 
-/** The coordinator of transactions on this node. Errors are part of the results; nothing is thrown. */
+/**
+ * The interface of this node's transaction coordinator. Its methods report errors in their results, and never throw.
+ */
 export interface TransactionRequests {
   /** Returns the partition of `__transaction_state` whose leader coordinates the transactional id. */
   partitionFor(transactionalId: string): number
@@ -114,6 +116,9 @@ export interface TransactionRequests {
   verifyPartitions(request: AddPartitionsRequest): ErrorCode[]
   endTransaction(request: EndTransactionRequest): Promise<ProducerIdResult>
   describe(transactionalId: string): TransactionDescription | ErrorCode
-  /** Lists the transactions, or returns COORDINATOR_LOAD_IN_PROGRESS while this node is loading a partition. */
+  /**
+   * Lists the transactions. Returns COORDINATOR_LOAD_IN_PROGRESS while this node is loading a partition of
+   * `__transaction_state`.
+   */
   list(filters: TransactionFilters): readonly TransactionDescription[] | ErrorCode
 }

@@ -95,8 +95,8 @@ function transactionOf(transactionalId: string, value: TransactionLogValue): Tra
 }
 
 /**
- * Returns the producer epoch before the last bump, if it can be derived: with transaction version 2 (KIP-890), each end
- * of a transaction bumps the epoch by one.
+ * Derives the producer epoch before the last bump, or returns -1 if that is not possible. It is possible with
+ * transaction version 2 (KIP-890), because the epoch is then bumped by one at the end of each transaction.
  */
 function lastEpochOf(state: StoredState, producerEpoch: number, clientVersion: ClientTransactionVersion): number {
   if (clientVersion !== 2 || state === 'Ongoing') return NONE

@@ -48,7 +48,9 @@ export interface TransactionCoordinatorOptions {
   readonly heapBytes: () => number
 }
 
-/** Time limit for replicating a record. After it the client gets COORDINATOR_NOT_AVAILABLE, and retries. */
+/**
+ * The time limit for replicating a record. If it is exceeded, the client gets COORDINATOR_NOT_AVAILABLE and retries.
+ */
 const WRITE_TIMEOUT_MS = 30_000
 const UNCOMPRESSED = 0
 const HEAP_SHARE = 1 / 8
@@ -223,7 +225,10 @@ export class TransactionCoordinator implements TransactionRequests {
     }
   }
 
-  /** Whether all loaded records are committed, so that a response without a change can be sent at once. */
+  /**
+   * Returns whether all records loaded from this partition are known to be committed. If so, a request that changes
+   * nothing can be answered at once.
+   */
   #isConfirmed(partition: number): boolean {
     return this.#runtime.read(
       partition,

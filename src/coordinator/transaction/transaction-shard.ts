@@ -45,7 +45,10 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   readonly #endings = new Map<string, Ending>()
   /** Transactions whose markers were refused by a leader. */
   readonly #refused = new Set<string>()
-  /** Transactions whose markers are all written, until their CompleteCommit or CompleteAbort record is committed. */
+  /**
+   * The transactional ids for which all markers have been written. An id stays in this set until its CompleteCommit or
+   * CompleteAbort record is committed.
+   */
   readonly #written = new Set<string>()
   /** Whether all loaded records are committed. The log of a new leader may end with records that its followers lack. */
   #isConfirmed = false
@@ -64,8 +67,8 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
   }
 
   /**
-   * The error code that requests to this shard get. It is NONE once the loaded records are known to be committed, or
-   * while the no-op write that confirms this is in flight.
+   * The error code that requests to this shard get. After loading, the shard writes a no-op record to confirm that the
+   * loaded records are committed. The code is NONE while that write is in flight, and after it has succeeded.
    */
   get availability(): ErrorCode {
     return this.#isConfirmed || this.#isConfirming ? ErrorCode.NONE : ErrorCode.COORDINATOR_NOT_AVAILABLE

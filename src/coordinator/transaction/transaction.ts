@@ -14,9 +14,9 @@ export interface Transaction {
   readonly producerId: number
   readonly producerEpoch: number
   /**
-   * The producer epoch before the last bump, or -1 if no retry can arrive. A request with this epoch is a retry after a
-   * lost response. The log stores it only after InitProducerId (KAFKA-20357). In other cases a new coordinator derives
-   * it, provided that the last transaction ended by the rules of KIP-890.
+   * The producer epoch before the last bump. A request with this epoch is a retry after a lost response. The value is
+   * -1 if no such retry is possible. The field is stored in the log only after InitProducerId (KAFKA-20357). In other
+   * cases a new coordinator derives it, provided that the last transaction ended by the rules of KIP-890.
    */
   readonly lastProducerEpoch: number
   /**

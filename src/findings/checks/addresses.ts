@@ -15,8 +15,8 @@ const ADVICE =
 export function strandedClients({ clients, hasAllHistory, nowMs }: Survey): Finding[] {
   if (!hasAllHistory) return []
   const arrived = clients.filter(({ hasArrived }) => hasArrived)
-  // Recognize a client by either its host or its client id. Behind a load balancer, its bootstrap connection comes from
-  // a different host than its other connections.
+  // Recognize a client by either its host or its client id. Behind a load balancer, a client's bootstrap connection
+  // appears to come from a different host than its other connections.
   const [hosts, ids] = [new Set(arrived.map(({ host }) => host)), new Set(arrived.map(({ clientId }) => clientId))]
   const stranded = clients.filter(
     ({ search, host, clientId }) =>

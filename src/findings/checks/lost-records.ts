@@ -12,8 +12,9 @@ const MAX_EVIDENCE = 5
 /** Finds acknowledged records that a replica has removed, because a new leader did not have them. */
 export function lostRecords(survey: Survey): Finding[] {
   return [...groupBy(survey.truncations, partitionKey)].flatMap(([key, all]) => {
-    // A restarted broker does not know which of the truncated records it had acknowledged. Report its truncation only
-    // if a producer writes to the partition with acks=1. A producer with acks=all would have sent those records again.
+    // A restarted broker does not know which of the records that it truncated had been acknowledged. Report such a
+    // truncation only if a producer writes to the partition with acks=1. With acks=all, the truncated records would not
+    // have been acknowledged, and the producer would have sent them again.
     const acksOneClient = survey.acksOneClients.get(key)
     const lost = withoutOverlaps(all.filter(({ reason }) => reason !== 'unknown' || acksOneClient !== undefined))
     if (lost.length === 0) return []

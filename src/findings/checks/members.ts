@@ -8,8 +8,8 @@ import { count, duration, listed, shellWord } from '../words.ts'
 
 const MIN_DROPOUTS = 3
 /**
- * A group is reported if it rebalanced in this many of the last 30 minutes. A rolling restart has many rebalances too,
- * but ends sooner.
+ * A group is reported if it rebalanced in at least this many of the last 30 minutes. A rolling restart also causes many
+ * rebalances, but it does not last that long.
  */
 const MIN_REBALANCE_MINUTES = 20
 /**
@@ -74,8 +74,9 @@ export const idleMembers = (survey: Survey): Finding[] =>
   })
 
 /**
- * Finds groups whose members subscribe to different topics, and in which a partition has no reader. Some assignors, such
- * as the default of kafkajs, assign only the topics of the group's leader, and give them to any member.
+ * Finds groups whose members subscribe to different topics, and in which a partition has no reader. Some assignors,
+ * such as the default assignor of kafkajs, consider only the topics to which the group's leader subscribes. They may
+ * give those topics' partitions to members that do not subscribe to them.
  */
 export const unreadPartitions = (survey: Survey): Finding[] =>
   [...survey.groups.values()].flatMap((group) => {

@@ -5,8 +5,8 @@ import type { Survey } from '../survey.ts'
 import { count, duration, listed, shellWord } from '../words.ts'
 
 /**
- * Only records younger than this count as missed. A consumer that begins after older records probably skips them on
- * purpose.
+ * Only records younger than this many milliseconds count as missed. If a new consumer skips older records, it probably
+ * does so on purpose.
  */
 const YOUNG_MS = 60 * 60_000
 /** The maximum number of topics whose first records this check reads. */

@@ -17,12 +17,15 @@ import { duration, listed, sentence, withCommas } from '../words.ts'
 export interface DownNode {
   readonly id: number
   readonly isBroker: boolean
-  /** Whether the node answers clients, although it has lost its contact with the active controller. */
+  /** True if the node still answers clients but has lost contact with the active controller. */
   readonly isCutOff: boolean
   readonly evidence: readonly string[]
 }
 
-/** Returns whether the bootstrap server is reachable while no advertised address is, not even its own. */
+/**
+ * Returns whether the bootstrap server has answered although no broker, not even the bootstrap server, is reachable at
+ * its advertised address.
+ */
 export const isWronglyAdvertised = ({ brokers, hasBootstrapAnswered }: Nodes): boolean =>
   hasBootstrapAnswered && brokers.every(({ failure, isFenced }) => failure || isFenced)
 

@@ -60,8 +60,8 @@ type Refused = Refusal & { readonly client: ClientEvidence }
 /** Finds clients whose logins or requests keep failing with an error that only a change of settings or code cures. */
 export function refusedClients({ clients, nowMs }: Survey): Finding[] {
   const [byId, byHost] = [groupBy(clients, ({ clientId }) => clientId), groupBy(clients, ({ host }) => host)]
-  // Returns whether the client has succeeded at any broker since it was refused. A failed TLS handshake has no client
-  // id, so it is matched by host alone.
+  // Returns whether the refused operation has since succeeded for this client at any broker. A failed TLS handshake has
+  // no client id, so in that case the client is matched by host alone.
   const isOver = ({ client: { clientId, host }, api, topic, error, lastMs }: Refused): boolean => {
     const isSame = (other: ClientEvidence) => clientId === '' || other.clientId === clientId
     if (api === LOGIN) return byHost.get(host)!.some((other) => isSame(other) && (other.metadataMs ?? 0) > lastMs)

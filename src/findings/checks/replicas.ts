@@ -20,7 +20,10 @@ const indexesOf = (partitions: Partitions): string =>
 /** A replica on a running broker is reported when it has been out of the ISR for this long. */
 const OUT_OF_SYNC_MS = 60_000
 
-/** Returns whether a partition's leader runs. Without a controller, the metadata keeps naming a leader that is down. */
+/**
+ * Returns whether a partition has a leader that is running. Without an active controller, the metadata keeps naming a
+ * leader even if it is down.
+ */
 const hasLeader = ({ leaderId }: Partitions[number], down: readonly number[]): boolean =>
   leaderId !== NO_LEADER && !down.includes(leaderId)
 
@@ -101,7 +104,7 @@ export async function replicasOutOfSync(
   })
   const onRunning = lagging.filter(({ replica }) => !down.includes(replica))
   // Ignore replicas that a reassignment is adding, since they are expected to be out of the ISR. A leader that records
-  // its out-of-sync replicas has already left them out.
+  // its out-of-sync replicas already omits such replicas, so the reassignments are fetched only for other leaders.
   const pending = onRunning.some(({ forMs }) => forMs === 0) ? await moves() : []
   const adding = new Map(pending.map((move) => [reassignmentKey(move), move.addingReplicas]))
   const unexpected = onRunning.filter(

@@ -10,7 +10,7 @@ import { duration, listed, shellWord } from '../words.ts'
  * A missing topic is reported only after this delay, because a producer or a setup script may be about to create it.
  */
 export const CREATION_MS = 10_000
-/** The maximum number of topics for which a check searches an existing topic with a similar name. */
+/** The maximum number of topic names for which a check looks for an existing topic with a similar name. */
 export const MAX_COMPARED = 200
 
 /**

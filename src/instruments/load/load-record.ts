@@ -52,7 +52,7 @@ export class LoadRecord {
 
   /**
    * Returns the topics that an interrupted load of this dump has begun to create, or undefined if no load was
-   * interrupted. Throws a ConfigError if the interrupted load was that of another dump.
+   * interrupted. Throws a ConfigError if the interrupted load was loading a different dump.
    */
   unfinishedTopics(): readonly TopicToCreate[] | undefined {
     if (!this.#disk.exists(this.unfinishedFile)) return undefined

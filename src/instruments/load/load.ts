@@ -37,7 +37,10 @@ export interface LoadOptions {
   readonly logger: Logger
 }
 
-/** Loads a dump, unless the data directory has loaded it before. Throws a ConfigError if that is not possible. */
+/**
+ * Loads a dump, unless it has already been loaded into this data directory. Throws a ConfigError if the dump cannot be
+ * loaded.
+ */
 export async function loadDump(view: ClusterView, options: LoadOptions): Promise<void> {
   const { system, dump, dataDir, logger } = options
   const record = dataDir === undefined ? undefined : new LoadRecord(system.disk, dataDir, dump)
@@ -148,7 +151,10 @@ class Load {
     return false
   }
 
-  /** Creates the topics. An existing topic is deleted first: it is empty, or has only records of this dump. */
+  /**
+   * Creates the topics. A topic that already exists is deleted first. That is safe, because earlier checks have shown
+   * that it is empty or has only records from this dump.
+   */
   async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
     const view = this.#view
     const existing = this.#existing

@@ -15,7 +15,10 @@ interface Assignment extends TopicPartition {
   readonly replicas: readonly number[]
 }
 
-/** Runs `fill` while brokers of this process lead all partitions of the topics, and then restores their assignment. */
+/**
+ * Moves the leadership of all partitions of the topics to brokers in this process, and runs `fill`. Afterwards it
+ * restores the partitions' original replica assignment.
+ */
 export async function withLocalLeaders(
   view: ClusterView,
   client: Client,

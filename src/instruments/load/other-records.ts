@@ -43,8 +43,8 @@ export function usedPartitions(view: ClusterView, client: Client, topics: readon
 }
 
 /**
- * Returns whether a partition has only records that an interrupted load of the dump has put there. The last batch
- * decides, because a load appends nothing to a partition after a client has written to it.
+ * Returns whether a partition has only records that an interrupted load of the dump has put there. It is enough to
+ * check the last batch, because a load appends nothing to a partition after a client has written to it.
  */
 export async function hasOnlyDumpedRecords(client: Client, dump: Dump, used: UsedPartition): Promise<boolean> {
   const [start] = (await offsetsAt(client, [used], OFFSET_OF.EARLIEST)).values()

@@ -1,4 +1,5 @@
-// The part of `--load` that every start imports. The code that reads and loads a dump is imported only when it is needed.
+// This module holds the small part of the `--load` feature that is imported whenever a broker starts. The code that
+// reads and loads a dump is imported only when it is needed.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Dump } from '../../dump/reader.ts'

@@ -15,8 +15,8 @@ const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
 const EXPIRES_SOON_MS = 10 * 60_000
 
 /**
- * Returns the settings for a topic of a dump. Configs that Odradek does not know or cannot meet are left out with a
- * warning.
+ * Returns the settings for a topic of a dump. A config is left out with a warning if Odradek does not know it, does not
+ * accept its value, or cannot use it outside the cluster that was dumped.
  *
  * @param existing the settings of an empty topic of this name, which override those of the dump
  */

@@ -15,8 +15,8 @@ export interface FilterOptions {
   readonly transactions: TransactionTracker
   readonly producers: ReadonlyMap<number, ProducerEntry>
   /**
-   * The end of the compacted range. The last batch below it is kept, if necessary without records, so that the range
-   * has no gap at its end.
+   * The end offset of the range to compact. The last batch below this offset is always kept, even if it loses all its
+   * records, so that the range has no gap at its end.
    */
   readonly end: number
   readonly nowMs: number

@@ -25,7 +25,10 @@ export interface Pace {
  */
 const READ_BYTES = 128 * 1024
 const MAX_READ_BYTES = 8 * 1024 * 1024
-/** For every this many bytes that wait to be compacted, the cleaner works for one more time slice before it pauses. */
+/**
+ * The cleaner pauses less often as its backlog grows. Each time the backlog grows by this many bytes, the cleaner works
+ * for one more time slice between pauses.
+ */
 const BACKLOG_STEP_BYTES = 1024 * 1024
 const MAX_URGENCY = 64
 
@@ -53,7 +56,7 @@ export class BatchReader {
   }
 
   /**
-   * Runs the generator `visit` for each batch from `position` on, until it returns false.
+   * Runs the generator `visit` for each batch of a segment from `position` on, until `visit` returns false.
    *
    * @param write called before the bytes of the visited batches are reused; returns the number of bytes written
    * @returns whether the segment was read to its end
@@ -77,8 +80,8 @@ export class BatchReader {
       } finally {
         release(window)
       }
-      // Pause only if the cleaner has no backlog, or if its I/O limit requires a pause. Otherwise other work gets to
-      // run only while the cleaner waits for its next read.
+      // Pause only if the cleaner has no backlog, or if its I/O limit requires a pause. Without a pause, the event loop
+      // can still do other work while the cleaner waits for its next read.
       if (this.#pace.slices.urgency === 1 || this.#owedMs >= 1) await this.#rest()
     }
     return true

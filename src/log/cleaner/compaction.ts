@@ -88,7 +88,9 @@ export class Compaction {
   /**
    * Compacts the offset range that the plan describes.
    *
-   * @throws CompactionCancelled; DiskError; ProtocolError CORRUPT_MESSAGE and others, with the name of the damaged file
+   * @throws CompactionCancelled if the log is truncated, moved or closed meanwhile
+   * @throws DiskError if the disk fails
+   * @throws ProtocolError, such as CORRUPT_MESSAGE, if a segment is damaged; the message names the file
    */
   async run({ from, to }: CompactionPlan, resources: CompactionResources): Promise<void> {
     const { maxKeyBytes: maxBytes, loadFactor } = resources

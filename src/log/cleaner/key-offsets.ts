@@ -19,7 +19,10 @@ export class KeyOffsets {
   /** For each slot, the key's newest offset plus 1. A free slot holds 0. */
   readonly #offsets: Float64Array
   readonly #hash: KeyHash
-  /** For each group of consecutive offsets, the number of keys whose newest record is in that group. */
+  /**
+   * The offsets are divided into ranges of equal size. For each range, this array counts the keys whose newest record
+   * lies in it.
+   */
   readonly #newest: Uint8Array
   #firstOffset = -1
   #count = 0
@@ -27,9 +30,9 @@ export class KeyOffsets {
   /**
    * Creates an empty table of at most `maxBytes` for the keys and their offsets.
    *
-   * @param records upper limit of the number of keys that will be added; a small one saves memory
-   * @param loadFactor share of the slots that may be used
-   * @param secret 16 random bytes
+   * @param records the most keys that will be added; a small number saves memory
+   * @param loadFactor the fraction of the slots of the table that may be filled
+   * @param secret 16 random bytes, which are the key of the hash function
    */
   constructor(
     { records, maxBytes, loadFactor }: { records: number; maxBytes: number; loadFactor: number },

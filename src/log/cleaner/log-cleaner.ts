@@ -89,8 +89,8 @@ export class LogCleaner {
 
   /**
    * Compacts the log with the highest dirty ratio, if that ratio is high enough. If that log cannot be compacted, tries
-   * the next log. Afterwards it applies retention to the compacted logs; this is done here so that it never deletes
-   * segments during a compaction.
+   * the next log. Afterwards it applies retention to the compacted logs. Doing that here ensures that retention never
+   * deletes segments during a compaction.
    *
    * @returns whether a log was compacted
    */

@@ -4,8 +4,9 @@ import { readRecords } from '../../../protocol/records/record.ts'
 import type { AbortedTxn } from '../txn-index.ts'
 
 /**
- * Decides which transactional batches compaction may discard: the records of an aborted transaction, and a transaction
- * marker when no record of its transaction is left. All batches must be passed in the order of their offsets.
+ * Decides which transactional batches compaction may discard. The records of an aborted transaction may always be
+ * discarded. A transaction marker may be discarded once no record of its transaction is left. All batches must be
+ * passed in the order of their offsets.
  */
 export class TransactionTracker {
   /** The aborted transactions that begin after the last batch seen so far, sorted by their first offset. */

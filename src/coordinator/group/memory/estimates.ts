@@ -18,7 +18,8 @@ const BYTES = {
   /** The bytes of a member besides its metadata, including its timers. */
   member: 1500,
   /**
-   * The bytes of each topic and each partition in a target assignment, including its copy in the current assignment.
+   * The memory, in bytes, that one topic and one partition take in a target assignment. Both figures include the copy
+   * in the member's current assignment.
    */
   topic: 800,
   partition: 128,
@@ -75,8 +76,8 @@ export function bytesOfRecord(record: Exclude<GroupRecord, OffsetRecord>): numbe
     case 'member target':
       return bytesOfPartitions(record.value)
     case 'member assignment':
-      // Assigned partitions are counted with the target assignment. Partitions that are being revoked are not in the
-      // target any more, so they are counted here.
+      // For a current assignment, count only the partitions that are being revoked. The assigned partitions are already
+      // counted as part of the target assignment.
       return 'revoking' in record.value ? bytesOfPartitions(record.value.revoking) : 0
     default:
       return bytesOf('regex' in record ? [record.regex, record.value] : record.value)

@@ -47,8 +47,9 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
     const { memberId } = member
     const { epoch } = member.current
     const name = this.timerName(deadline, groupId, memberId)
-    // Builds the timer's result for a member that is already gone or has met its deadline: nothing is written. The
-    // records that show this may still be uncommitted. If they are rolled back, the timer is started again.
+    // Builds the timer's result for a member that is already gone or has met its deadline. Nothing is written in that
+    // case. However, the records that removed or updated the member may still be uncommitted, so the timer is started
+    // again if they are rolled back.
     const spare = (): Decision => ({
       ...NOTHING,
       settled: (code) => {
@@ -68,16 +69,16 @@ export class Deadlines<T extends GroupTypes, G extends ModernGroup<T>> {
   }
 
   /**
-   * Returns a change's records for writing. The timers of removed members are cancelled only when the removal is
-   * committed, and the timers of new members are cancelled if their join is refused.
+   * Returns the Decision that writes the records of a change. The timers of a removed member are cancelled only when
+   * the removal is committed. The timers of a new member are cancelled if its join is refused.
    */
   decisionOf(shard: GroupShard, { records, group, members }: ModernChange<T, G>): Decision {
     const { groupId } = group
     const removed = records.flatMap((record) =>
       'part' in record && record.part === 'member' && 'value' in record && record.value === null ? record.memberId : [],
     )
-    // A member counts as new only if it is missing from the committed state too. Otherwise its uncommitted removal may
-    // be rolled back, and it would still need its timers.
+    // A member counts as new only if it is missing from both the latest and the committed state. A member whose removal
+    // is still uncommitted must keep its timers, because the removal may be rolled back.
     const isNew = (memberId: string) => !group.members.has(memberId) && !group.members.getCommitted(memberId)
     const added = [...members.changes].flatMap(([memberId, member]) => (member && isNew(memberId) ? memberId : []))
     if (removed.length + added.length === 0) return { records, response: undefined }

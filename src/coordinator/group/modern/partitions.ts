@@ -25,8 +25,8 @@ export const fromList = (list: PartitionList): Partitions =>
   )
 
 /**
- * Converts the partition list of a stored record to OwnedPartitions. In records of older Apache Kafka releases the
- * partitions have no assignment epochs.
+ * Converts the partition list of a stored record to OwnedPartitions. Records written by older Apache Kafka releases
+ * have no assignment epochs, so `memberEpoch` is used in their place.
  */
 export const ownedFromList = (
   list: readonly (PartitionList[number] & { readonly assignmentEpochs: readonly number[] | null })[],

@@ -34,7 +34,10 @@ export interface OffsetToCommit {
   /** The leader epoch of the last consumed record, or -1 if it is unknown. */
   readonly leaderEpoch: number
   readonly metadata: string | null
-  /** The commit time in milliseconds since 1970 (version 1 only), or -1 for the time of the request. */
+  /**
+   * The commit time in milliseconds since 1970, or -1 to use the time of the request. Only OffsetCommit v1 has this
+   * field.
+   */
   readonly commitTimestamp: number
 }
 

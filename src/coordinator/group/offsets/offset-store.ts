@@ -57,7 +57,8 @@ export class OffsetStore {
       this.pending.remove(groupId, topic, partition)
       return
     }
-    // Create the group's map now, so that `groupIds` also lists a group that has only pending offsets.
+    // Create an entry for the group now, so that `groupIds` also lists a group whose only offsets are in open
+    // transactions.
     this.#offsets.create(groupId)
     const offset: CommittedOffset = { ...value, topic, partition, position }
     if (producer === undefined) this.#set(groupId, offset)

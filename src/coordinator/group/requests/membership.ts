@@ -162,8 +162,8 @@ function toJoinCommand(request: JoinGroupRequest, context: GroupRequestContext):
 }
 
 /**
- * Joins an existing group, or creates one if the request has no member id. A consumer or streams group without members
- * is replaced, as in Apache Kafka.
+ * Adds a member to an existing group, or creates the group if the request has no member id. As in Apache Kafka, a
+ * consumer or streams group without members is replaced by a classic group.
  */
 function joinOrCreateGroup(
   shard: GroupShard,
@@ -186,7 +186,8 @@ function joinOrCreateGroup(
   }
   const group = new ClassicGroup(groupId, shard.env.nowMs())
   shard.addClassic(group)
-  // A group that has only committed offsets exists already, so the join need not wait for a record that creates it.
+  // A group that consists only of committed offsets is already stored. The join therefore need not wait for a record
+  // that creates the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
   // The response must wait until the new group is committed.
   let early: JoinAnswer | undefined

@@ -1,7 +1,9 @@
 import { append, type Subscriber, subscribersByTopic } from '../consumer/assignors/assignor.ts'
 import type { Partitions } from '../modern/partitions.ts'
 
-/** A partition and the members to which it is assigned. Members are indexes in the list of members. */
+/**
+ * A partition and the members to which it is assigned. Each member is represented by its index in the list of members.
+ */
 interface Slot {
   readonly topicId: string
   readonly partition: number
@@ -13,7 +15,7 @@ interface Slot {
  * at least one member. A partition is shared by as few members as possible, and members keep their partitions where
  * they can. If the members subscribe to different topics, these rules apply to each topic separately.
  *
- * @param assignable the partitions of the subscribed topics that have state
+ * @param assignable the subscribed partitions for which the share coordinator has state
  * @returns the target assignment of each member, in the order of `members`
  */
 export function simpleAssignor(members: readonly Subscriber[], assignable: Partitions): Partitions[] {

@@ -73,8 +73,8 @@ export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCo
   const member = change.member(memberId)
   renewShareSession(shard, groupId, member)
   const { epoch, assigned } = member.current
-  // Send the assignment if it has changed, or if the request lists the subscribed topics. A client lists them when it
-  // joins, and after an error, when it may have missed a response.
+  // Send the assignment if it has changed, or if the request lists the subscribed topics. A client lists the topics
+  // when it joins. It also lists them after an error, and in that case it may have missed a response.
   const sendsAssignment = command.subscribedTopicNames !== null || !samePartitions(assigned, before.assigned)
   const response = {
     errorCode: ErrorCode.NONE,
@@ -114,7 +114,10 @@ function checkEpoch(group: ShareGroup, command: ShareHeartbeatCommand): Refusal 
   )
 }
 
-/** Stores the client and subscription of a member. Returns the reason for a rebalance if its topics have changed. */
+/**
+ * Stores a member's client details and subscription. If the subscribed topics have changed, returns the reason for a
+ * rebalance.
+ */
 function subscribe(
   change: ShareChange,
   command: ShareHeartbeatCommand,
@@ -145,7 +148,8 @@ function updateGroup(change: ShareChange, command: ShareHeartbeatCommand, newTop
   const isRetry = command.mayInitialize && [...missing.keys()].some((topicId) => initializing.has(topicId))
   if (newTopics) change.rebalance(newTopics)
   else if (change.hash() !== change.header.metadataHash) change.rebalance('subscribed topics or their racks changed')
-  // An earlier InitializeShareGroupState may still arrive and reset the state. The new epoch fences that request.
+  // An earlier InitializeShareGroupState request may still arrive and reset the share state. The rebalance bumps the
+  // group epoch, which fences that request.
   else if (isRetry) change.rebalance('the state of new partitions is created again')
   else if (!change.needsAssignment && !isAllAssigned(group, assignable)) change.rebalance('new partitions are ready')
   if (change.needsAssignment) maybeAssign(change, assignable)

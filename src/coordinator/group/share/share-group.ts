@@ -53,7 +53,8 @@ export class ShareGroup extends ModernGroup<ShareTypes> implements Group {
   }
 
   /**
-   * The members' subscriptions. The index is built at its first use, so that loading the group need not maintain it.
+   * An index of the topics to which the members subscribe. It is built on first use, so that it need not be updated
+   * while the group is being loaded.
    */
   get topicLists(): TopicLists {
     if (!this.#topicLists) {

@@ -183,8 +183,9 @@ function maybeRebalance({ change, topology, metadataHash, layout }: Admitted, me
 }
 
 /**
- * Returns whether the member may have missed its assignment, which is then sent again. After a lost response, a client
- * reports its old tasks. Apache Kafka sends an assignment only once, so its members then wait for the next rebalance.
+ * Returns whether the member may have missed its assignment, which is then sent again. A client that has lost a
+ * response can be recognized because it reports its old tasks. (Apache Kafka sends an assignment only once, so such a
+ * client would have to wait for the next rebalance.)
  */
 function mayLackAssignment(command: HeartbeatCommand, { current }: Member): boolean {
   if (command.memberEpoch === EPOCH.JOIN) return true

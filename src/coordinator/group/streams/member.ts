@@ -65,7 +65,10 @@ export const samePairs = (one: readonly KeyValue[], other: readonly KeyValue[]):
  */
 export type MemberMetadata = StreamsGroupMemberMetadataValue
 
-/** The tasks of a member, by subtopology id. The stored record has the assignment epochs of active tasks only. */
+/**
+ * The tasks that a member currently has, by role and subtopology id. In the stored record, only the active tasks have
+ * assignment epochs.
+ */
 export interface CurrentAssignment extends Progress {
   readonly assigned: ByRole<OwnedPartitions>
   /** Tasks that the member was told to give up. It owns them until a heartbeat confirms that it has done so. */
@@ -81,8 +84,8 @@ export interface StreamsEpoch extends GroupEpoch {
    */
   readonly lastAssignmentConfigs: KeyValue[]
   /**
-   * Apache Kafka can have a plug-in store the description of a topology (KIP-1331), and records that topology's epoch
-   * here. This broker does not use the field, but preserves it.
+   * In Apache Kafka, a plug-in can store the description of a topology (KIP-1331), and this field holds the epoch of
+   * that topology. This broker does not use the field, but preserves it.
    */
   readonly storedDescriptionTopologyEpoch: number
   readonly failedDescriptionTopologyEpoch: number

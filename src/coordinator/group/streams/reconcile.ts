@@ -16,7 +16,7 @@ import type { TaskIndex } from './task-index.ts'
 
 const { STABLE, UNREVOKED, UNRELEASED } = MEMBER_STATE
 
-/** The tasks that a client reports to own; null if they have not changed since its last heartbeat. */
+/** The tasks that a client says it owns, or null if they have not changed since its last heartbeat. */
 export type Report = ByRole<TaskList> | null
 
 type Tasks = ByRole<OwnedPartitions>
@@ -55,7 +55,8 @@ function towardsTarget(change: StreamsChange, member: Member, report: Report): C
   const becomesReplica = (id: string, partition: number) =>
     owns(free.standbyTasks, id, partition) || owns(free.warmupTasks, id, partition)
 
-  // A standby task that is to become active stays a standby until its former owner has released the task.
+  // If a standby task is to become active on this member, it stays a standby until the member that ran the active task
+  // has released it.
   const stays = (role: Role, id: string, partition: number) =>
     owns(wanted[role], id, partition) || owns(wanted.activeTasks, id, partition)
   const kept = filterTasks(had, stays)

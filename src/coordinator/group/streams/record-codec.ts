@@ -9,7 +9,10 @@ import { Topology } from './topology.ts'
 /** The schema version of the record values. All record types of streams groups have only version 0. */
 const version = 0
 
-/** The states of a member in the order of their numbers. In the records of streams groups these numbers begin at 1. */
+/**
+ * The states of a member, in the order in which the records of streams groups number them. The first state has the
+ * number 1.
+ */
 const STATES: readonly number[] = [MEMBER_STATE.STABLE, MEMBER_STATE.UNREVOKED, MEMBER_STATE.UNRELEASED]
 const UNKNOWN_STATE = 127
 

@@ -76,7 +76,8 @@ export function assignSticky(
   const stateful = standbys === 0 ? [] : tasks.filter(({ isStateful }) => isStateful).reverse()
 
   const active = new Placement('activeTasks', workers, tasks.length)
-  // Tasks are visited by partition number, so that a member with too many tasks keeps some of each subtopology.
+  // Visit the tasks in order of partition number, so that a member that must give up tasks keeps some tasks of every
+  // subtopology.
   const byPartition = inPartitionOrder(tasks)
   for (const task of byPartition) if (task.runner) active.keep(task, 1, [task.runner])
   for (const task of byPartition) if (task.copies !== NONE) active.keep(task, 1, holdersOf(task))
@@ -148,8 +149,8 @@ function tasksOf(ranges: readonly TaskRange[], members: readonly Candidate[], wo
 }
 
 /**
- * Returns the members that have state of a task: first the standbys, then the members with the highest changelog
- * offsets.
+ * Returns the members that hold a copy of a task's state. Members that run the task as a standby come first, followed
+ * by the others in descending order of changelog offset.
  */
 const holdersOf = ({ copies }: Task): Worker[] =>
   copies
@@ -164,8 +165,8 @@ class Placement {
   #spare: number
 
   /**
-   * Computes each member's share of `total`. That is the number of tasks to place; when placing standbys, it also
-   * includes the active tasks that were placed earlier.
+   * Computes each member's share of `total`, which is the number of tasks to place. When standbys are placed, `total`
+   * also includes the active tasks that were placed earlier.
    */
   constructor(role: Role, workers: readonly Worker[], total: number) {
     this.#role = role

@@ -42,7 +42,8 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   /** The changelog offsets that each member has reported, by member id. */
   readonly #reportedOffsets = new Map<string, ReportedOffsets>()
   /**
-   * A counter that is incremented whenever a member's interactive query endpoint changes, or the tasks behind it do.
+   * A counter that is incremented whenever a member's interactive query endpoint changes, or the tasks that an endpoint
+   * serves change.
    */
   endpointEpoch = 0
   /** The member that has asked all members to stop. */
@@ -60,7 +61,10 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
     return this.#reportedOffsets.get(memberId) ?? NO_OFFSETS
   }
 
-  /** Keeps a member's task offsets unless the memory limit is reached. The assignor also works without them. */
+  /**
+   * Stores a member's task offsets, unless that would exceed the memory limit. Dropping them is safe, because the
+   * assignor also works without task offsets.
+   */
   reportOffsets(memberId: string, offsets: ReportedOffsets, budget: MemoryBudget): void {
     const growth = bytesOfOffsets(offsets) - bytesOfOffsets(this.offsetsOf(memberId))
     if (!budget.admits(growth)) return
@@ -77,8 +81,8 @@ export class StreamsGroup extends ModernGroup<StreamsTypes> implements Group {
   }
 
   /**
-   * The index of the owners of each task. It is built on first use, so that loading the group does not have to maintain
-   * it.
+   * An index from each task to the members that own it. It is built on first use, so that it need not be updated while
+   * the group is being loaded.
    */
   get index(): TaskIndex {
     this.#index ??= new TaskIndex(this.members.values())

@@ -1,6 +1,9 @@
 import type { StreamsGroupTopologyValue } from '../../../../protocol/group/streams-group-topology.ts'
 
-/** A part of a topology that reads some topics. It has one task for each partition number of those topics. */
+/**
+ * A part of a Kafka Streams topology with its own input topics. It has one task for each partition number of those
+ * topics.
+ */
 export type Subtopology = StreamsGroupTopologyValue['subtopologies'][number]
 
 /** A repartition or changelog topic. If its number of partitions or replicas is 0, the broker chooses the number. */

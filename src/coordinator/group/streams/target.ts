@@ -35,8 +35,8 @@ export function assignmentConfigs(env: GroupEnvironment, groupId: string): KeyVa
 }
 
 /**
- * Delays the first assignment of a group while more members join. Otherwise the first member would restore the state of
- * tasks that it must hand over at once.
+ * Delays the first assignment of a group so that more members can join. Otherwise the first member would get all tasks
+ * and start to restore their state, only to hand most of them over to the next members.
  */
 export function delayFirstAssignment(shard: GroupShard, groupId: string): void {
   const { env } = shard

@@ -2,8 +2,8 @@ import { PartitionTally } from '../modern/tally.ts'
 import { type ByRole, byRole, type Member, ROLES, type Role } from './member.ts'
 
 /**
- * Counts the owners of each task, including tasks that are being revoked, so that a heartbeat need not visit the other
- * members.
+ * Counts the owners of each task, so that a heartbeat need not visit the other members. A member still counts as an
+ * owner while it is giving the task up.
  */
 export class TaskIndex {
   /** Member ids by instance id. */
