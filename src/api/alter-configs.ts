@@ -43,8 +43,8 @@ type Outcome = Pick<Result, 'errorCode' | 'errorMessage'>
 
 /**
  * Splits a config change into the resources that this broker answers itself and those that it forwards to the
- * controller. The broker applies changes of its own log levels. It rejects a repeated resource or key, a missing value,
- * the configuration of another broker, and values that need a restart.
+ * controller. The broker itself applies changes to its own log levels. It also rejects a resource that is repeated,
+ * repeats a key, lacks a value, belongs to another broker, or sets a value that needs a restart.
  */
 export function checkedByBroker<R extends Resource>(
   services: Services,
@@ -120,7 +120,8 @@ function problemOf(services: Services, resource: Resource): string | undefined {
 
 /**
  * Checks the key stores and trust stores named in a config change, and returns an error message if they are unusable.
- * The files are read only if the client may alter the broker. The controller refuses the change of any other client.
+ * The files are read only if the client is authorized to alter the broker's configs. If it is not, the controller
+ * refuses the change later.
  */
 function problemOfTls(services: Services, context: RequestContext, resource: Resource, replacesAll: boolean) {
   const { resourceType, resourceName, configs } = resource

@@ -114,8 +114,8 @@ interface ConfigResource {
 }
 
 /**
- * Returns the authorization error for a config resource, or NONE. Resources other than topics and groups need the right
- * on the cluster.
+ * Returns a function that gives the authorization error for a config resource, or NONE if the operation is allowed. For
+ * resources other than topics and groups, the client needs permission for the operation on the cluster.
  */
 export function refusalOfConfigs(
   services: Authorizing,
@@ -142,6 +142,9 @@ export function authorizedOperations(
   return allowed.reduce((sum, operation) => sum + 2 ** OPERATION[operation], 0)
 }
 
-/** Returns the operations that the client may perform on the cluster, as a bit field; 0 without DESCRIBE on it. */
+/**
+ * Returns the operations that the client may perform on the cluster, as a bit field. Returns 0 if the client lacks the
+ * DESCRIBE permission on the cluster.
+ */
 export const authorizedOnCluster = (services: Authorizing, context: RequestContext): number =>
   mayOnCluster(services, context, 'DESCRIBE') ? authorizedOperations(services, context, 'CLUSTER') : 0

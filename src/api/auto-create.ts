@@ -56,10 +56,9 @@ export async function createMissingTopic(services: Services, name: string): Prom
 }
 
 /**
- * Creates a topic. Returns errors of the controller instead of throwing them, so that the other topics of the request
- * succeed. If there are fewer brokers than the replication factor of an internal topic, the topic gets one replica on
- * each broker. Only the controller knows the number of brokers for sure, because this broker may not have all metadata
- * yet.
+ * Creates a topic. Returns the controller's errors instead of throwing them, so that the other topics of the request
+ * succeed. If the controller refuses an internal topic because there are too few brokers, the creation is retried with
+ * a lower replication factor. The factor is not lowered in advance, because this broker may not know all brokers yet.
  */
 async function create(services: Services, name: string): Promise<ErrorCode> {
   const topic = newTopic(services, name)

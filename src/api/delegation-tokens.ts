@@ -32,7 +32,7 @@ export const tokenChangeHandler = <Q extends AnyMessage, S extends AnyMessage>(
     refuse,
   })
 
-/** Refuses anonymous clients, and clients that have logged in with a token. @throws ProtocolError */
+/** Throws a ProtocolError if the client is anonymous or has logged in with a delegation token. */
 export function requireOwnCredentials({ connection: { principal } }: RequestContext): void {
   if (isSamePrincipal(principal, ANONYMOUS) || principal.tokenAuthenticated)
     throw new ProtocolError(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED)

@@ -175,8 +175,8 @@ export class Dispatcher {
   }
 
   /**
-   * Handles a request that comes from this process, without encoding it. The default version is the newest. Rejects
-   * with the error of the handler.
+   * Handles a request that comes from this process, without encoding it. `version` defaults to the newest version of
+   * the API. If the handler throws, the returned promise rejects with that error.
    */
   async call(apiKey: number, request: unknown, version?: number): Promise<unknown> {
     const handler = this.#handlers.get(apiKey)

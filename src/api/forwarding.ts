@@ -12,7 +12,10 @@ import type { Services } from './services.ts'
 /** A function that checks the client's authorization and then runs the handler of a request. */
 export type RunHandler = (handler: Handler, request: unknown, context: RequestContext) => Answer<unknown>
 
-/** Forwards the requests of a broker's clients that only the active controller can handle (KIP-590). */
+/**
+ * Forwards a client's request from this broker to the active controller, for the APIs that only the controller can
+ * handle (KIP-590).
+ */
 export class ForwardingToController {
   readonly #services: Services
   readonly #run: RunHandler
@@ -133,7 +136,10 @@ export function encodeResponse(handler: Handler, apiVersion: number, correlation
   return writer.finishWithExternal() as Chunk[]
 }
 
-/** The broker decodes a response that it relays from the controller, to look for errors, only up to this size. */
+/**
+ * The maximum size of a relayed controller response that the broker decodes to look for errors. Larger responses are
+ * relayed without being decoded.
+ */
 const MAX_OBSERVED_BYTES = 64 * 1024
 
 /** Decodes a response of the controller that is passed on to a client. Returns null if it is large or invalid. */

@@ -58,8 +58,8 @@ interface Building {
 
 /**
  * Wraps `respond`, so that a request with a long array is handled as a series of smaller requests, and other clients
- * are served in between. Each partial response is encoded immediately, so that only its bytes stay in memory. The size
- * limit is checked before each partial response is added.
+ * are served in between. Each partial response is encoded immediately, so that only its bytes stay in memory. Before
+ * each partial response is added, the bytes built so far are checked against the limits on response size.
  */
 export function inParts(respond: Respond, services: Services): Respond {
   const building: Building = { bytes: 0 }

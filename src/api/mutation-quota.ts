@@ -1,16 +1,16 @@
 import type { RequestContext } from './handler.ts'
 
 /**
- * The most partitions that the controller creates for one request. A topic with more partitions is refused there, so it
- * is not charged to the quota.
+ * The maximum number of partitions that the controller creates for one request. The controller refuses a topic with
+ * more partitions, so such a topic is not charged to the quota.
  */
 const MAX_PARTITIONS = 10_000
 
 /**
  * Charges the partitions that a request creates or deletes to the quota of its client (KIP-599). Returns the topics
  * that go on to the controller, and the topics that get THROTTLING_QUOTA_EXCEEDED.
- * @param strictSince the first API version that knows this error; older versions are only throttled
- * @param partitionsOf returns the partitions to charge; 0 or less for a topic that the controller will refuse
+ * @param strictSince the first API version that supports this error; with older versions the client is only delayed
+ * @param partitionsOf returns the number of partitions to charge, or 0 or less if the controller will refuse the topic
  */
 export function withinMutationQuota<Topic>(
   topics: readonly Topic[],

@@ -23,7 +23,10 @@ export class ReleaseLimits {
     return common[0] <= common[1] ? common : undefined
   }
 
-  /** Removes the API versions and features that the release does not have from an ApiVersions response. */
+  /**
+   * Returns a copy of an ApiVersions response that lists only the API versions and features of the emulated Kafka
+   * release.
+   */
   apply(answer: Answer): Answer {
     const { apiKeys, supportedFeatures = [], finalizedFeatures = [], finalizedFeaturesEpoch } = answer
     const highest = (name: string, level: number) => Math.min(level, this.#features.get(name)?.highest ?? 0)

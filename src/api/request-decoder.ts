@@ -34,7 +34,10 @@ export class RequestDecoder {
     this.#kind = kind
   }
 
-  /** Returns the decoded request, or a promise of it if it is decoded in steps. @throws DecodeError */
+  /**
+   * Returns the decoded request, or a promise of it if it is decoded in steps. Fails with a DecodeError if the request
+   * is malformed.
+   */
   decode(handler: Handler, body: Reader, context: RequestContext): unknown {
     if (!mayExceedPiece(body) || isOfCluster(this.#services, handler, context, this.#kind))
       return handler.request.decode(body, context.apiVersion)

@@ -49,7 +49,10 @@ export interface LogDirUsage {
 
 /** Validates the values of records against their schemas before they are appended. */
 interface ValueCheck {
-  /** Returns an error result for each entry that is invalid, and undefined for each entry that may be appended. */
+  /**
+   * Checks the records that a Produce request sends to each partition. Returns one result for each partition: an error
+   * if its records are invalid, or undefined if they may be appended.
+   */
   refusals(
     entries: readonly ProduceEntry[],
   ): Promise<(Pick<ProduceResult, 'errorCode' | 'errorMessage' | 'recordErrors'> | undefined)[]>
@@ -112,13 +115,14 @@ export interface Services {
     handle(key: ApiKey, version: number, body: unknown, context: { listener: string }): Promise<unknown>
   }
   /**
-   * Forwards a client's request to the active controller (KIP-590); `frame` and the returned response include their
-   * headers. Returns an error if there is no response: REQUEST_TIMED_OUT if no controller responds in time.
+   * Forwards a client's request to the active controller (KIP-590). Both `frame` and the returned response include
+   * their headers. If there is no response, returns an error code instead, such as REQUEST_TIMED_OUT if no controller
+   * responds in time.
    */
   forward(frame: Buffer, connection: ClientConnection): Promise<Buffer | ErrorCode>
   /**
-   * Asks the controller to create a topic. Resolves when this broker's metadata image contains the topic, or with an
-   * error.
+   * Asks the controller to create a topic. Resolves when this broker's metadata image contains the topic. If the
+   * creation fails, it resolves with the error code and message.
    */
   createTopic(topic: TopicOnDemand): Promise<{ errorCode: ErrorCode; errorMessage: string | null }>
   /**

@@ -35,7 +35,10 @@ export async function sessionOf(
 /** Longest time by which the error SHARE_SESSION_LIMIT_REACHED is delayed. */
 const MAX_PAUSE_MS = 5000
 
-/** Waits before SHARE_SESSION_LIMIT_REACHED is sent, because clients retry it at once without a backoff. */
+/**
+ * Waits before SHARE_SESSION_LIMIT_REACHED is sent, because clients that get this error repeat their request without a
+ * backoff.
+ */
 const pauseAtLimit = ({ timers }: Services, { maxWaitMs }: ShareFetchRequest): Promise<void> =>
   pause(timers, Math.min(maxWaitMs, MAX_PAUSE_MS))
 

@@ -8,7 +8,10 @@ import type { RequestContext } from './handler.ts'
 import type { Services } from './services.ts'
 import { groupByTopic, nodeEndpoints } from './topics.ts'
 
-/** This file has the messages and helper functions that the request handlers of share groups (KIP-932) share. */
+/**
+ * This file has the error messages and helper functions that are common to the request handlers for share groups
+ * (KIP-932).
+ */
 
 export const SHARE_GROUPS_OFF =
   'Share groups are switched off in this cluster: run `odradek features set share.version=2`.'
@@ -32,7 +35,7 @@ export const isMemberId = (id: string | null): id is string => !!id && id.length
 
 /**
  * Returns the group and member that sent a ShareFetch or ShareAcknowledge. The member need not have joined the group.
- * @throws ProtocolError
+ * @throws ProtocolError if share groups are disabled, an id is missing or invalid, or the client may not read the group
  */
 export function senderOf(
   services: Services,
@@ -82,7 +85,10 @@ export function refusals(services: Services, context: RequestContext) {
   }
 }
 
-/** Applies the acknowledgements of a request. Resolves with the error fields of each partition when they are stored. */
+/**
+ * Applies the acknowledgements of a request. Once the acknowledgements are stored, resolves with the error fields of
+ * each partition.
+ */
 export function acknowledgeAll(
   services: Services,
   context: RequestContext,
@@ -148,7 +154,7 @@ export const PARTITION_LIMIT_REACHED = {
   errorMessage: TOO_MANY_PARTITIONS,
 }
 
-/** Returns the response for a request to alter or delete share group offsets that fails as a whole. */
+/** Returns the response for an AlterShareGroupOffsets or DeleteShareGroupOffsets request that fails as a whole. */
 export const offsetsFailed = (errorCode: ErrorCode, message: string | null = null) => ({
   throttleTimeMs: 0,
   ...errorFields(errorCode, message),

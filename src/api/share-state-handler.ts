@@ -3,7 +3,10 @@ import { type StateRequests, type StateResult, stateResult } from '../../protoco
 import { pause } from '../base/time.ts'
 import type { Services } from './services.ts'
 
-/** Number of a request's partitions that the share coordinator handles at once. Other clients are served in between. */
+/**
+ * The number of a request's partitions that the share coordinator handles in one step. Other clients are served between
+ * the steps.
+ */
 const PARTITIONS_AT_ONCE = 1000
 
 interface StateRequest<Partition> {

@@ -26,8 +26,8 @@ export function contextOf(
 }
 
 /**
- * Charges each request to the quotas of its client. If the client exceeds one, the response leaves at once with the
- * throttle time, and the connection is not read for that time (KIP-219).
+ * Charges each request to the quotas of its client. If the client exceeds a quota, the response is sent without delay
+ * and includes the throttle time. The broker then stops reading from the connection for that time (KIP-219).
  */
 export const throttled =
   (respond: Respond): Respond =>

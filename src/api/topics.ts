@@ -43,7 +43,10 @@ type Client = Pick<ClientConnection, 'listener' | 'hostForPeer'>
 export const hostFor = ({ hostForPeer }: Client, host: string): string =>
   host === 'localhost' ? (hostForPeer ?? host) : host
 
-/** Returns a broker's address for clients of a listener; undefined if it is fenced or lacks this listener. */
+/**
+ * Returns the address at which the client can reach a broker. Returns undefined if that broker is unknown, is fenced,
+ * or lacks the listener that the client uses.
+ */
 export function brokerEndpoint(
   image: MetadataImage,
   nodeId: number,
@@ -55,7 +58,10 @@ export function brokerEndpoint(
   return endpoint && { host: hostFor(client, endpoint.host), port: endpoint.port, rack: broker.rack }
 }
 
-/** Returns the endpoint of a client's listener. A request from within this process gets the first endpoint. */
+/**
+ * Returns the endpoint that belongs to the listener that the client uses. A request from within this process has no
+ * listener, so the first endpoint is returned for it.
+ */
 export const endpointFor = <Endpoint extends { readonly name: string }>(
   endpoints: readonly Endpoint[],
   { listener }: Pick<ClientConnection, 'listener'>,

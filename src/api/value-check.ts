@@ -6,8 +6,8 @@ import type { Services } from './services.ts'
 const lastChecks = new WeakMap<object, Promise<unknown>>()
 
 /**
- * Appends the entries that `services.valueCheck` accepts. The requests of a connection are checked one after the other,
- * so that pipelined requests are appended in their order.
+ * Validates the records of a Produce request against their schemas, and appends them for each partition that passes.
+ * The requests of a connection are validated one after the other, so that pipelined requests are appended in order.
  */
 export async function appendChecked(
   services: Services,

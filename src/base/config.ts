@@ -47,7 +47,10 @@ interface KeyOptions<T> {
   unlisted?: boolean
   /** If true, the key is validated but has no effect in Odradek. A non-default value causes a warning at start. */
   inert?: boolean
-  /** If true, a change must be made in the file and needs a restart, although Apache Kafka applies it at runtime. */
+  /**
+   * If true, the key can be changed only in the configuration file and the change needs a restart, although Apache
+   * Kafka can change the key at runtime.
+   */
   needsRestart?: boolean
   /**
    * An extra check that runs after the type and the range of a value have been checked. It returns undefined for a
@@ -264,7 +267,10 @@ export function className<const D extends string | null>(options: StringOptions<
   return textKey('class', 'a class name', options)
 }
 
-/** Defines a config key with a secret value. DescribeConfigs returns null for it, and error messages omit it. */
+/**
+ * Defines a config key with a secret value. DescribeConfigs returns null instead of the value, and error messages omit
+ * the value.
+ */
 export function password<const D extends string | null>(options: StringOptions<D>) {
   return textKey('password', 'text', options)
 }

@@ -5,8 +5,8 @@ import type { Clock, Timers } from './time.ts'
 /** The longest time for which a new directory exists only in memory before it is created on the disk. */
 export const DEFER_MS = 2000
 /**
- * The size of the largest write that is kept in memory instead of going to the disk. The header of a record batch has
- * 61 bytes, so records always go to the disk.
+ * The size of the largest write that is kept in memory instead of going to the disk. It is below the 61 bytes of a
+ * record batch header, so records always go to the disk.
  */
 const MAX_DEFERRED_BYTES = 60
 
@@ -14,9 +14,9 @@ export interface DeferringOptions {
   readonly clock: Clock
   readonly timers: Timers
   /**
-   * Returns whether a new directory may be kept in memory instead of being created on the disk at once. It is called a
-   * second time when the directory is due to be written. A result of false then means that the parent directory has
-   * been removed.
+   * Returns whether a new directory may be kept in memory instead of being created on the disk at once. The method is
+   * called a second time when the directory is due to be written. If that second call returns false, the parent
+   * directory has been removed, and the directory is discarded.
    */
   mayDefer(dir: string): boolean
 }

@@ -1,4 +1,7 @@
-/** Returns a function that computes its result once for each key. It keeps all results for as long as it lives. */
+/**
+ * Returns a function that computes its result only once for each key. The results are cached for the lifetime of the
+ * returned function.
+ */
 export function memoized<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const values = new Map<Key, Value>()
   return (key) => {

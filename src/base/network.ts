@@ -4,8 +4,8 @@ import type { Chunk } from './chunks.ts'
 /** Opens and accepts TCP connections. Both the real network and the simulated network implement this interface. */
 export interface Network {
   /**
-   * Starts to listen. With port 0 the operating system chooses the port, and the result has it in `bound`. Rejects with
-   * a NetworkError such as EADDRINUSE or EADDRNOTAVAIL.
+   * Starts to listen on an address. With port 0 the operating system chooses the port, which the `bound` field of the
+   * result reports. Rejects with a NetworkError such as EADDRINUSE or EADDRNOTAVAIL.
    */
   listen(address: HostPort, onSocket: (socket: Socket) => void, options?: ListenOptions): Promise<Listening>
   /** Opens a connection. Rejects with a NetworkError if the peer cannot be reached within `timeoutMs`. */
@@ -22,7 +22,10 @@ export interface ListenOptions {
 
 export interface ConnectOptions {
   timeoutMs: number
-  /** If this is set, the connection uses TLS, and a failed handshake rejects with a NetworkError of the code ETLS. */
+  /**
+   * If this is set, the connection uses TLS. If the handshake fails, `connect` rejects with a NetworkError whose code
+   * is ETLS.
+   */
   tls?: TlsClient | undefined
 }
 
@@ -47,7 +50,7 @@ export interface TlsContext {
 /**
  * Runs after OpenSSL has verified a peer's certificate. Returns why the peer is refused, or undefined if it has no
  * objection. It cannot admit a peer that OpenSSL has refused.
- * @param readChain returns the peer's certificate and its issuers, in DER. Other certificates of the peer may follow
+ * @param readChain returns the peer's certificate, its issuers, and possibly other certificates that it sent, in DER
  * @param reason why OpenSSL refuses the certificate; undefined if OpenSSL accepts it
  */
 export type PeerCheck = (readChain: () => readonly Buffer[], reason: string | undefined) => string | undefined
@@ -101,14 +104,15 @@ export interface Socket {
   onHandshake?(done: (outcome: Handshake) => void): void
   /**
    * Queues all chunks as one gathered write. `onTaken` is called when the operating system has accepted all of them,
-   * possibly during this call, and never if the write fails. The chunks must not change before that. Returns false if
-   * the peer reads slowly: wait for `onDrain` before the next write. Does nothing after `end` or once the socket is
-   * closed. The caller releases a file range after `onTaken` or `onClose`.
+   * which may happen during this call. It is never called if the write fails. The chunks must not change until
+   * `onTaken` is called. Returns false if the peer reads slowly, in which case the caller should wait for `onDrain`
+   * before the next write. Does nothing after `end` or once the socket is closed. If a chunk is a file range, the
+   * caller releases it after `onTaken` or `onClose`.
    */
   write(chunks: readonly Chunk[], onTaken?: () => void): boolean
   /**
-   * Returns whether a file range of this size is sent at less cost than a buffer. If the method is missing or returns
-   * false, records are read into buffers.
+   * Returns whether it is cheaper to send this many bytes directly from a file than from a buffer. If the method is
+   * missing or returns false, records are read into buffers.
    */
   acceptsRange?(bytes: number): boolean
   /** Queued bytes that the operating system has not taken yet. */
@@ -128,9 +132,9 @@ export interface SocketHandlers {
    */
   onData(chunk: Buffer): void
   /**
-   * Lets the receiver offer a buffer into which the next bytes are read. Networks that support this call it before each
-   * read, but data may still arrive in other buffers. The network may write to the buffer until the next call, or until
-   * the socket is closed.
+   * Lets the receiver offer a buffer into which the next bytes are read. A network implementation that supports such
+   * buffers calls this method before each read, but data may still arrive in other buffers. The network may write to
+   * the buffer until the next call, or until the socket is closed.
    */
   space?(): Buffer | undefined
   onDrain(): void

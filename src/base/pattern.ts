@@ -20,9 +20,11 @@ const SMALL_COST = 500
 const programs = new Programs()
 
 /**
- * Compiles a client's regular expression with RE2, as Apache Kafka does, so that a match takes time linear in the text.
- * Returns a function that tells whether a text matches as a whole.
- * @throws ProtocolError INVALID_REGULAR_EXPRESSION; the function throws it too, for a text that is too long
+ * Compiles a client's regular expression with RE2, as Apache Kafka does, so that the time for a match is linear in the
+ * length of the text. Returns a function that tells whether a text matches as a whole.
+ *
+ * @throws ProtocolError INVALID_REGULAR_EXPRESSION if the pattern is invalid, too long or too costly. The returned
+ * function throws the same error for a text that is too long.
  */
 export function compilePattern(pattern: string): (text: string) => boolean {
   const { cost, run } = compile(pattern)

@@ -26,7 +26,7 @@ export class PeriodicTasks {
   /**
    * Runs `task` repeatedly, and waits `intervalMs` after each run. Does nothing if the interval is zero or negative.
    *
-   * @param task resolves to true if it has more work, and then runs again at once; must not reject
+   * @param task resolves to true if it has more work, in which case it is run again at once. It must not reject.
    */
   everyAsync(intervalMs: number, task: () => Promise<boolean>, delayMs = intervalMs): void {
     if (intervalMs <= 0) return

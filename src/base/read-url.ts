@@ -4,8 +4,8 @@ interface UrlPost {
 }
 
 /**
- * Reads a small document from a file:, http: or https: URL within a few seconds. The message of a failure is written
- * for users.
+ * Reads a small document from a file:, http: or https: URL, and gives up after a few seconds. If the read fails, the
+ * error message is suitable for showing to users.
  */
 export type ReadUrl = (url: URL, post?: UrlPost) => Promise<Buffer>
 

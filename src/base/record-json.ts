@@ -40,7 +40,7 @@ export interface NewRecord {
 }
 
 /**
- * Names the schema registry subject whose schema is used to encode a record's key or value. Until it is encoded, the
+ * Names the schema registry subject whose schema is used to encode a record's key or value. Before that encoding, the
  * key or value holds JSON text.
  */
 export interface RecordSubject {

@@ -11,8 +11,8 @@ const TEMPORARY_SUFFIX = '.next.tmp'
  * Replaces a file atomically: writes a temporary file, syncs it asynchronously, and renames it. The caller must sync
  * the directory.
  *
- * @param file returns the path; called again before the rename, since the directory may have been renamed
- * @param isWanted called before the rename; false keeps the old file
+ * @param file returns the path. It is called again before the rename, since the directory may have been renamed.
+ * @param isWanted is called before the rename. If it returns false, the old file is kept.
  */
 export async function replaceFileAsync(
   disk: Disk,

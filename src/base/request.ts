@@ -69,7 +69,10 @@ export type Reply =
 /** Handles a request. Must not throw or reject, even if the request is invalid. */
 export type Dispatch = (request: IncomingRequest) => Reply | Promise<Reply>
 
-/** Authenticates the client of one connection (SASL), and passes its other requests to `dispatch`. */
+/**
+ * Authenticates the client of one connection with SASL. Requests that are not part of the authentication are passed to
+ * `dispatch`.
+ */
 export interface Authenticator {
   /** Size limit of the next frame. If it is undefined, the usual size limit for requests applies. */
   readonly maxFrameBytes: number | undefined

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 
 /**
- * Says whether to reject a file that is neither valid UTF-8 nor UTF-16 with a byte-order mark, or to decode it as
+ * Says what to do with a file that is not valid UTF-8 and has no UTF-16 byte-order mark: refuse it, or decode it as
  * Latin-1. The real encoding of such a file cannot be detected.
  */
 export type UnmarkedText = 'refuse' | 'latin1'
@@ -18,12 +18,14 @@ const UTF32_MARKS = [
 ]
 
 /**
- * Decodes a text file as editors save it: UTF-8 with or without a byte-order mark, or UTF-16 with one, as PowerShell's
- * `>` and Notepad's "Unicode" write it. Removes the mark; line ends are unchanged.
+ * Decodes a text file that is either UTF-8, with or without a byte-order mark, or UTF-16 with a byte-order mark.
+ * PowerShell's `>` and Notepad's "Unicode" option write the latter. The mark is removed, and line ends are left
+ * unchanged.
  *
- * @param otherwise `latin1` for formats that were Latin-1 before they were UTF-8, such as Java's properties: lines that
- *   are not valid UTF-8 are decoded as Latin-1
- * @throws Error whose message continues "cannot be read: " and says how to save the file
+ * @param otherwise with `latin1`, lines that are not valid UTF-8 are decoded as Latin-1. This is meant for formats that
+ *   originally used Latin-1, such as Java's properties files.
+ * @throws Error if the file cannot be decoded. The message is worded to follow "cannot be read: ", and says how to save
+ *   the file.
  */
 export function decodeTextFile(bytes: Uint8Array, otherwise: UnmarkedText = 'refuse'): string {
   const startsWith = (mark: readonly number[]) => mark.every((byte, index) => bytes[index] === byte)

@@ -36,7 +36,10 @@ export class WindowedRate {
     return sum
   }
 
-  /** Returns the sum per second since the start of the oldest window, over at least one window (Kafka's SimpleRate). */
+  /**
+   * Returns the rate per second: the sum divided by the time since the oldest window began. As in Kafka's SimpleRate,
+   * that time is taken to be at least the length of one window.
+   */
   measure(nowMs: number): number {
     return (this.sum(nowMs) * 1000) / Math.max(this.#elapsedMs(nowMs), this.#windowMs)
   }

@@ -43,11 +43,13 @@ export interface ChaosReport extends Judgement {
   readonly text: string
 }
 
-/** Lets a test run failures against a cluster, and learn what they did to the records of its application. */
+/**
+ * Lets a test inject failures into a cluster, and learn how they affected the records of the application under test.
+ */
 export interface ChaosControls {
   /**
-   * Begins to record what clients send and receive, and resolves at once with the seed. The failures begin with the
-   * first traffic of a client. The cluster needs at least three nodes.
+   * Starts a chaos run, which records what clients send and receive. Resolves at once with the run's random seed. The
+   * injected failures begin with the first traffic of a client. The cluster needs at least three nodes.
    */
   chaos(options?: ChaosOptions): Promise<{ seed: number }>
   /**

@@ -104,7 +104,10 @@ export class DisruptedCluster {
     return true
   }
 
-  /** Waits for something that the cluster must do by itself. @throws ChaosError if it does not happen */
+  /**
+   * Waits until the cluster has reached the state that `holds` tests for. Throws a ChaosError if that takes longer than
+   * RECOVERY_MS.
+   */
   async until(what: string, holds: () => boolean): Promise<void> {
     if (!(await this.holdsWithin(RECOVERY_MS, holds)))
       throw new ChaosError(`the cluster did not ${what} within ${RECOVERY_MS / 1000} s, so there is no verdict`)

@@ -17,7 +17,9 @@ export interface ChaosSettings {
 }
 
 /**
- * Checks the options of a chaos run, and applies their defaults. Throws a TypeError or a RangeError for a wrong option.
+ * Checks the options of a chaos run, and applies their defaults. Throws a TypeError or a RangeError if an option has an
+ * invalid value.
+ *
  * @param spelled returns the name of an option as the user types it, for error messages
  */
 export function chaosSettings(

@@ -10,7 +10,10 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 export const failureLine = ({ atMs, text }: { readonly atMs: number; readonly text: string }): string =>
   `${seconds(atMs).padStart(6)}  ${text}\n`
 
-/** Returns the part of the report that follows the failures: the verdicts, the counts, the notes and the seed. */
+/**
+ * Returns the text of the report that comes after the list of injected failures: the verdicts, the counts, the notes
+ * and the seed.
+ */
 export function verdictText({ verdicts, provedNothing, counts, notes, seed }: Omit<ChaosReport, 'text'>): string {
   const { acknowledged, stored, delivered } = counts
   const isClean = verdicts.length === 0

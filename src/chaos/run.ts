@@ -43,7 +43,10 @@ export class ChaosRun {
     this.recorder = new Recorder(target.observed, { expect, exactlyOnce, stallMs: patienceMs - CATCH_UP_CHECK_MS })
   }
 
-  /** Resolves when the cluster is prepared. The failures then begin in the background, with the first traffic. */
+  /**
+   * Resolves when the cluster is prepared. The failures are then injected in the background, starting when the
+   * application first has traffic.
+   */
   async start(): Promise<void> {
     await this.#cluster.recover()
     await this.#cluster.requireTwoInSync()
@@ -84,7 +87,7 @@ export class ChaosRun {
    * Checks the recorded traffic for faults of the application, and returns the report. `notes` are added to the notes
    * of the report.
    *
-   * @throws ChaosError if nothing was found, but an expected input topic does not exist, as after a typing error
+   * @throws ChaosError if no fault was found and an input topic in `expect` does not exist, which suggests a typo
    */
   async report(notes: readonly string[] = []): Promise<ChaosReport> {
     await this.#cluster.replicated()
@@ -122,7 +125,10 @@ export class ChaosRun {
     this.recorder.healed()
   }
 
-  /** Causes a failure and waits for the recovery of the cluster. Resolves with false if the failure had no target. */
+  /**
+   * Injects a failure and waits until the cluster has recovered. Resolves with false if the application uses nothing
+   * that the failure could affect.
+   */
   async #cause(planned: PlannedFailure): Promise<boolean> {
     const { recorder } = this
     const { application, onFailure } = this.#hooks

@@ -55,7 +55,9 @@ export const entryText = ({ principal, host, operation, permissionType }: Entry)
   `(principal=${principal}, host=${host}, operation=${nameIn(OPERATION, operation)}, ` +
   `permissionType=${nameIn(PERMISSION, permissionType)})`
 
-/** Returns the resource patterns named by the arguments, all of the type in --resource-pattern-type. */
+/**
+ * Returns the resource patterns that the arguments name. Each has the pattern type given by --resource-pattern-type.
+ */
 export function resourcesOf(args: ResourceArguments): Resource[] {
   const patternType = PATTERN_TYPE[args.resourcePatternType.toUpperCase() as keyof typeof PATTERN_TYPE]
   const named: readonly [ResourceType, readonly string[]][] = [

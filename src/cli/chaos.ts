@@ -58,7 +58,10 @@ const CLUSTER_OPTIONS = {
   'log-level': { ...START_OPTIONS['log-level'], default: 'error', describe: 'least severe level that the nodes log' },
 } satisfies Record<string, Options>
 
-/** `odradek chaos -- COMMAND`: runs a program against a cluster that fails, and says what happened to its records. */
+/**
+ * `odradek chaos -- COMMAND` runs a program against a cluster, injects failures into that cluster, and reports what
+ * happened to the program's records.
+ */
 export const chaosCommand: CommandModule = {
   command: 'chaos',
   describe: 'run a program against a cluster that fails, and say which records it lost or doubled',

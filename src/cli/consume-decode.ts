@@ -10,8 +10,8 @@ import { warn } from './progress.ts'
 const MAX_WARNINGS = 10
 
 /**
- * Decodes keys and values that begin with a schema id to JSON. A value that cannot be decoded stays as it is, with a
- * warning.
+ * Converts record keys and values to JSON if they begin with a schema id. A value that cannot be decoded is left
+ * unchanged, and a warning is printed.
  */
 export class RecordDecoder {
   readonly #client: RegistryClient

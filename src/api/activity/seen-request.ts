@@ -11,7 +11,10 @@ export interface SeenRequest {
   readonly bytes: number
   /** The time that the broker took to prepare the response, in milliseconds. */
   readonly tookMs: number
-  /** First error in the response, such as NOT_ENOUGH_REPLICAS, or why the connection was closed; null for none. */
+  /**
+   * The first error in the response, such as NOT_ENOUGH_REPLICAS. If the connection was closed instead, this is the
+   * reason for closing it. Null if there was no error.
+   */
   readonly error: string | null
 }
 

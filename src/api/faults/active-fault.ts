@@ -159,7 +159,8 @@ export class ActiveFault implements Fault {
     met.catch(() => {})
     const state = () => `fault ${this.id} has affected ${this.hits} requests`
     const waited = this.#wait(met, () => [state(), this.#describeMisses(times)], options)
-    // A test may remove the fault before it awaits this promise, which must not cause an unhandled rejection.
+    // A test may remove the fault before it awaits this promise. The promise then rejects, and this empty handler
+    // prevents an unhandled rejection.
     waited.catch(() => {})
     if (this.#hasEnded) this.#giveUp()
     return waited

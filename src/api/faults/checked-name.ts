@@ -1,5 +1,6 @@
 /**
- * Makes a string literal that is not among `Names` a type error. A plain `string` passes, and is checked at run time.
+ * Causes a type error if `Given` is a string literal that is not among `Names`. A plain `string` is accepted, and is
+ * checked at run time.
  */
 export type CheckedName<Given extends string, Names extends string> = string extends Given
   ? Given

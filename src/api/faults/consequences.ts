@@ -16,7 +16,8 @@ const FENCED_SINCE: ReadonlyMap<number, number> = new Map([
 
 const FENCING_ERRORS: readonly ErrorCode[] = [ErrorCode.PRODUCER_FENCED, ErrorCode.INVALID_PRODUCER_EPOCH]
 /**
- * The errors with which EndTxn reports that the transaction has already ended differently, or that its id has expired.
+ * The errors with which EndTxn reports that the transaction has already ended with the opposite outcome, or that the
+ * transactional id has expired.
  */
 const ENDED_ERRORS: readonly ErrorCode[] = [ErrorCode.INVALID_TXN_STATE, ErrorCode.INVALID_PRODUCER_ID_MAPPING]
 

@@ -7,7 +7,10 @@ export interface HitOptions {
 }
 
 export interface FaultOptions {
-  /** Restricts the fault to requests that name this topic. An injected error then affects only its partitions. */
+  /**
+   * Restricts the fault to requests that name this topic. An injected error then affects only the partitions of this
+   * topic.
+   */
   readonly topic?: string
   readonly partition?: number
   /** Restricts the fault to the requests of clients with this id. */

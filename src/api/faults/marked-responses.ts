@@ -28,7 +28,8 @@ const OFFSET_ERRORS: readonly ErrorCode[] = [
 
 /**
  * Returns whether the request must be handled normally, and the injected error written into its response afterwards.
- * That is needed where a response also lists other things: the cluster's brokers, the groups, or the log directories.
+ * This applies to responses that need real data besides the error: the brokers in Metadata, the groups in OffsetFetch,
+ * and the log directories in DescribeLogDirs.
  */
 export function isMarked({ key }: Handler, code: ErrorCode, isForTopic: boolean): boolean {
   if (key === MetadataRequest.key) return code !== REBOOTSTRAP_REQUIRED

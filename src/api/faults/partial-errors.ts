@@ -14,8 +14,8 @@ import { FROM_BROKERS_SINCE } from '../24-add-partitions-to-txn.ts'
 import { type AnyMessage, CloseConnection, type Handler, type RequestContext } from '../handler.ts'
 
 /**
- * Describes how an API reports an error for single partitions or members, when `Handler.refuse` would fail the whole
- * request.
+ * Describes how an API reports an error for individual partitions or members. `Handler.refuse` cannot be used alone for
+ * such an error, because it fails the whole request.
  */
 interface PartialErrors {
   readonly isPartial: (code: ErrorCode, apiVersion: number) => boolean

@@ -20,8 +20,8 @@ const SESSIONLESS = { sessionId: 0, sessionEpoch: -1 }
 const NO_WAIT = { maxWaitMs: 0, minBytes: 0 }
 
 /**
- * Splits a request into two of the same API: `meant` has the partitions that the fault matches, and `rest` the others,
- * or is undefined if there are none. Returns undefined if the fault matches no partition.
+ * Splits a request into two requests of the same API. `meant` has the partitions that the fault matches. `rest` has the
+ * other partitions, and is undefined if there are none. Returns undefined if the fault matches no partition.
  */
 export function splitRequest(
   request: unknown,

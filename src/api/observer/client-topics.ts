@@ -25,7 +25,10 @@ interface Use {
   inSeconds: { readonly timestamp: number; readonly atMs: number } | undefined
 }
 
-/** Notes the use of a topic. This runs for each Produce and Fetch, so a known topic costs only one look-up. */
+/**
+ * Records that the client has written to or read from a topic. This runs for each Produce and Fetch, so a topic that is
+ * already tracked costs only one look-up.
+ */
 function use(uses: Map<string, Use>, topic: string, nowMs: number): Use | undefined {
   const known = uses.get(topic)
   if (known !== undefined) {

@@ -116,7 +116,10 @@ export class ClientHistory {
     return this.#hasArrived
   }
 
-  /** Notes that the client has asked for a leader or a coordinator, and was sent to these addresses. */
+  /**
+   * Records that the client has looked up a leader or a coordinator, and that the broker has answered with these
+   * addresses.
+   */
   searched(addresses: readonly string[], nowMs: number): void {
     const times = this.#searchTimes
     pushBounded(times, nowMs, SEARCH.requests)

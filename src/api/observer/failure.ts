@@ -25,7 +25,10 @@ const NORMAL_STEPS: ReadonlySet<number> = new Set([
   ErrorCode.ELECTION_NOT_NEEDED,
 ])
 
-/** Returns whether an error code is a normal step of the protocol, such as MEMBER_ID_REQUIRED of a join (KIP-394). */
+/**
+ * Returns whether an error code is a normal step of the protocol, such as MEMBER_ID_REQUIRED in a JoinGroup response
+ * (KIP-394).
+ */
 export const isNormalStep = (apiKey: number, code: number): boolean =>
   NORMAL_STEPS.has(code) ||
   // The first FindCoordinator of a new cluster gets this code while the coordinator's topic is created.

@@ -9,7 +9,10 @@ function firstOf(items: readonly { readonly errorCode: number }[]): number {
   return 0
 }
 
-/** Returns the first error code in a response, or 0. Frequent and large responses are searched without allocating. */
+/**
+ * Returns the first error code in a response, or 0 if there is none. Responses of the APIs that are called often or
+ * return much data are searched without allocating memory.
+ */
 export function firstError(apiKey: number, response: unknown): number {
   let code = 0
   switch (apiKey) {

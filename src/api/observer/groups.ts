@@ -26,7 +26,10 @@ interface GroupHistory {
   changedMs: number
   /** The time at which a member last left the group. The next join resets it to undefined. */
   leftMs?: number | undefined
-  /** The number of joins that came soon after a member had left, since the group last had a long pause. */
+  /**
+   * The number of joins that came within a minute after a member had left. The count is reset when a member joins after
+   * the group has been inactive for more than a minute.
+   */
   returns: number
   readonly events: ObservedGroupEvent[]
   readonly dropouts: GroupEvidence['dropouts'][number][]
@@ -82,8 +85,8 @@ export class GroupHistories {
   }
 
   /**
-   * Records a dropout if a client rejoins a group on the connection on which it has left that group. A consumer does
-   * this when it has exceeded max.poll.interval.ms and then polls again.
+   * Records that a member had dropped out of a group, if its client has left the group and now rejoins it over the same
+   * connection. A consumer does this when it has exceeded max.poll.interval.ms and then polls again.
    */
   joined(groupId: string, connection: ClientConnection, clientId: string, nowMs: number): void {
     const group = this.#left.get(connection)

@@ -43,7 +43,10 @@ export interface ObserverOptions {
   readonly earlyAcks?: EarlyAcks | undefined
 }
 
-/** Says which groups, topics and transactional ids the client that requests the observations may describe. */
+/**
+ * The permissions of the client that requests the diagnostic data. They say which groups, topics and transactional ids
+ * it may describe.
+ */
 export interface Rights {
   readonly group: Right
   readonly topic: Right
@@ -126,7 +129,10 @@ export class Observer {
       .count(incoming, { error: `connection closed: ${reason}` }, nowMs)
   }
 
-  /** Notes a connection that the broker closes before the client has logged in, or has sent a valid request. */
+  /**
+   * Records that the broker is closing a connection on which the client has not yet logged in or has not yet sent a
+   * valid request.
+   */
   refused(clientId: string | null, connection: ClientConnection, reason: string): void {
     if (isFromNode(connection)) return
     const nowMs = this.#options.clock.wallMs()
@@ -165,7 +171,10 @@ export class Observer {
     return clients.filter(([{ clientId }]) => clientId === about).map(([client]) => client.requests(may))
   }
 
-  /** Returns the recent series of refused logins and requests, each with the id and host of its client. */
+  /**
+   * Returns the recent refusals of logins and requests, each with the id and host of its client. A refusal that has
+   * occurred repeatedly is a single entry.
+   */
   refusals(): (Refusal & { readonly clientId: string; readonly host: string })[] {
     const nowMs = this.#options.clock.wallMs()
     const clients = [...this.#clients.all([]).keys()].filter(({ isInspector }) => !isInspector)

@@ -36,8 +36,8 @@ class PartitionHistory {
 }
 
 /**
- * Tracks the progress of consumers and of compaction in this broker's partitions. A partition's history ends with its
- * log.
+ * Tracks the progress of consumers and of compaction in this broker's partitions. A partition's history is discarded
+ * together with its log.
  */
 export class PartitionHistories {
   readonly #histories = new WeakMap<Log, PartitionHistory>()

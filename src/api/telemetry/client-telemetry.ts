@@ -28,7 +28,8 @@ const MAX_BYTES = 16 * 2 ** 20
 /** Memory limit for the stored report of one client. */
 const MAX_CLIENT_BYTES = 2 ** 20
 /**
- * Codecs that clients may use for reports, in the order of preference. Java clients skip codecs that they cannot load.
+ * The compression codecs that clients may use when they push their metrics, in order of preference. Java clients skip
+ * codecs that they cannot load.
  */
 const CODECS = [Codec.ZSTD, Codec.LZ4, Codec.GZIP, Codec.SNAPPY]
 
@@ -44,7 +45,10 @@ interface Client {
   expiresMs: number
   /** Time of the last request that was not throttled. */
   acceptedMs: number
-  /** The kind of request that is expected next. It is not throttled, even if the push interval has not passed. */
+  /**
+   * The request that the client is expected to send next: `get` for GetTelemetrySubscriptions, or `push` for
+   * PushTelemetry. The expected request is not throttled, even if the push interval has not passed.
+   */
   expected: 'get' | 'push' | undefined
   isTerminating: boolean
   series: readonly Series[]

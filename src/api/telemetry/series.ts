@@ -33,7 +33,10 @@ export function seriesOf(point: DataPoint, ofClient: Readonly<Record<string, str
 
 const sanitized = (name: string): string => name.replace(/\W/g, '_')
 
-/** Groups series into metrics by name. If clients disagree about the type of a metric, the first series decides. */
+/**
+ * Groups series into metrics by name. If clients report different types for a metric, the type of the first series is
+ * used.
+ */
 export function metricsOf(all: Iterable<Series>): Metric[] {
   const byName = new Map<string, { type: Metric['type']; labelNames: Set<string>; samples: Sample[] }>()
   for (const series of all) {

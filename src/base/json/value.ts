@@ -44,7 +44,10 @@ const keyOrders = new WeakMap<JsonObject, readonly string[]>()
 
 const beginsWithDigit = (key: string): boolean => key.charCodeAt(0) >= 0x30 && key.charCodeAt(0) <= 0x39
 
-/** Creates an object whose keys `entriesOf` returns in the given order. Of two equal keys, the last value counts. */
+/**
+ * Creates an object from key-value pairs and remembers their order, so that `entriesOf` returns them in that order. If
+ * a key is repeated, its last value is used.
+ */
 export function objectOf(entries: readonly (readonly [string, Json])[]): JsonObject {
   const object = plainObjectOf(entries)
   if (entries.length > 1 && entries.some(([key]) => beginsWithDigit(key)))
@@ -76,7 +79,11 @@ export function withNumbers(json: Json, replace: (number: JsonNumber) => Json): 
   return plainObjectOf(Object.entries(json).map(([key, item]) => [key, withNumbers(item, replace)]))
 }
 
-/** Prints JSON without white space. @param onToken is called for each key and each value that is no list or object */
+/**
+ * Prints JSON without white space.
+ *
+ * @param onToken is called for each key and each value that is neither an array nor an object
+ */
 export function printJson(json: Json, onToken?: (text: string) => void): string {
   if (isList(json)) return `[${json.map((item) => printJson(item, onToken)).join(',')}]`
   if (isObject(json)) {

@@ -28,7 +28,9 @@ const TOKEN = new RegExp(
 )
 const TOKEN_IN_CLASS = new RegExp(String.raw`\[:\^?[a-z]+:\]|\[(?=:)|${ESCAPE}|.`, 'suy')
 
-/** The running cost of a parenthesized group of the pattern whose closing parenthesis has not been read yet. */
+/**
+ * A parenthesized group that has been opened but not yet closed, with the cost of the part that has been read so far.
+ */
 interface OpenGroup {
   cost: number
   /** The cost of the last element, which a following quantifier repeats. */

@@ -13,10 +13,14 @@ import {
 import { ANY_CHARACTER, escapedClass, namedClass } from './java-classes.ts'
 
 /**
- * A java.util.regex pattern translated to JavaScript's syntax. Flags and character classes are written out as ranges.
+ * A java.util.regex pattern translated to JavaScript's syntax. Character classes are written out as ranges of code
+ * points, and the effects of Java's flags are built into the translated pattern.
  */
 export interface Translation {
-  /** The source for a JavaScript RegExp with the flag `u`. Java's group number N has the name `gN`. */
+  /**
+   * The source for a JavaScript RegExp with the flag `u`. The capture group with the number N in the Java pattern is
+   * named `gN` in this source.
+   */
   readonly source: string
   /** Whether RE2 accepts `source` too: it has no lookaround, back reference, atomic group or possessive quantifier. */
   readonly isRegular: boolean

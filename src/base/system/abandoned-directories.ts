@@ -1,5 +1,5 @@
-// Removes the temporary directories that killed processes have left. All users of a machine may write to the folder
-// that holds them, so nothing in that folder is trusted.
+// This file removes the temporary directories that killed processes have left behind. All users of a machine may write
+// to the parent folder of these directories, so nothing in that folder is trusted.
 import fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { type Lock, takeLock } from './lock.ts'
@@ -57,7 +57,10 @@ export function keepDirectory(dataDir: string): void {
   }
 }
 
-/** Returns whether a path is a directory that only this user may change. Windows has a temporary folder for each user. */
+/**
+ * Returns whether a path is a directory that only this user may change. On Windows the owner and permissions are not
+ * checked, because each user has a separate temporary folder there.
+ */
 function isPrivate(dir: string): boolean {
   const stats = fs.lstatSync(dir)
   const uid = process.getuid?.()

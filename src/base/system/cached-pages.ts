@@ -6,7 +6,10 @@ const MINCORE: Signature = ['mincore', 'int', 'long', 'long', 'buffer']
 const MUNMAP: Signature = ['munmap', 'int', 'long', 'long']
 const [PROT_READ, MAP_SHARED] = [1, 1]
 
-/** The number of bytes that one check covers. It is enough for a batch header and the 1 MiB of records after it. */
+/**
+ * The number of bytes of a file that one mincore(2) call looks up in the page cache. It is enough for a batch header
+ * and the 1 MiB of records after it.
+ */
 const CHECKED_BYTES = 1280 * 1024
 /** The result of a check is used for this long. Later the kernel may have evicted the pages. */
 const VALID_MS = 10
@@ -32,7 +35,10 @@ export class CachedPages {
     this.#fd = fd
   }
 
-  /** Returns whether these bytes are known to be in the page cache. It is false without access to the C library. */
+  /**
+   * Returns whether these bytes are known to be in the page cache. Always returns false if the C library cannot be
+   * called.
+   */
   has(position: number, length: number): boolean {
     const nowMs = performance.now()
     if (nowMs - this.#missedMs < COLD_MS || !hasLibc()) return false

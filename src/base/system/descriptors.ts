@@ -39,7 +39,8 @@ function limitInProc(): number | undefined {
 
 /**
  * Reads the descriptor limit from a child shell, which inherits it. On macOS and the BSDs the kernel has a second
- * limit. `process.report` is not used, because it blocks while it looks up the host name of each socket's peer.
+ * limit, kern.maxfilesperproc, and the lower of the two is returned. `process.report` is not used, because it blocks
+ * while it looks up the host name of each socket's peer.
  */
 function limitOfShell(): number {
   try {

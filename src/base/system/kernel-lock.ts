@@ -39,12 +39,13 @@ export function tryKernelLock(fd: number): KernelLockResult {
 }
 
 /**
- * Loads the native binary directly, because the package's own loader costs 60 ms and 6 MB at each start. This depends
- * on the package's layout, so package.json pins an exact version. Version 1.6.0 also crashes Node 20.
+ * Loads the native binary of fs-native-extensions directly, because the package's own loader costs 60 ms and 6 MB at
+ * each start. This depends on the package's layout, so package.json pins an exact version. Another reason for the pin
+ * is that version 1.6.0 of the package crashes Node 20.
  */
 function loadBinding(): Binding | null {
-  // The native addon is skipped on Deno and Bun, because it needs Node's libuv (and glibc on Linux). Without them it
-  // would still load, but would crash the process at the first call.
+  // The native addon is skipped on Deno and Bun, because it needs Node's libuv (and glibc on Linux). Without these
+  // libraries the addon would still load, but would crash the process at the first call.
   if ('deno' in process.versions || 'bun' in process.versions) return null
   try {
     if (usesMusl()) return null

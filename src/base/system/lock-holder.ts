@@ -52,7 +52,7 @@ export function parseHolder(content: string): Holder | undefined {
  * Returns whether the process named in a lock file is still running. Returns `unknown` if that process is on another
  * machine or in another container, where it cannot be checked.
  *
- * @param lockIsFree the kernel lock on the file could be acquired
+ * @param lockIsFree true if this process was able to take the kernel lock on the file
  */
 export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone' | 'unknown' {
   const self = thisProcess()
@@ -61,8 +61,9 @@ export function stateOf(holder: Holder, lockIsFree: boolean): 'running' | 'gone'
   if (isHere && lockIsFree && holder.kernel) return 'gone'
   if (isHere && (holder.pids ?? self.pids) === self.pids) {
     if (holder.pid === self.pid || !isAlive(holder.pid) || startOf(holder.pid) !== holder.started) return 'gone'
-    // A live pid proves that the lock's holder is running only if its start time is known too, because another program
-    // may have reused the pid. Lock files without an id offer no other check, so their pid is trusted.
+    // A live pid proves that the lock's holder is running only if the holder's start time is known too, because another
+    // program may have reused the pid. If the lock file has no `id` field, no other check is possible, so the pid alone
+    // is trusted.
     if (holder.started !== '' || holder.id === undefined) return 'running'
   }
   // A lock file without an id was written by Odradek 0.1.0, which never updates the file's modification time. Waiting

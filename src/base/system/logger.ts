@@ -78,8 +78,8 @@ function jsonValue(_: string, value: unknown): unknown {
 }
 
 /**
- * Formats `2026-12-17T17:30:01.123Z warn  message (topic=orders partition=3)`; an error line is followed by stack
- * traces.
+ * Formats a log event as a line such as `2026-12-17T17:30:01.123Z warn message (topic=orders partition=3)`. At the
+ * level `error`, stack traces follow the line.
  */
 function textLine(level: LogLevel, message: string, fields: LogFields): string {
   const shown = Object.entries(fields).filter(([, value]) => value !== undefined)
@@ -99,7 +99,10 @@ function text(value: unknown): string {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
 const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f-\u009f]/g
 
-/** Escapes control characters: messages may contain client input, which must not forge lines or colours. */
+/**
+ * Escapes control characters. A message may contain a client's input, which must not be able to forge log lines or
+ * change the terminal's colours.
+ */
 function oneLine(value: string): string {
   return value.replace(CONTROL_CHARACTERS, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`)
 }

@@ -62,8 +62,8 @@ export class SystemNetwork implements Network {
       })
       server.once('listening', () => {
         server.removeAllListeners('error')
-        // An error after listening concerns a single connection that could not be accepted (EMFILE); the listener
-        // continues.
+        // Once the server is listening, an error concerns only a single connection that could not be accepted (EMFILE).
+        // The server keeps listening.
         server.on('error', (error) => onError?.(networkError(error)))
         resolve(new SystemListening(server))
       })

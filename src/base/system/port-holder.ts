@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 const LISTENING = '0A'
 
 /**
- * Returns the process that listens on a TCP port, as "name (pid 123)", for error messages. Undefined if unknown:
- * without /proc, and for processes of other users.
+ * Returns the process that listens on a TCP port, as "name (pid 123)", for error messages. Returns undefined if the
+ * process cannot be identified, because /proc is missing or the process belongs to another user.
  */
 export function portHolder(port: number): string | undefined {
   try {

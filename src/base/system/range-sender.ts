@@ -7,16 +7,20 @@ import { afterRead, isShared } from './steps.ts'
 
 /** The number of bytes that are read into memory and written through Node's stream when sendfile has stopped early. */
 const COPIED_BYTES = 16 * 1024
-/** The most bytes that one call of sendfile gets. It is the default of max.partition.fetch.bytes. */
+/**
+ * The maximum number of bytes that are sent with one sendfile call. The value equals the default of
+ * max.partition.fetch.bytes.
+ */
 const SENT_BYTES = 1024 * 1024
 const NOTHING = Buffer.alloc(0)
 
 /**
  * Sends a range of a file after the bytes that the socket has queued. Nothing else may be written until the promise
- * resolves. If the file cannot be read, the socket is destroyed, because the size of the response has been sent.
+ * resolves. If the file cannot be read, the socket is destroyed, because the response's size prefix has already been
+ * sent and the response cannot be completed.
  *
- * @param fd the descriptor of a plain TCP socket. Without it all bytes are copied.
- * @param onSent is called with the number of bytes each time some have left the range
+ * @param fd the descriptor of a plain TCP socket. Without it, all bytes are copied through memory.
+ * @param onSent is called each time a part of the range has been sent, with the size of that part
  */
 export async function sendRange(
   socket: net.Socket,

@@ -39,7 +39,10 @@ export async function sendfile(socketFd: number, fileFd: number, position: numbe
   }
 }
 
-/** Calls sendfile on this thread, for bytes that are in the page cache. Returns the number of bytes sent, or -1. */
+/**
+ * Calls sendfile on this thread, for bytes that are in the page cache. Returns the number of bytes sent, or -1 if the
+ * call fails.
+ */
 export const sendfileSync = (socketFd: number, fileFd: number, position: number, length: number): number =>
   callLibc(SENDFILE, socketFd, fileFd, offsetOf(position), length)
 

@@ -1,12 +1,13 @@
 /**
- * The pauses between retries, about a second in total. Virus scanners and indexers keep a new file open for some
- * milliseconds.
+ * The pauses between the retries of a rename or removal, about a second in total. Retries are needed on Windows, where
+ * virus scanners and indexers keep a new file open for some milliseconds.
  */
 const PAUSES_MS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512]
 const SHARING_CODES = new Set(['EPERM', 'EBUSY', 'EACCES'])
 
 /**
- * Runs a rename or a removal. On Windows it fails while another program has the file open, and is then retried.
+ * Runs a rename or a removal. On Windows such an operation fails while another program has the file open, so it is
+ * retried there.
  *
  * @param mayWait is called after a failure, and returns whether to retry. The wait blocks the event loop.
  */

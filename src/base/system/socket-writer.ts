@@ -46,7 +46,8 @@ export class SocketWriter {
    * Creates a writer for a connected socket.
    *
    * @param stepBytes returns the size limit of the next write, given the time since the previous write
-   * @param fd the descriptor of a plain TCP socket. While nothing is queued, writes bypass Node's stream and go to it.
+   * @param fd the descriptor of a plain TCP socket. While nothing is queued, data is written directly to this
+   * descriptor, bypassing Node's stream.
    */
   constructor(socket: net.Socket, stepBytes: (waitedMs: number) => number, fd?: number) {
     this.#fd = fd
@@ -77,7 +78,10 @@ export class SocketWriter {
     return this.queuedBytes < this.#socket.writableHighWaterMark
   }
 
-  /** Returns whether a file range of this size is sent with sendfile, and at less cost than a buffer. */
+  /**
+   * Returns whether a file range of this size can be sent with sendfile, and is large enough for that to be cheaper
+   * than sending a buffer.
+   */
   acceptsRange(bytes: number): boolean {
     return this.#fd !== undefined && bytes >= MIN_RANGE_BYTES && hasSendfile()
   }

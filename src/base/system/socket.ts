@@ -119,7 +119,10 @@ export const addressesOf = (socket: net.Socket): Pick<Socket, 'remote' | 'local'
   local: { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 },
 })
 
-/** Converts the ::ffff:1.2.3.4 of IPv4 peers on a dual-stack listener to 1.2.3.4, as users and ACLs write it. */
+/**
+ * Converts an IPv4-mapped address such as ::ffff:1.2.3.4 to 1.2.3.4, which is the form that users and ACLs use. A
+ * dual-stack listener reports its IPv4 peers in the mapped form.
+ */
 function plainHost(address: string | undefined): string {
   if (address === undefined) return ''
   return address.startsWith('::ffff:') && net.isIPv4(address.slice(7)) ? address.slice(7) : address

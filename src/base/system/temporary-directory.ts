@@ -28,7 +28,10 @@ export function makeTemporaryDirectory(): string {
   return dir
 }
 
-/** Returns whether a path is in a temporary directory of this process, whose content nothing reads after a crash. */
+/**
+ * Returns whether a path is in a temporary directory of this process. Files in such a directory are never read after a
+ * crash.
+ */
 export function isTemporary(path: string): boolean {
   for (const dir of locks.keys()) if (path === dir || path.startsWith(dir + sep)) return true
   return false

@@ -114,7 +114,7 @@ export class Thread<Request, Response> {
  * Runs inside a worker thread, and answers the parent's `Thread.call` requests with `answer`. If `answer` throws, the
  * thread ends.
  *
- * @param idleMs ends the thread when it has had nothing to do for this long
+ * @param idleMs the time without any call after which the thread ends
  */
 export function answerCalls<Request, Response>(
   answer: (request: Request) => Response | Promise<Response>,

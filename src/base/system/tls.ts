@@ -29,8 +29,8 @@ const ALERT = { certificateUnknown: 46, internalError: 80 } as const
 const HANDSHAKES_A_TURN = 2
 
 /**
- * The signature algorithms to configure for an Ed448 key, which some builds of OpenSSL use only if `sigalgs` names it.
- * The list replaces the defaults, so it also has the algorithms with which peers sign.
+ * The signature algorithms to configure when the key is an Ed448 key. Some builds of OpenSSL use such a key only if
+ * `sigalgs` lists Ed448. The list replaces the defaults, so it also has the algorithms with which peers sign.
  */
 const SIGNATURES_WITH_ED448 = ['ed448', 'ed25519'].concat(
   [256, 384, 512].flatMap((bits) =>
@@ -358,7 +358,8 @@ export function serveHttps(http: Server, server: TlsServer, onProblem: (from: Ho
   http.removeAllListeners('connection').on('connection', (raw) => {
     const { remote } = addressesOf(raw)
     const handshake = new ServerHandshake(raw, server)
-    // The HTTP server's timeouts begin only after the handshake, so a silent connection needs this timer.
+    // This timer closes a connection whose client never starts the handshake. The HTTP server's own timeouts begin only
+    // after the handshake.
     const silence = systemTimers.after(2 * server.timeoutMs, () => handshake.cancel())
     const forget = () => {
       silence.cancel()

@@ -6,8 +6,8 @@ export interface Client {
   /** The name of the client library, as `libraryOf` gives it, or null if the client has not named its library. */
   library: string | null
   /**
-   * True if the client has opened a connection with the same first request as kafkajs. This is a guess, since kafkajs
-   * does not send its software name.
+   * True if the client has sent the same version of ApiVersions that kafkajs sends. The library can only be guessed,
+   * since kafkajs does not send its software name.
    */
   mayBeKafkajs: boolean
   /** The groups that this client id has joined or committed offsets for. */

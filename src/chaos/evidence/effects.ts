@@ -1,7 +1,9 @@
 import { hashOfText } from './hasher.ts'
 import type { History } from './history.ts'
 
-/** A side effect of the application, such as a row in a database, named by the input record that caused it. */
+/**
+ * A side effect of the application, such as a row in a database. It is identified by the input record that caused it.
+ */
 export type Effect =
   | { readonly topic: string; readonly partition: number; readonly offset: number }
   | { readonly topic: string; readonly key: string }
@@ -10,7 +12,10 @@ export const hashOfPosition = (partition: number, offset: number): number => has
 
 const isIndex = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
-/** Adds effects to the history. Adds none of them, and throws a TypeError, if any effect does not name a record. */
+/**
+ * Adds the application's side effects to the history. If any of them does not identify its input record, throws a
+ * TypeError and adds none of them.
+ */
 export function addEffects(history: History, effects: readonly Effect[]): void {
   const hashed = effects.map((effect) => {
     const { topic, partition, offset, key } = (effect ?? {}) as Partial<Record<string, unknown>>

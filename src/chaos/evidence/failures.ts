@@ -81,8 +81,9 @@ export class Failures {
   }
 
   /**
-   * Returns the failure that best explains what happened to a partition at a time. A failure that was in effect then
-   * comes first, then a failure that began a moment later, then a failure that had ended recently.
+   * Returns the injected failure that best explains what happened to a partition at the time `atMs`. It prefers a
+   * failure that was in effect at that time. The second choice is a failure that began a moment later, and the third
+   * choice is one that had ended recently.
    */
   causeOf(atMs: number, partition?: PartitionHistory): Failure | undefined {
     const timings: ((failure: Failure) => boolean)[] = [

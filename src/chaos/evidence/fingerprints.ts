@@ -7,7 +7,10 @@ import { runSteps } from '../../../protocol/steps.ts'
 import { Column } from './column.ts'
 import { Hasher } from './hasher.ts'
 
-/** A verdict shows at most this many bytes of a key. Keys are compared by the hash of all their bytes. */
+/**
+ * The report of a chaos run shows at most this many bytes of a record's key. Keys are still compared by the hash of all
+ * their bytes.
+ */
 const MAX_KEY_BYTES = 64
 /**
  * The maximum total size of the record keys that are kept for display in reports. Records that arrive after the limit
@@ -47,7 +50,7 @@ export class Fingerprints {
 
   /**
    * Adds the records of some batches, and calls `onRecord` with the offset of each. Adds nothing if the batches are
-   * malformed, or if their records exceed the limit.
+   * malformed, or if the total number of records would exceed `#maxRecords`.
    */
   add(bytes: Buffer, topicHash: number, onRecord?: (offset: number) => void): 'added' | 'malformed' | 'full' {
     const before = this.length
@@ -109,7 +112,10 @@ export class Fingerprints {
     },
   }
 
-  /** Stores the hashes of the last record, whose value and headers arrive only after the record was visited. */
+  /**
+   * Stores the value and header hashes of the most recently added record. This is a separate step, because the record's
+   * value and headers are read only after the record has been added.
+   */
   #finishRecord(): void {
     if (this.contents.length === this.length) return
     this.contents.push(this.#content.value)

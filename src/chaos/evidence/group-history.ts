@@ -66,8 +66,8 @@ export class GroupHistory {
   }
 
   /**
-   * Notes that a member has left. If the member has never fetched a partition, its commits there count as a reset by an
-   * administrator, because the admin client of kafkajs joins the group to set its offsets.
+   * Records that a member has left the group. Its commits for partitions that it has never fetched then count as an
+   * administrator's offset reset, because the admin client of kafkajs joins a group to set the group's offsets.
    */
   left(memberId: string): void {
     const joinedMs = this.#joinedMs.get(memberId)

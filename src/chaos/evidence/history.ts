@@ -10,8 +10,8 @@ import { PartitionHistory } from './partition-history.ts'
 import { Sends, type Source } from './sends.ts'
 
 /**
- * The limit for everything that the history keeps as an object: clients, groups, readers, positions of groups, and
- * combinations of connection, producer and partition.
+ * The maximum total number of objects in the history. Each client, group, reader and read position of a group is one
+ * object, and so is each combination of connection, producer and partition.
  */
 export const MAX_OBJECTS = 100_000
 /**

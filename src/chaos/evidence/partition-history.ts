@@ -30,13 +30,13 @@ export class PartitionHistory {
   readonly index: number
   readonly topicHash: number
   /**
-   * The numbers in `History.sends` of the batches that leaders of this partition have appended, in the order of the
-   * appends.
+   * The batches that leaders of this partition have appended, in the order of the appends. Each batch is given by its
+   * index in `History.sends`.
    */
   readonly appends = new Column(Uint32Array)
   /**
-   * The numbers in `History.sends` of the committed batches that were written before the recording began, as far as
-   * they have been read from the log.
+   * The committed batches that were written before the recording began and have been read from the log so far. Each
+   * batch is given by its index in `History.sends`.
    */
   readonly earlierSends: number[] = []
   readonly readers = new Map<Client, Reader>()
@@ -115,8 +115,9 @@ export class PartitionHistory {
   }
 
   /**
-   * Returns the offset from which a consumer without a committed offset is expected to read. That is its first position
-   * if ListOffsets has returned this offset, as it does for auto.offset.reset=latest. Otherwise it is 0.
+   * Returns the offset from which a consumer without a committed offset is expected to read. `position` is the offset
+   * at which the consumer has actually started. If a ListOffsets response has contained that offset, as it does for
+   * auto.offset.reset=latest, the result is `position`. Otherwise the result is 0.
    */
   startFor(position: number): number {
     return this.#listedOffsets.includes(position) ? position : 0

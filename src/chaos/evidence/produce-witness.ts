@@ -17,7 +17,10 @@ const ACKS_ALL = -1
 /** The number of a partition's most recent batches that are searched for the original of a duplicate batch. */
 const MAX_APPENDS_SEARCHED = 10_000
 
-/** Records the batches that producers send, where a leader appends them, and what the producers are told. */
+/**
+ * Records which batches producers send, at which offsets the leaders append them, and which responses the producers
+ * receive.
+ */
 export class ProduceWitness {
   readonly #history: History
   /**
@@ -74,7 +77,10 @@ export class ProduceWitness {
     }
   }
 
-  /** Notes an append on a leader. This includes transaction markers, and records that the test controls write. */
+  /**
+   * Records that a leader has appended a batch. This includes transaction markers, and records that a test writes
+   * through the broker's test controls.
+   */
   readonly appended: AppendListener = (leader: Partition, bytes, { firstOffset, duplicate }) => {
     const history = this.#history
     const { sends } = history
@@ -104,8 +110,8 @@ export class ProduceWitness {
   }
 
   /**
-   * Adds a batch that a producer has sent to the history, and returns its number there. Returns undefined if the batch
-   * is malformed or the history is full.
+   * Adds a producer's batch to the history, and returns its index in `History.sends`. Returns undefined if the batch is
+   * malformed or the history is full.
    */
   #add(bytes: Buffer, partition: PartitionHistory, link: Link | undefined, acks: number): number | undefined {
     const history = this.#history

@@ -172,7 +172,10 @@ export class Recorder implements Recording {
     return this.#catchUp.progress
   }
 
-  /** Notes that the application is about to be asked to stop. It cannot stall or give up after this moment. */
+  /**
+   * Records that the application is about to be asked to stop. Inactivity after this moment is not reported as a stall,
+   * or as giving up on a record.
+   */
   stopping(): void {
     this.#history.stoppingMs ??= this.#history.nowMs
   }
@@ -187,7 +190,10 @@ export class Recorder implements Recording {
     this.#history.exit ??= { ...exit, atMs: this.#history.nowMs }
   }
 
-  /** Notes side effects that the application reports. Throws a TypeError if an effect does not name a record. */
+  /**
+   * Records the side effects that the application reports. Throws a TypeError if an effect does not identify its input
+   * record.
+   */
   processed(effects: readonly Effect[]): void {
     addEffects(this.#history, effects)
   }

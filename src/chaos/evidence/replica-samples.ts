@@ -2,7 +2,10 @@ import type { PartitionSample } from '../../instruments/chaos-timeline.ts'
 import type { History } from './history.ts'
 import type { PartitionHistory } from './partition-history.ts'
 
-/** The maximum number of partitions to sample. The partitions that the application uses first are chosen. */
+/**
+ * The maximum number of partitions to sample. If the application uses more, only the partitions that it used first are
+ * sampled.
+ */
 const MAX_PARTITIONS = 24
 const MAX_SAMPLES = 600
 
@@ -16,7 +19,10 @@ interface Series {
 const rolesOf = ({ leader, isr, logEnds }: PartitionSample): string =>
   `${leader} ${isr} ${logEnds.map((end) => end === null)}`
 
-/** Keeps the leader, the ISR and the offsets of the partitions in use over the time of a run, in bounded memory. */
+/**
+ * Samples the leader, the ISR and the offsets of the application's partitions throughout a chaos run, and keeps the
+ * samples in bounded memory.
+ */
 export class ReplicaSamples {
   readonly series = new Map<PartitionHistory, Series>()
   readonly #history: History

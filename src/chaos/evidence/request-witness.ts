@@ -101,7 +101,10 @@ export class RequestWitness implements Witness {
     ])
   }
 
-  /** Returns the connection of a request, or undefined if the request is not the application's or the history is full. */
+  /**
+   * Returns the connection of a request. Returns undefined if the request does not come from the application under
+   * test, or if the history is full.
+   */
   #linkOf({ incoming: { header, connection } }: DecodedRequest): Link | undefined {
     if (this.#history.isFull) return undefined
     const known = this.#links.get(connection)

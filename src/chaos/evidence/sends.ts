@@ -23,7 +23,10 @@ export const Flag = {
   ABORT_MARKER: 4,
   /** The response had an error for another partition. Some clients then send the whole request again. */
   PARTLY_REFUSED: 8,
-  /** The leader took the batch for a duplicate, because the client had used its sequence number for other records. */
+  /**
+   * The leader mistook the batch for a duplicate, because the client had already used the same sequence number for
+   * other records.
+   */
   REUSED_SEQUENCE: 16,
 } as const
 
@@ -51,8 +54,8 @@ export class Sends {
   }
 
   /**
-   * Records one attempt to write a batch, and returns the number of that attempt. `recordEnd` is the number of the
-   * batch's last record plus one.
+   * Records one attempt to write a batch, and returns the index of that attempt. All recorded records are numbered
+   * consecutively, and `recordEnd` is the number that follows that of the batch's last record.
    */
   add(sourceIndex: number, recordEnd: number, atMs: number, producerEpoch = -1, sequence = -1): number {
     this.#sourceIndexes.push(sourceIndex)

@@ -19,7 +19,7 @@ interface Failed {
   readonly state: 'given up' | 'may come again' | 'killed' | 'invalid' | 'replaced'
 }
 
-/** These errors say that the record or the producer's rights are wrong, so that no retry could succeed. */
+/** These errors mean that the record is invalid or that the producer lacks a permission, so no retry could succeed. */
 const FINAL_ERRORS: readonly number[] = [
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.RECORD_LIST_TOO_LARGE,
@@ -29,9 +29,9 @@ const FINAL_ERRORS: readonly number[] = [
 ]
 
 /**
- * The lower and upper bound of the time to wait for the retry of a failed record. The wait begins with the producer's
- * next successful write to the partition. Within these bounds, it grows with the time that the producer has already
- * spent on the record, as a retry backoff does.
+ * The lower and upper bound for how long the chaos run waits for a producer to retry a failed record. The wait begins
+ * with the producer's next successful write to the partition. Within these bounds, the wait grows with the time that
+ * the producer has already spent on the record, as a retry backoff does.
  */
 const PATIENCE_MS = [10_000, 35_000] as const
 const BACKOFF_GROWTH = 3

@@ -8,8 +8,8 @@ import { backlogsOf } from './stalled.ts'
 import type { Rules } from './verdict.ts'
 
 /**
- * How long to wait for outputs that are missing although their input records are committed. The time starts again
- * whenever the number of missing outputs changes.
+ * How long to wait for outputs that are still missing although the application has committed the offsets of their input
+ * records. The wait starts again whenever the number of missing outputs changes.
  */
 const RESULTS_MS = 10_000
 /**

@@ -30,7 +30,10 @@ export class Outputs {
     this.#rules = rules
   }
 
-  /** Counts the input records that lack their result, and the input records that are not committed yet. */
+  /**
+   * Counts the input records that have led to no result, and the input records whose offsets the application has not
+   * committed yet.
+   */
   countOpen(): { missing: number; unfinished: number } {
     const open = { missing: 0, unfinished: 0 }
     this.#eachMissing(() => open.missing++)
@@ -43,8 +46,8 @@ export class Outputs {
     const onMissing: OnMissing = (partition, record, offset, send, output) => {
       const { client, groupId } = this.#consumerOf(partition)
       const sentMs = sends.sentMs.get(send)
-      // The loss is dated to the first kill of the application after the record was sent. A kill is what loses a record
-      // whose offset was committed before the record was processed.
+      // The loss is dated to the first kill of the application after the record was sent. If a record's offset is
+      // committed before the record is processed, the record is lost when the application is killed in between.
       const atMs = killsMs.find((killedMs) => killedMs >= sentMs) ?? sentMs
       const outcome =
         output === undefined ? 'that were never reported as processed' : `whose keys never reached ${output}`
@@ -153,8 +156,9 @@ export class Outputs {
   }
 
   /**
-   * Returns whether no consumer is left for a topic, although the run has waited for the whole time limit. A group that
-   * stopped reading during the failures does not count here, because that group gets the verdict `stalled`.
+   * Returns whether a topic has no consumers left: the cluster has recovered, and yet no client has fetched from the
+   * topic for `stallMs`. Returns false if a group stopped reading after the injected failures began, because that group
+   * gets the verdict `stalled` instead.
    */
   #isUnread(topic: string): boolean {
     const { failures, healedMs, hasShareConsumers } = this.#history

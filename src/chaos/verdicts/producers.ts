@@ -93,7 +93,10 @@ function addDoubled(history: History, original: Attempt, copy: Attempt, report: 
     )
 }
 
-/** Returns the client, the cause and the remedy for a record that was sent again after the given attempt. */
+/**
+ * Returns the details to report for a record that was sent again after the given attempt: the client that sent it, the
+ * injected failure that caused the retry, and advice for fixing the client.
+ */
 export function retryCharge(
   { sends, failures }: History,
   kind: Charge['kind'],

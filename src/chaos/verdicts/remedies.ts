@@ -1,8 +1,8 @@
 import { type Client, likelyLibrary } from '../evidence/clients.ts'
 
 /**
- * The advice for fixing one fault, by client library, in terms of that library's settings. `other` is for all other
- * libraries, and uses the setting names of Apache Kafka's clients.
+ * Maps each client library to advice for fixing one fault, written in terms of that library's settings. The entry
+ * `other` covers all remaining libraries, and uses the setting names of Apache Kafka's clients.
  */
 type Remedies = { readonly other: string } & Readonly<Record<string, string>>
 

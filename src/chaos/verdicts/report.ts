@@ -11,7 +11,10 @@ export interface Charge {
   readonly groupId?: string | undefined
   readonly atMs: number | undefined
   readonly cause: Failure | undefined
-  /** The text between the number of records and their offsets, such as "that client shop sent with acks=1". */
+  /**
+   * The phrase that describes the records in a verdict's message, such as "that client shop sent with acks=1". It is
+   * printed after the number of records and before their offsets.
+   */
   readonly what: string
   readonly remedy: string
 }
@@ -36,7 +39,10 @@ export const countOf = (count: number, noun: string): string =>
 export const nameOf = ({ clientId }: Client): string =>
   clientId === '' ? 'a client without an id' : `client ${clientId}`
 
-/** Collects the records that the checks find, and merges them into one verdict for each client, reason and failure. */
+/**
+ * Collects the faulty records that the checks find. Records with the same client, the same kind of fault and the same
+ * injected failure as their cause are merged into one verdict.
+ */
 export class Report {
   readonly #history: History
   readonly #entries = new Map<string, Entry>()
@@ -96,7 +102,10 @@ export class Report {
   }
 }
 
-/** Describes where records are, such as "orders-0, offsets 41 to 50". A few records are also named by their keys. */
+/**
+ * Describes where records are, such as "orders-0, offsets 41 to 50". If there are only a few records, or if they have
+ * no offsets, the text also lists keys.
+ */
 function placesOf(records: readonly JudgedRecord[], count: number): string {
   const runs: { name: string; from: number | null; to: number | null }[] = []
   const sorted = records.toSorted(

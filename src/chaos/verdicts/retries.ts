@@ -29,17 +29,20 @@ const IN_TRANSIT_MS = 250
  * oldest attempts are examined first.
  */
 const MAX_CANDIDATES = 16
-/** These libraries keep the timestamp of a record when they retry. kafkajs, for example, takes a new timestamp. */
+/**
+ * These client libraries keep the timestamp of a record when they retry. Others, such as kafkajs, give the record a new
+ * timestamp.
+ */
 const KEEP_TIMESTAMPS: readonly (string | null)[] = ['Java', 'librdkafka']
 
 /**
  * Finds the records that a producer had reason to send again. Returns the attempts to write each record, oldest first.
  *
- * Retries must be inferred, because a request does not say that it is a retry. An equal record counts as a retry only
- * if the producer could not know that the earlier record was stored. If the application also sends that content on
- * purpose, only an equal sequence number or a unique timestamp makes a retry certain. Some libraries keep the timestamp
- * in a retry. With those, an equal record with another timestamp was sent by the application itself, for an unknown
- * reason.
+ * Retries must be inferred, because a request does not say that it is a retry. A record with the same content as an
+ * earlier one counts as a retry only if the producer could not know that the earlier record was stored. If the
+ * application also sends that content on purpose, only an equal sequence number or a unique timestamp makes a retry
+ * certain. Some libraries keep the timestamp in a retry. If such a library sends the same content with another
+ * timestamp, the application itself has sent the record again, for an unknown reason.
  */
 export const findRetries = (history: History, fates: Fates): Attempt[][] => new RetryFinder(history, fates).find()
 
@@ -92,14 +95,20 @@ class RetryFinder {
     return byContent.values()
   }
 
-  /** Returns whether the producer has seen a send fail. kafkajs repeats a whole request if one partition has failed. */
+  /**
+   * Returns whether a batch has failed from the producer's point of view. For kafkajs this includes a batch whose
+   * request failed only for another partition, because kafkajs then repeats the whole request.
+   */
   #isUnconfirmed(send: number): boolean {
     const { sends } = this.#history
     if (!this.#fates.isAcknowledged(send)) return true
     return sends.has(send, Flag.PARTLY_REFUSED) && likelyLibrary(sends.clientOf(send)!) === 'kafkajs'
   }
 
-  /** Returns whether a failure ended the connection of a send just when the broker had acknowledged the send. */
+  /**
+   * Returns whether the broker's acknowledgement of a batch may have been lost in transit, because an injected failure
+   * ended the connection at about the time when it was sent.
+   */
   #isAnswerInTransit(send: number): boolean {
     const { sends, failures } = this.#history
     const { link, acks, producerId } = sends.sourceOf(send)
@@ -196,7 +205,7 @@ class RetryFinder {
 
   /**
    * Returns whether the application was killed between an attempt and the previous attempt. The second attempt is then
-   * work that the restarted application has repeated, and not a retry of the producer.
+   * work that the restarted application has repeated, and not a retry by the producer.
    */
   #isKilledBefore({ send, previous }: Attempt): boolean {
     const { sends, killsMs } = this.#history

@@ -3,8 +3,9 @@ export interface JudgedRecord {
   readonly topic: string
   readonly partition: number
   /**
-   * The offset that the record has, or that a lost record had. It is null for a record that was never stored. The
-   * verdicts `doubled` and `twice` list each extra copy, and `missing` lists the input records.
+   * The offset that the record has, or that a lost record had. It is null for a record that was never stored. In the
+   * verdicts `doubled` and `twice`, this is the offset of an extra copy. In the verdict `missing`, it is the offset of
+   * the input record.
    */
   readonly offset: number | null
   /** The first 64 bytes of the key as text, or null if the record has no key. */
@@ -38,7 +39,10 @@ export interface Judgement {
    * True if the application had no traffic during any injected failure. An empty list of verdicts then proves nothing.
    */
   readonly provedNothing: boolean
-  /** Sentences about what was not checked, what the brokers cannot tell, and what is legal but worth knowing. */
+  /**
+   * Additional sentences for the user. They say what was not checked, what cannot be determined from the brokers' side,
+   * and which behavior was no fault but is worth knowing about.
+   */
   readonly notes: readonly string[]
   readonly failures: readonly {
     readonly kind: string

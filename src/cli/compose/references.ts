@@ -1,4 +1,5 @@
-// Updates the references to removed services in a compose file, and removes the volumes that only they used.
+// Updates the references to removed services in a compose file. It also removes the volumes that were used only by
+// those services.
 import type { Service } from './service.ts'
 import { allText, isMapping, listOf, type Mapping, namesIn, setUnlessEmpty, textOf, type Value } from './values.ts'
 
@@ -11,8 +12,8 @@ export function followSuccessors(
   successors: Successors,
   brokers: ReadonlySet<string>,
 ): void {
-  // A broker just drops its dependency on a removed service. Depending on the broker that replaced the service could
-  // create a dependency cycle.
+  // If this service is itself a broker, its dependency on a removed service is dropped. Redirecting the dependency to
+  // the broker that replaced the service could create a dependency cycle.
   const successorOf = (old: string) =>
     !successors.has(old) ? old : brokers.has(name) ? undefined : successors.get(old)
   const { depends_on: dependencies, links } = definition

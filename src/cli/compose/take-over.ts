@@ -1,5 +1,5 @@
-// Replaces the schema registry and web UI services of a compose file by the registry and console built into the
-// brokers, which become reachable under the same host names and ports.
+// Replaces the schema registry and web UI services of a compose file by the registry and console that are built into
+// the brokers. The built-in versions are reachable under the host names and ports of the replaced services.
 import { freePort, isOpen } from './quorum.ts'
 import { defaultUiPort } from './roles.ts'
 import type { Service } from './service.ts'
@@ -61,8 +61,8 @@ export class TakeOver {
   }
 
   /**
-   * Makes the brokers serve the registry or the console in place of `service`, with its host names and published ports.
-   * Returns a sentence that describes the change to the user.
+   * Makes the brokers serve the registry or the console in place of `service`, under that service's host names and
+   * published ports. Returns a sentence that describes the change to the user.
    */
   take(service: Service, part: Part): string {
     const port = this.#ports.get(part) ?? this.#start(part, portOf(service, part))

@@ -1,4 +1,5 @@
-// Changes the nodes of a YAML document until it has a given content. Nodes that stay keep their comments and anchors.
+// Edits the nodes of a YAML document so that it represents a given value. Nodes that remain in the document keep their
+// comments and anchors.
 import {
   type Alias,
   type Document,
@@ -17,7 +18,10 @@ import {
 import { isEqual, isMapping, type Mapping, type Value } from './values.ts'
 
 const MERGE_KEY = '<<'
-/** The limit on the number of YAML nodes to visit. Nested aliases can make a small file expand to a huge content. */
+/**
+ * The maximum number of YAML nodes to visit. A limit is needed because nested aliases can make a small file expand to a
+ * huge number of nodes.
+ */
 const MAX_VISITED_NODES = 2_000_000
 const MAX_DEPTH = 100
 

@@ -18,7 +18,10 @@ interface DumpArguments extends BootstrapArguments, RegistryArguments {
 
 const repeated = { type: 'string', array: true, nargs: 1, default: [] } as const
 
-/** `odradek dump`: copies topics, groups and schemas of any Kafka into a directory, which `start --load` reads. */
+/**
+ * `odradek dump` copies the topics, groups and schemas of any Kafka-compatible cluster into a directory, which `odradek
+ * start --load` can read.
+ */
 export const dumpCommand: CommandModule = {
   command: 'dump',
   describe: 'copy topics, groups and schemas of any Kafka with their offsets and ids, for start --load',

@@ -48,13 +48,17 @@ export async function copyRecords(client: Client, options: CopyOptions): Promise
   const work = async () => {
     for (let next = byLeader.pop(); next !== undefined; next = byLeader.pop()) await fetcher.copyFrom(...next)
   }
-  // All workers must have ended before a failure is reported, or the next attempt would write the same partitions.
+  // All workers must have ended before a failure is reported. Otherwise the next attempt would write to partitions that
+  // a worker is still writing to.
   const workers = Array.from({ length: LEADERS_AT_ONCE }, () => work().catch((error) => fetcher.fail(error)))
   await Promise.all(workers)
   if (fetcher.failure !== undefined) throw fetcher.failure
 }
 
-/** The part of a Fetch response that concerns one partition, together with the copy of that partition. */
+/**
+ * The part of a Fetch response that concerns one partition, together with the object that writes that partition's
+ * records to the dump.
+ */
 type Answer = CommittedBatches & { readonly copy: PartitionCopy }
 
 /** Advances a partition's fetch offset past the fetched batches. Returns false if the response has no batches. */
@@ -120,8 +124,8 @@ class Fetcher {
   }
 
   /**
-   * Stores the error of a failed file write, which ends the dump. It replaces any earlier error, because that error
-   * might allow a retry.
+   * Stores the error of a failed file write, which ends the dump. It replaces any earlier error, because the earlier
+   * error might be retriable, and the dump must not be retried after a failed write.
    */
   #failForGood(error: Error): void {
     this.failure = error
