@@ -76,7 +76,10 @@ export class RequestUsage {
     return Math.floor((perSecond * Math.max(1, count - 1) * sizeMs) / 1000)
   }
 
-  /** Charges the records of a Fetch response, or returns false if they exceed the quota and must be left out. */
+  /**
+   * Charges the records of a Fetch response to the client's fetch quota. Returns false if they exceed the quota and
+   * must be left out of the response.
+   */
   admitFetch(records: readonly Chunk[]): boolean {
     const limit = this.#limits.consumer_byte_rate
     if (limit === undefined) return true
@@ -85,8 +88,9 @@ export class RequestUsage {
     const bytes = bytesOf(records)
     const wasQuiet = meter.used(nowMs) < limit.perSecond
     meter.record(bytes, nowMs)
-    // A batch can be larger than the fetch quota allows over the whole measuring period. Apache Kafka never delivers
-    // such a batch. Here a client that has fetched little recently gets the batch, and is throttled afterwards.
+    // A single batch can have more bytes than the fetch quota lets a client fetch in the whole measuring period. Apache
+    // Kafka never delivers such a batch. Odradek delivers it if the client has fetched little recently, and throttles
+    // the client afterwards.
     const isOversized = bytes > this.maxFetchBytes && wasQuiet
     const throttleMs = isOversized
       ? Math.round((bytes * 1000) / limit.perSecond)
@@ -98,8 +102,8 @@ export class RequestUsage {
   }
 
   /**
-   * Charges partitions that are created or deleted (KIP-599).
-   * @param isStrict whether the client knows THROTTLING_QUOTA_EXCEEDED; other clients are only throttled
+   * Charges the creation or deletion of partitions to the controller mutation quota (KIP-599).
+   * @param isStrict whether the client understands THROTTLING_QUOTA_EXCEEDED. If not, it is only throttled.
    * @returns false if the quota is overdrawn, and the partitions must not be changed
    */
   admitMutation(partitions: number, isStrict: boolean): boolean {

@@ -58,8 +58,8 @@ const isKnownEpoch = ({ lastFetchedEpoch, currentLeaderEpoch }: FetchPartition):
   lastFetchedEpoch >= 0 && lastFetchedEpoch <= currentLeaderEpoch
 
 /**
- * Returns the replica that sent a fetch. Its id is a top-level field below version 15, and in `replicaState` from then
- * on.
+ * Returns the replica that sent a fetch. The replica id is a top-level field of the request below version 15, and is in
+ * `replicaState` from version 15 on.
  */
 function replicaOf({ replicaState, replicaId }: FetchRequest, { replicaDirectoryId }: FetchPartition): ReplicaKey {
   return { id: replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId, directoryId: replicaDirectoryId }
@@ -70,7 +70,10 @@ function acknowledge(quorum: QuorumState, { body }: FetchCall, partition: FetchP
   if (quorum.role.name === 'leader') quorum.role.acknowledge(replicaOf(body, partition), partition.fetchOffset, quorum)
 }
 
-/** Returns whether the fetch may wait for new data: the replica has the whole log and the current high watermark. */
+/**
+ * Returns whether the fetch may wait for new data. It may wait only if the replica already has the whole log and the
+ * current high watermark.
+ */
 function canWait(
   quorum: QuorumState,
   { body }: FetchCall,
@@ -128,7 +131,10 @@ function answer(quorum: QuorumState, call: FetchCall, partition: FetchPartition,
   return logRead ? { ...reply, logRead } : reply
 }
 
-/** Builds the partition of a Fetch response. After an error it has neither a high watermark nor a log start offset. */
+/**
+ * Builds the partition entry of a Fetch response. An entry with an error has neither a high watermark nor a log start
+ * offset.
+ */
 function partitionAnswer(quorum: QuorumState, { errorCode, position }: Outcome): PartitionAnswer {
   const isServed = errorCode === ErrorCode.NONE
   const snapshotId =

@@ -65,8 +65,8 @@ function decide(
 }
 
 /**
- * Returns false for an impossible request: a candidate's log cannot have records of the epoch for which it is a
- * candidate.
+ * Returns false if the Vote request is impossible. For example, a candidate's log cannot already have records from the
+ * epoch that the candidate wants to lead.
  */
 function isPossible({ lastOffset, lastOffsetEpoch, replicaEpoch, preVote }: VotePartition): boolean {
   const newestEpoch = preVote ? replicaEpoch : replicaEpoch - 1
@@ -127,7 +127,7 @@ export function handleVoteResponse(
 
 /**
  * Schedules the next election earlier than usual, when a vote was rejected although the leader is unreachable. The
- * rejecting voter has probably not noticed the failure yet, or is a candidate itself. Both conditions pass well within
+ * rejecting voter has probably not noticed the failure yet, or is a candidate itself. Either state lasts much less than
  * an election timeout, so an early retry can succeed (ADR 10).
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {

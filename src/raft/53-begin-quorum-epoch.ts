@@ -53,7 +53,10 @@ function follow(
   return isMisaddressed(quorum, body.voterId, voterDirectoryId) ? ErrorCode.INVALID_VOTER_KEY : ErrorCode.NONE
 }
 
-/** Sends BeginQuorumEpoch to each voter that has not fetched for half a fetch timeout; returns the next due time. */
+/**
+ * Sends BeginQuorumEpoch to each voter that has not fetched for half a fetch timeout. Returns the time at which the
+ * next such request is due.
+ */
 export function requestBeginOfEpoch(quorum: QuorumState, leader: Leader): number {
   const periodMs = quorum.config.fetchTimeoutMs / 2
   let nextMs = Number.POSITIVE_INFINITY

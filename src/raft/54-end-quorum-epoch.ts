@@ -66,7 +66,10 @@ function successorPlace({ local }: QuorumState, { preferredCandidates, preferred
   return { place, candidates: preferredCandidates.length }
 }
 
-/** Sends EndQuorumEpoch to each voter that has not acknowledged it; returns the time of the next attempt. */
+/**
+ * Sends EndQuorumEpoch to each voter that has not yet acknowledged the resignation. Returns the time of the next
+ * attempt.
+ */
 export function requestEndOfEpoch(quorum: QuorumState, role: Resigned): number {
   let nextMs = Number.POSITIVE_INFINITY
   for (const voter of quorum.otherVoters) {

@@ -111,8 +111,8 @@ function add(
     leader.endChange(ErrorCode.REQUEST_TIMED_OUT, `${notAdded}: it has not caught up with the metadata log`)
   } else {
     leader.appendChange(quorum, [...quorum.voters, { id, directoryId, endpoints, kRaftVersionFeature: range }])
-    // Answer before the commit if the request asks for that. A controller that adds itself does so, and later learns
-    // from the log that it is a voter.
+    // If `ackWhenCommitted` is false, answer before the change is committed. A controller that adds itself sends such a
+    // request, and later learns from the log that it is a voter.
     if (!ackWhenCommitted) leader.change?.answer(ErrorCode.NONE)
   }
 }

@@ -44,8 +44,8 @@ function isPossible(
 }
 
 /**
- * Stores a voter's endpoints and supported versions. With static voters the leader keeps them in memory, since an
- * upgrade of kraft.version needs them.
+ * Stores the endpoints and supported versions that a statically configured voter has reported. The leader keeps these
+ * values in memory, since an upgrade of kraft.version needs them.
  */
 function report(quorum: QuorumState, leader: Leader, voter: Voter): ErrorCode {
   if (leader.change !== undefined || leader.highWatermark === UNKNOWN_OFFSET) return ErrorCode.REQUEST_TIMED_OUT

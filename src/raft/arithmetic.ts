@@ -3,7 +3,10 @@ import type { Offset } from '../base/brand.ts'
 /** Returns the size of a majority of `voters`. */
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1
 
-/** Returns the largest offset that a majority of the voters has reached. An offset of -1 is unknown. */
+/**
+ * Returns the largest offset that a majority of the voters has reached. In `endOffsets`, -1 means that the offset of a
+ * voter is unknown.
+ */
 export function majorityOffset(endOffsets: readonly Offset[]): Offset {
   return endOffsets.toSorted((one, other) => other - one)[majorityOf(endOffsets.length) - 1] ?? -1
 }

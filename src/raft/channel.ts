@@ -30,7 +30,10 @@ export class Channel {
     return this.#inFlight.size === 0
   }
 
-  /** Returns the time from which a request may be sent to this node; Infinity while one is in flight. */
+  /**
+   * Returns the earliest time at which a request may be sent to node `id`, or Infinity while a request to that node is
+   * in flight.
+   */
   readyAtMs(id: number): number {
     for (const { to } of this.#inFlight.values()) if (to.id === id) return Number.POSITIVE_INFINITY
     return this.#backoffUntilMs.get(id) ?? 0
@@ -51,8 +54,8 @@ export class Channel {
   }
 
   /**
-   * Removes a request from the requests in flight when its response or error arrives, and returns it. Returns undefined
-   * if the request was already dropped by a change of role.
+   * Stops tracking a request whose response or error has arrived, and returns the request. Returns undefined if the
+   * request was already dropped because this node changed its role.
    */
   settle(requestId: number): InFlight | undefined {
     const request = this.#inFlight.get(requestId)

@@ -2,7 +2,9 @@ import { isLost, isWon, type Tally } from './arithmetic.ts'
 import type { ReplicaKey, VoterSet } from './types.ts'
 import { matchesKey } from './voters.ts'
 
-/** Votes, or pre-votes, of one election. A candidate that is a voter has its own vote from the start. */
+/**
+ * Counts the votes or pre-votes of one election. If the candidate is a voter, its own vote is counted from the start.
+ */
 export class Election {
   readonly #voters: VoterSet
   readonly #votes = new Map<number, boolean>()

@@ -22,7 +22,10 @@ type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
 const MAX_WAIT_MS = 500
 const FIRST_BOOTSTRAP_ID = -2
 
-/** Fetches from the leader, or from any node while the leader does not answer; returns the time of the next attempt. */
+/**
+ * Fetches from the leader. While the leader does not answer, it fetches from any node instead. Returns the time of the
+ * next attempt.
+ */
 export function fetchFromBestNode(quorum: QuorumState, role: Follower): number {
   const leader = quorum.peer(role.leaderId, role.leaderEndpoints)
   if (leader === undefined || quorum.channel.isBackingOff(leader.id)) return fetchFromAnyNode(quorum)
@@ -33,7 +36,10 @@ export function fetchFromBestNode(quorum: QuorumState, role: Follower): number {
   return Number.POSITIVE_INFINITY
 }
 
-/** Fetches from a random node, whose response names the leader; returns the time of the next attempt. */
+/**
+ * Fetches from a random node, in order to learn from the response which node is the leader. Returns the time of the
+ * next attempt.
+ */
 export function fetchFromAnyNode(quorum: QuorumState): number {
   if (!quorum.isLogReady || !quorum.channel.isIdle) return Number.POSITIVE_INFINITY
   const peers = bootstrapPeers(quorum)
@@ -71,7 +77,10 @@ export function connectionRefused(quorum: QuorumState, { host, port }: Peer): vo
   if (leader?.host === host && leader.port === port) role.leaderUnreachable(quorum)
 }
 
-/** Returns the nodes that may know the leader: controller.quorum.bootstrap.servers, otherwise the voters. */
+/**
+ * Returns the nodes that may know the leader. These are the nodes in controller.quorum.bootstrap.servers, or the voters
+ * if that setting is empty.
+ */
 function bootstrapPeers(quorum: QuorumState): Peer[] {
   const { bootstrapServers, endpoints } = quorum.options
   const isOwn = ({ host, port }: { host: string; port: number }) =>
@@ -85,7 +94,10 @@ function bootstrapPeers(quorum: QuorumState): Peer[] {
   )
 }
 
-/** Builds the Fetch request. The leader limits the records by `maxBytes`, and ignores `partitionMaxBytes`. */
+/**
+ * Builds the Fetch request. The leader uses `maxBytes` to limit the size of the response's records, and ignores
+ * `partitionMaxBytes`.
+ */
 const fetchRequest = ({ options, local, config, log, role }: QuorumState): FetchRequest => ({
   clusterId: options.clusterId,
   replicaId: -1,
@@ -164,7 +176,9 @@ function truncate(quorum: QuorumState, role: Follower, end: EpochEnd): void {
   quorum.isLogPending = true
 }
 
-/** Starts the download of the leader's snapshot. One that is already running for the same snapshot continues. */
+/**
+ * Starts to download the leader's snapshot. If the same snapshot is already being downloaded, that download continues.
+ */
 function download(quorum: QuorumState, role: Follower, id: SnapshotId): void {
   if (role.download?.id.offset === id.offset && role.download.id.epoch === id.epoch) return
   // The snapshot must cover all committed records, or they would disappear from the metadata image.

@@ -34,8 +34,8 @@ export class Follower implements RoleState {
   /** The snapshot that is being downloaded, and the byte position from which to fetch next. */
   download: { readonly id: SnapshotId; readonly position: number } | undefined
   /**
-   * Counts repeated fetches that returned corrupt data. `endOffset` is the offset from which they fetched, and `times`
-   * is their number.
+   * Tracks repeated fetches that returned corrupt data. `endOffset` is the fetch offset of those fetches, and `times`
+   * is how many there were.
    */
   damage: { readonly endOffset: Offset; readonly times: number } | undefined
   #leaderHighWatermark: Offset = UNKNOWN_OFFSET
@@ -82,8 +82,8 @@ export class Follower implements RoleState {
 
   /**
    * Schedules an early election, because the leader's port refuses connections (ADR 10). Apache Kafka would wait for
-   * the fetch timeout instead. This node grants pre-votes again from now on, but keeps trying to fetch until the
-   * election starts.
+   * the fetch timeout instead. From now on this node grants pre-votes, which it refuses while it has a healthy leader.
+   * It keeps trying to fetch until the election starts.
    */
   leaderUnreachable(quorum: QuorumState): void {
     if (this.isLeaderUnreachable || !quorum.mayStartElection) return
@@ -92,7 +92,10 @@ export class Follower implements RoleState {
     this.fetchAtMs = Math.min(this.fetchAtMs, quorum.drawAttemptAtMs(this.attempts))
   }
 
-  /** Adopts the leader's high watermark, capped at this node's log end offset. Up to there the two logs are equal. */
+  /**
+   * Adopts the leader's high watermark, capped at this node's log end offset. This node's log matches the leader's log
+   * up to that offset.
+   */
   leaderCommitted(highWatermark: Offset, quorum: QuorumState): void {
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, highWatermark)
     this.logChanged(quorum)

@@ -26,7 +26,10 @@ export function endpointsIn(quorum: QuorumState, nodes: readonly NodeEndpoint[],
   return node ? [{ name: quorum.options.listenerName, host: node.host, port: node.port }] : []
 }
 
-/** Returns false if a message names another leader for the current epoch, since an epoch has only one leader. */
+/**
+ * Returns false if a message names a leader for the current epoch that conflicts with what this node knows. An epoch
+ * has only one leader.
+ */
 export function isConsistent({ role, local }: QuorumState, { epoch, leaderId }: LeaderInfo): boolean {
   if (epoch !== role.epoch || leaderId === NO_NODE || leaderId === role.leaderId) return true
   return role.leaderId === NO_NODE && leaderId !== local.id

@@ -25,7 +25,8 @@ export class Leader implements RoleState {
   readonly leaderId: number
   readonly leaderEndpoints: readonly VoterEndpoint[]
   /**
-   * The first offset of this epoch. Records of earlier epochs count as committed only once a record of this epoch is.
+   * The first offset of this epoch. Records of earlier epochs count as committed only after a record of this epoch has
+   * been committed.
    */
   readonly epochStartOffset: Offset
   readonly grantingVoters: readonly number[]
@@ -72,8 +73,8 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Appends the first batch of the epoch. It has a LeaderChange record, and also the voter set if the log lacks the
-   * current state of the voters.
+   * Appends the first batch of the epoch. The batch has a LeaderChange record. It also has the voter set, unless the
+   * log already has an up-to-date one.
    */
   begin(quorum: QuorumState): void {
     const voter = (voterId: number) => ({ voterId, voterDirectoryId: ZERO_UUID })
@@ -149,8 +150,8 @@ export class Leader implements RoleState {
   }
 
   /**
-   * Records that a voter has contacted this leader. Once a majority has done so, it restarts the timeout after which a
-   * leader without contact resigns.
+   * Records that a voter has contacted this leader. Once a majority has done so, the check-quorum timeout restarts. The
+   * leader resigns if that timeout expires.
    */
   recordContact(key: ReplicaKey, quorum: QuorumState): void {
     if (this.replicas.voter(key) === undefined) return

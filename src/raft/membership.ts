@@ -8,7 +8,10 @@ import type { QuorumState } from './quorum-state.ts'
 import type { Peer, Voter } from './types.ts'
 import { isDescribed, voterOf } from './voters.ts'
 
-/** Requests by which a follower updates its entry in the voter set, or adds itself to it (KIP-853, KIP-1186). */
+/**
+ * This file sends the requests by which a follower updates its entry in the voter set, or adds itself to that set
+ * (KIP-853, KIP-1186).
+ */
 
 /**
  * Asks the leader to add this node to the voter set, or to update its entry there. The request takes the place of a
@@ -22,8 +25,8 @@ export function requestMembership(quorum: QuorumState, role: Follower, leader: P
 }
 
 /**
- * Sends UpdateRaftVoter if the log has outdated endpoints or kraft.version levels for this voter. A static voter sends
- * the request once to each new leader.
+ * Sends UpdateRaftVoter if the log has outdated endpoints or kraft.version levels for this voter. A statically
+ * configured voter has no entry in the log, and sends the request once to each new leader.
  */
 function report(quorum: QuorumState, role: Follower, leader: Peer): boolean {
   const isKnown = quorum.log.kraftVersion === 0 ? role.hasReported : isDescribed(quorum.voters, quorum.localVoter)
@@ -60,8 +63,8 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Handles an AddRaftVoter response. Returns true for a temporary error, after which the request is repeated at the
- * usual interval, without a backoff.
+ * Handles an AddRaftVoter response. Returns true if the request succeeded, timed out or found the voter already added.
+ * If the request must be repeated in those cases, that happens at the usual interval, without a backoff.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>
   isTemporary(errorCode) || errorCode === ErrorCode.DUPLICATE_VOTER

@@ -6,8 +6,9 @@ import type { ReplicaKey, VoterEndpoint } from './types.ts'
 import { matchesKey } from './voters.ts'
 
 /**
- * Role of a voter that asks for pre-votes before it raises the epoch (KIP-996), so that a node with a bad connection
- * does not depose a leader that the others can reach. Keeps epoch, leader and vote of the previous role.
+ * The role of a voter that asks for pre-votes before it raises the epoch (KIP-996). Pre-votes prevent a node with a bad
+ * connection from deposing a leader that the other nodes can reach. In this role, the node keeps the epoch, the leader
+ * and the vote that it had in its previous role.
  */
 export class Prospective implements RoleState {
   readonly name = 'prospective'

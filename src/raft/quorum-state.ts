@@ -108,9 +108,9 @@ export class QuorumState {
   }
 
   /**
-   * Whether this node may start an election. Every voter may. So may a former voter, until its removal is known to be
-   * committed. It may have the longest log, and then no other node could be elected (section 4.2.2 of Ongaro's Raft
-   * thesis).
+   * Whether this node may start an election. Every voter may do so, and so may a former voter until its removal is
+   * known to be committed. The reason is that the former voter might have the longest log, and then no other node could
+   * be elected (section 4.2.2 of Ongaro's Raft thesis).
    */
   get mayStartElection(): boolean {
     if (!this.options.controllerRole) return false
@@ -171,13 +171,17 @@ export class QuorumState {
     return this.nowMs + electionTimeoutMs + this.options.random.below(electionTimeoutMs)
   }
 
-  /** Picks a random time at which the next election starts or times out, while the leader is unreachable. */
+  /**
+   * Picks a random time at which the next election starts or times out. It is used for elections that are held because
+   * the leader is unreachable.
+   */
   drawAttemptAtMs(attempts: number): number {
     return this.nowMs + this.options.random.below(attemptSpreadMs(attempts))
   }
 
   /**
-   * Moves to a higher epoch without a leader to follow. `leaderId` is set if only the leader's endpoints are unknown.
+   * Moves to a higher epoch without following a leader. `leaderId` is given if the leader's id is known but its
+   * endpoints are not.
    */
   becomeUnattached(epoch: number, leaderId = NO_NODE): void {
     assert(epoch > this.role.epoch, `epoch ${epoch} is not above the current epoch ${this.role.epoch}`)
@@ -201,7 +205,10 @@ export class QuorumState {
     this.#enter(new Prospective(this.role, this))
   }
 
-  /** Ends a failed pre-vote: follows the epoch's leader again if it is known, and otherwise becomes unattached. */
+  /**
+   * Ends a failed pre-vote. The node follows the epoch's leader again if it knows that leader, and otherwise becomes
+   * unattached.
+   */
   endProspective(before: Prospective): void {
     const { epoch, leaderId, leaderEndpoints, votedKey, highWatermark } = before
     if (leaderId !== NO_NODE && leaderId !== this.local.id && leaderEndpoints.length > 0) {
@@ -246,7 +253,10 @@ export class QuorumState {
     this.#enter(new Resigned(this.role.epoch, successors, this))
   }
 
-  /** Records the vote of this epoch, and restarts the election timeout because the candidate may win. */
+  /**
+   * Records this node's vote in the current epoch. It also restarts the election timeout, to give the candidate time to
+   * win.
+   */
   recordVote(voter: Unattached | Prospective, candidate: ReplicaKey): void {
     if (voter.votedKey !== undefined) return
     voter.votedKey = candidate
@@ -265,7 +275,8 @@ export class QuorumState {
   }
 
   /**
-   * Whether the node can stop: it was not the leader, there is a new leader or no other voter, or the wait has ended.
+   * Whether a node that is shutting down can stop now. A leader that has resigned can stop once there is a new leader
+   * or the shutdown timeout has expired. Any other node, including a sole voter, can stop at once.
    */
   get isShutDown(): boolean {
     if (!this.isShuttingDown) return false

@@ -88,8 +88,8 @@ export class Raft {
   }
 
   /**
-   * Handles records that could not be appended. They are fetched again after a pause, as the leader's copy may be
-   * damaged.
+   * Called when fetched records could not be appended. They are fetched again only after a pause, because the leader's
+   * copy may be damaged.
    */
   appendFailed(): void {
     const quorum = this.#quorum
@@ -230,8 +230,8 @@ const REQUEST_HANDLERS: RequestHandlers = {
 }
 
 /**
- * Handlers of responses. They return false if the request failed; the next request to that node then waits for the
- * backoff.
+ * The handlers of responses. A handler returns false if the request failed. The next request to the same node is then
+ * delayed by the retry backoff.
  */
 type ResponseHandlers = {
   readonly [A in SentApi as A['apiKey']]: (quorum: QuorumState, from: Peer, response: A['response']) => boolean

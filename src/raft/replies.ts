@@ -12,7 +12,10 @@ export const leaderOf = ({ role }: QuorumState): { leaderId: number; leaderEpoch
   leaderEpoch: role.epoch,
 })
 
-/** Returns the leader's endpoint for the listener of the request; none if the version has no such field. */
+/**
+ * Returns a list with the leader's endpoint for the listener on which the request arrived. The list is empty if that
+ * endpoint is unknown, or if this version of the response has no field for endpoints.
+ */
 export function nodeEndpoints(quorum: QuorumState, listener: string, hasField: boolean) {
   const endpoint = hasField ? quorum.leaderEndpoint(listener) : undefined
   return endpoint ? [{ nodeId: quorum.role.leaderId, host: endpoint.host, port: endpoint.port }] : []

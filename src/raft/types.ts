@@ -130,7 +130,10 @@ export interface RaftOptions {
   /** Listener on which controllers reach each other: the first of controller.listener.names. */
   readonly listenerName: string
   readonly clusterId: string
-  /** Whether the node has the controller role. Other nodes never vote, and fetch without syncing the log before. */
+  /**
+   * Whether the node has the controller role. A node without that role never votes, and does not need to sync its log
+   * before it fetches.
+   */
   readonly controllerRole: boolean
   /**
    * The voters from controller.quorum.voters, whose directory ids are all zeros. The set is empty if that key is not
@@ -145,8 +148,8 @@ export interface RaftOptions {
   readonly stored: ElectionState | undefined
   /**
    * True if this voter's disk may have been replaced, so that it may have acknowledged records that it no longer has.
-   * That is assumed for an empty metadata log in two cases: no user has formatted the directory, or the node has
-   * partitions. The default is false.
+   * That is assumed if the metadata log is empty and either no user has formatted the directory, or the node already
+   * stores topic partitions. The default is false.
    */
   readonly mayHaveLostLog?: boolean
   readonly clock: Clock
@@ -270,8 +273,8 @@ export type SnapshotStep =
   | { readonly step: 'write'; readonly id: SnapshotId; readonly position: number; readonly bytes: Buffer }
   /**
    * Verifies the downloaded file, gives it its final name, empties the log so that it restarts at the snapshot's end
-   * offset, and loads the snapshot. `RaftDriver` then calls `snapshotInstalled`. If the file is damaged, it removes the
-   * file and calls `snapshotFailed`.
+   * offset, and loads the snapshot. `RaftDriver` then calls `snapshotInstalled`. If the file is damaged, `RaftDriver`
+   * removes it and calls `snapshotFailed` instead.
    */
   | { readonly step: 'install'; readonly id: SnapshotId }
   /** Removes the partial file: the leader no longer has this snapshot, or there is another leader. */
@@ -288,8 +291,8 @@ export interface Leadership {
   /** The leader's controller listeners, as far as known. */
   readonly endpoints: readonly VoterEndpoint[]
   /**
-   * The first offset of the epoch, if this node leads. The controller may become active once the high watermark is
-   * above it.
+   * The first offset of the current epoch, or undefined if this node is not the leader. The controller may become
+   * active once the high watermark is above this offset.
    */
   readonly epochStartOffset: Offset | undefined
 }

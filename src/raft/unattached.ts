@@ -25,8 +25,9 @@ export class Unattached implements RoleState {
   }
 
   /**
-   * Decides whether to grant a vote. If this node has already voted in this epoch, that vote decides. Otherwise it
-   * refuses if it knows a leader, and grants the vote only if the candidate's log is at least as complete as its own.
+   * Decides whether to grant a vote. If this node has already voted in this epoch, it grants the vote only to the same
+   * candidate. Otherwise it grants the vote only if it knows no leader and the candidate's log is at least as complete
+   * as its own.
    */
   grantsVote(candidate: ReplicaKey, isUpToDate: boolean): boolean {
     if (this.votedKey !== undefined) return matchesKey(this.votedKey, candidate)

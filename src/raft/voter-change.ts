@@ -60,7 +60,10 @@ export function keyRefusal({ id, directoryId }: ReplicaKey): ChangeResult | unde
   return changeResult(ErrorCode.INVALID_REQUEST, 'the request needs the node id and the directory id of the voter')
 }
 
-/** Returns why the voters cannot change now, or undefined if they can. Only UNSUPPORTED_VERSION is permanent. */
+/**
+ * Returns an error result if the voter set cannot be changed now, or undefined if it can. All of the errors except
+ * UNSUPPORTED_VERSION are temporary.
+ */
 export function changeRefusal({ log }: QuorumState, { change, highWatermark }: Leader): ChangeResult | undefined {
   const later = (reason: string) => changeResult(ErrorCode.REQUEST_TIMED_OUT, `${reason}; try again`)
   if (change !== undefined) return later('the leader is still handling another change of the voters')
@@ -76,7 +79,7 @@ export function changeRefusal({ log }: QuorumState, { change, highWatermark }: L
 /** Formats a replica's node id and directory id for an error message. */
 export const describeKey = ({ id, directoryId }: ReplicaKey): string => `${id} (directory ${directoryId})`
 
-/** Returns whether a voter has an endpoint on the listener that the controllers use between them. */
+/** Returns whether a voter has an endpoint on the listener that the controllers use to talk to each other. */
 export const isReachable = (quorum: QuorumState, endpoints: Parameters<typeof endpointOf>[0]): boolean =>
   endpointOf(endpoints, quorum.options.listenerName) !== undefined
 

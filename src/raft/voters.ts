@@ -80,7 +80,10 @@ export const isDescribed = (voters: VoterSet, own: Voter): boolean =>
       voter.kRaftVersionFeature.maxSupportedVersion === own.kRaftVersionFeature.maxSupportedVersion,
   )
 
-/** Returns the voter set with this voter's entry replaced, or appended if the set has no entry with its key. */
+/**
+ * Returns a voter set in which `own` replaces the entry with the same key. If there is no such entry, `own` is
+ * appended.
+ */
 export function withVoter(voters: VoterSet, own: Voter): VoterSet {
   if (!voters.some((voter) => sameKey(voter, own))) return [...voters, own]
   return voters.map((voter) => (sameKey(voter, own) ? own : voter))

@@ -31,8 +31,9 @@ export class JobResults {
 }
 
 /**
- * The forms in which a stored schema is printed when it is compared with a request. Several are needed, since another
- * registry, or a request with `normalize`, may have stored the same schema as a different text.
+ * The forms in which a stored schema is printed when it is compared with a request. Several are needed, because the
+ * same schema may be stored as a different text if it was registered with `normalize` or by another registry
+ * implementation.
  */
 type Form = 'asGiven' | 'normalized' | 'loose'
 
@@ -100,8 +101,9 @@ export class Candidate {
   }
 
   /**
-   * The convention by which this client numbers nested Protobuf messages, when it writes the index of a message type in
-   * front of a record. It is undefined if all conventions give the same numbers for this schema.
+   * The convention that the requesting client uses to number nested Protobuf messages. A serializer writes these
+   * numbers in front of a record to identify its message type. The value is undefined if all conventions give the same
+   * numbers for this schema.
    */
   get counting(): ClientCounting | undefined {
     const { printed, request } = this.#options
@@ -143,8 +145,8 @@ export class Candidate {
     const stored = normalize ? undefined : versions.find(({ fingerprint }) => fingerprint === exact)
     if (stored !== undefined) return stored
     for (const version of versions) {
-      // A version that was stored earlier may have its numbers rounded to doubles. Compare its stored text directly,
-      // because parsing and printing it again would reorder numeric keys, such as "404", in an Avro schema.
+      // An older version may have been stored with its numbers rounded to doubles. Compare its stored text directly,
+      // because parsing and printing an Avro schema again would reorder numeric keys such as "404".
       if (version.fingerprint === rounded && !version.keepsSpelling) return version
       const found =
         version.fingerprint === exact ? exact : await this.#fingerprint(version, normalize ? 'normalized' : 'asGiven')
@@ -196,7 +198,10 @@ export class Candidate {
     return level.endsWith('_TRANSITIVE') ? versions : versions.slice(0, 1)
   }
 
-  /** Finds the first of these versions with which the schema is incompatible, and returns the reasons. */
+  /**
+   * Finds the first of `versions` with which the schema is incompatible, and returns the reasons for that
+   * incompatibility. Returns an empty list if there is no such version.
+   */
   async incompatibilities(versions: readonly Version[]): Promise<string[]> {
     const { passed } = this.#options.results
     const level = this.#options.state.settingsOf(this.#options.subject).compatibilityLevel

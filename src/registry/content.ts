@@ -32,7 +32,10 @@ export const contentJson = ({ schemaType, references, metadata, ruleSet, schema 
   schema,
 })
 
-/** Returns a digest in the form of a UUID, which is equal for equal contents. It is the GUID of a new schema. */
+/**
+ * Returns a digest of the content, formatted as a UUID. Equal contents have equal digests. The digest also serves as
+ * the GUID of a new schema.
+ */
 export function fingerprintOf({ schemaType, schema, references, metadata, ruleSet }: Content): string {
   const named = references.map(({ name, subject, version }) => [name, subject, version])
   const contract = metadata || ruleSet ? sortedJson([metadata, ruleSet]) : ''

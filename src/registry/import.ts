@@ -31,7 +31,10 @@ export interface ImportedLevel {
   readonly level: CompatibilityLevel
 }
 
-/** Sets compatibility levels. A subject or a registry that already has its own level keeps that level. */
+/**
+ * Imports the global compatibility level and the levels of subjects. A level that is already set in this registry is
+ * not overwritten.
+ */
 export async function importLevels(store: Store, levels: readonly ImportedLevel[]): Promise<void> {
   for (let from = 0; from < levels.length; from += RECORDS_PER_WRITE) {
     await store.write(({ configs }) => {
@@ -44,7 +47,10 @@ export async function importLevels(store: Store, levels: readonly ImportedLevel[
   }
 }
 
-/** Adds the versions that the registry lacks. Throws a RegistryError, before any write, if an id or version is taken. */
+/**
+ * Adds the versions that the registry lacks. If an id or a version number is already used by another schema, it throws
+ * a RegistryError before it writes anything.
+ */
 export async function importVersions(store: Store, versions: readonly ImportedVersion[]): Promise<void> {
   await store.read((state) => void missingOf(state, versions))
   for (let from = 0; from < versions.length; ) {
@@ -82,7 +88,7 @@ function recordOf(imported: ImportedVersion): TopicRecord {
   const { guid, deleted } = imported
   const fingerprint = fingerprintOf(imported)
   // Only Odradek uses the fingerprint of a schema's content as its GUID. A version with any other GUID is therefore
-  // stored as one that another registry has written.
+  // stored as if another registry implementation had written its record.
   const { key, value } = newVersionRecord({ ...imported, guid: fingerprint }, guid === fingerprint, undefined)
   return { key, value: { ...value, guid, deleted } }
 }

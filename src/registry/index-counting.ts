@@ -10,7 +10,7 @@ export type ClientCounting = IndexCounting | 'unknown'
 /**
  * Returns whether the client that sends a Protobuf schema counts map entry types in the message indexes of its records.
  *
- * @param client the header Confluent-Client-Version, such as `python/2.16.2`, or else the header User-Agent
+ * @param client the value of the HTTP header Confluent-Client-Version, such as `python/2.16.2`, or else of User-Agent
  */
 export function countingOf(schema: string, client = ''): ClientCounting {
   // Confluent's serializers for Python and JavaScript send the same descriptor, but only Python's counts map entry

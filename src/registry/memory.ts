@@ -1,6 +1,9 @@
 // This file estimates the heap memory of values, so that the registry can limit how much data it holds.
 
-/** The heap memory of an empty object with the pointer to it. Numbers and the headers of strings take less. */
+/**
+ * The heap memory that an empty object and the pointer to it take together. A number or the header of a string takes
+ * less.
+ */
 const BYTES_PER_VALUE = 64
 
 /** Estimates the bytes that a parsed JSON value takes on the heap. */

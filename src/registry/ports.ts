@@ -19,8 +19,8 @@ export interface SchemasTopic {
   /** The topic id in this node's metadata, or undefined if there is no such topic. */
   readonly id: string | undefined
   /**
-   * The offset after the last committed record. It is defined only if this node has the only replica, and so needs no
-   * request to learn it.
+   * The offset after the last committed record. It is defined only if this node has the only replica of `_schemas`,
+   * because the node then knows the offset without asking another broker.
    */
   readonly knownEnd: number | undefined
   /** Whether the registries of other nodes may write too. */
@@ -40,14 +40,15 @@ export interface SchemasTopic {
    */
   end(): Promise<number | undefined>
   /**
-   * Reads committed batches, of which the last may be cut short. Returns undefined if the log does not continue at this
-   * position.
+   * Reads committed batches from a position. The last batch may be cut short. Returns undefined if the position is no
+   * longer valid in the log.
+   *
    * @param lastEpoch leader epoch of the batch before the position; -1 if unknown
    */
   read(from: Position, lastEpoch: number): Promise<Buffer | undefined>
   /**
    * Appends a batch if the log ends at this position, and resolves with true when the batch is committed. Resolves with
-   * false if the log ends elsewhere. After a rejection the batch may be in the log.
+   * false if the log ends elsewhere. If the promise rejects, the batch may or may not have been appended.
    */
   append(at: Position, batch: Buffer): Promise<boolean>
 }

@@ -52,7 +52,8 @@ export class Registry {
   }
 
   /**
-   * Registers the start-up schemas one after another. @throws RegistryError that names the file of the failing schema
+   * Registers the schemas that are configured to be loaded at startup, one after another. If one of them fails, the
+   * RegistryError names its file.
    */
   async registerAll(schemas: readonly StartSchema[]): Promise<void> {
     const earlier: EarlierSchema[] = []
@@ -70,7 +71,8 @@ export class Registry {
   }
 
   /**
-   * Imports schema versions and compatibility levels from another registry. Schema ids are kept. @throws RegistryError
+   * Imports schema versions and compatibility levels from another registry. Schema ids are kept. Throws a RegistryError
+   * if the import fails, for example because an id is already used by another schema.
    */
   async importVersions(versions: readonly ImportedVersion[], levels: readonly ImportedLevel[]): Promise<void> {
     await importVersions(this.#store, versions)

@@ -14,8 +14,8 @@ export interface StartSchema {
   /** The format of the schema. By default it is detected from the extension of the file and from the text. */
   readonly schemaType?: SchemaType | undefined
   /**
-   * The schemas that this schema refers to. By default they are those earlier start-up schemas whose names occur in its
-   * text.
+   * The schemas that this schema refers to. By default, they are the schemas that were registered earlier during
+   * startup and whose names occur in this schema's text.
    */
   readonly references?: readonly SchemaReference[] | undefined
 }
@@ -44,7 +44,7 @@ function topOf(text: string): JsonObject {
 }
 
 /**
- * A schema from the registry's start-up list that has already been registered, so that later schemas can refer to it.
+ * A schema that has already been registered during startup. The schemas that are registered after it can refer to it.
  */
 export interface EarlierSchema extends StartSchema {
   readonly schemaType: SchemaType
@@ -52,8 +52,8 @@ export interface EarlierSchema extends StartSchema {
 }
 
 /**
- * Returns the request that registers a schema from the start-up list. If it refers to a name that several earlier
- * schemas have, the last of them is used.
+ * Returns the request that registers a schema during startup. If the schema refers to a name that several earlier
+ * schemas have, the last of those schemas is used.
  */
 export function requestOf(schema: StartSchema, earlier: readonly EarlierSchema[]): SchemaRequest {
   const { text, file = '', schemaType = typeOfSchemaFile(file, text) } = schema

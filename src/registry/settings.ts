@@ -1,4 +1,5 @@
-// Reads and changes the configs and modes of subjects. The subject null stands for the global setting.
+// This file reads and changes the configs and modes of subjects. Passing null as the subject selects the global
+// setting.
 import { CODE, notPermitted, RegistryError } from './errors.ts'
 import { memoryOfSetting, type RegistryState, type Settings } from './state.ts'
 import type { Decision } from './store.ts'
@@ -12,8 +13,8 @@ export function checkWritable(state: RegistryState, subject: string | null): voi
 }
 
 /**
- * Returns a subject's config. Without `orGlobal`, a subject that has no config of its own is an error, as clients
- * expect.
+ * Returns a subject's config. If the subject has no config of its own, it returns the global config when `orGlobal` is
+ * set, and otherwise throws the error that clients expect.
  */
 export function configOf(state: RegistryState, subject: string | null, orGlobal = false): Settings {
   const own = subject === null || orGlobal ? state.settingsOf(subject) : state.configs.get(subject)

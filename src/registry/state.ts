@@ -15,7 +15,9 @@ export interface Version extends Content {
   readonly fingerprint: string
   /** True if another registry has written the record. That registry may have reordered the schema. */
   readonly isForeign: boolean
-  /** False if the writer of the record may have rounded the numbers of the schema; see `roundedText`. */
+  /**
+   * False if the registry that wrote this record may have rounded the numbers in the schema text. See `roundedText`.
+   */
   readonly keepsSpelling: boolean
   /**
    * The ways in which the clients that sent this Protobuf schema number its nested messages in message indexes. They
@@ -84,7 +86,10 @@ const inContextOf = (subject: string) => (version: Version) => contextOf(version
 
 const placeOf = ({ subject, version }: Omit<SchemaReference, 'name'>): string => `${version} ${subject}`
 
-/** The heap memory of a version's entries in the indexes, and of its fields besides the stored record. */
+/**
+ * The fixed heap memory that each schema version takes in addition to its stored record. It covers the version's other
+ * fields and its entries in the indexes.
+ */
 const BYTES_PER_VERSION = 1024
 
 /** Estimates the memory of a version from the value of its record. */
@@ -104,7 +109,8 @@ export interface StateOptions {
 }
 
 /**
- * The subjects, versions and settings that the records of `_schemas` describe. Only replaying a record changes them.
+ * The subjects, versions and settings that the records of `_schemas` describe. This state changes only when a record is
+ * replayed.
  */
 export class RegistryState {
   /** The configs by subject. The key null stands for the whole registry. */
@@ -232,7 +238,10 @@ export class RegistryState {
     return found?.version === name && (withDeleted || !found.deleted) ? found : undefined
   }
 
-  /** Returns a version. @throws RegistryError that says whether the subject or only the version is missing */
+  /**
+   * Returns a version of a subject. If it does not exist, throws a RegistryError that says whether the whole subject or
+   * only the version is missing.
+   */
   get(subject: string, name: VersionName, withDeleted = false): Version {
     const found = this.find(subject, name, withDeleted)
     if (found !== undefined) return found
@@ -278,8 +287,8 @@ export class RegistryState {
   }
 
   /**
-   * Removes the prefix `:.:`, which names the default context, from a subject name. The prefix stays if a subject is
-   * stored with it.
+   * Removes the prefix `:.:`, which names the default context, from a subject name. The prefix is kept if the registry
+   * has a subject whose stored name includes it.
    */
   unqualified(subject: string): string {
     const isStored = this.#subjects.has(subject) || this.configs.has(subject) || this.modes.has(subject)

@@ -75,10 +75,10 @@ export class Store {
 
   /**
    * Calls `look` with a registry state that includes every change acknowledged by any node. If the leader of `_schemas`
-   * does not answer, it uses this node's possibly outdated copy instead. That copy may answer only for items that it
-   * has, because it cannot prove that an item does not exist.
+   * does not answer, this node's possibly outdated copy is used instead. That copy cannot prove that an item does not
+   * exist, so the read fails if the copy lacks the requested item.
    *
-   * @throws RegistryError
+   * @throws RegistryError if `_schemas` cannot be read, or if `look` throws one
    */
   async read<T>(look: (state: RegistryState) => T | Promise<T>): Promise<T> {
     const copy = this.#copy
@@ -96,9 +96,10 @@ export class Store {
 
   /**
    * Makes a change: calls `decide` to compute its records, writes them, and resolves when they are committed. `decide`
-   * runs several times, so it should cache expensive work: its first run delays no other change, but later runs do.
+   * runs several times, and should cache expensive work. Its first run is concurrent with other changes, but other
+   * changes must wait for its later runs.
    *
-   * @throws RegistryError
+   * @throws RegistryError if `decide` refuses the change, or if the records cannot be written
    */
   async write<T>(decide: Decide<T>): Promise<T> {
     const { clock } = this.#system

@@ -34,8 +34,7 @@ export class TopicCopy {
   /** The queued read of `_schemas`, which starts when the read in progress has finished. */
   #next: Promise<void> | undefined
   /**
-   * The topic id of `_schemas` if a test has asked to reset the registry, so that the deletion of that topic is
-   * expected.
+   * The id of the `_schemas` topic whose deletion is expected. It is set when a test has asked to reset the registry.
    */
   #expectedToGo: string | undefined
 
@@ -121,7 +120,7 @@ export class TopicCopy {
    * Replays further records of `_schemas` into the in-memory copy, up to the offset `end`. Returns false if the copy
    * cannot be brought up to date this way.
    *
-   * @param end undefined to read as far as the leader serves records
+   * @param end the offset at which to stop, or undefined to read all records that the leader serves
    * @param refusesGaps whether to return false at a gap in the offsets. Compaction may have removed a tombstone there,
    *   for a key that the copy still has.
    */

@@ -165,7 +165,8 @@ export const isReference = (json: unknown): json is SchemaReference =>
   isObject(json) && typeof json.name === 'string' && typeof json.subject === 'string' && Number.isInteger(json.version)
 
 /**
- * Reads the settings from a config record. It drops the subject and the null values, which other registries write too.
+ * Reads the settings from a config record. Other registries also write a `subject` field and fields with null values
+ * into such a record. Those fields are dropped.
  */
 function settingsOf(value: JsonObject): Settings {
   const level = value.compatibilityLevel as CompatibilityLevel | null | undefined

@@ -17,16 +17,16 @@ export class HostedPartitions {
   readonly #byTopic = new Map<string, Map<number, Partition>>()
   readonly #absent: AbsentReplicas
   /**
-   * The first metadata image that this broker applied after its start. A replica that it assigns to this broker may
-   * have had a log here before the start.
+   * The first metadata image that this broker applied after it started. If this image assigns a replica to the broker,
+   * the broker may already have had a log for that replica before it started.
    */
   #atStart: MetadataImage | undefined
   readonly #logs: LogManager
   /** The replicas whose logs were found to have lost a range of records at start-up. */
   readonly #withHole = new Set<Partition>()
   /**
-   * Replicas that have no log because their directory name is in use, by topic id and index. The creation is retried
-   * after each change of the metadata.
+   * The replicas whose log could not be created because its directory name is in use, keyed by topic id and partition
+   * index. Creating the log is retried after each change of the metadata.
    */
   readonly #blocked = new Map<string, { topicId: string; index: number }>()
   readonly #context: PartitionContext
@@ -129,7 +129,8 @@ export class HostedPartitions {
       return isNewEpoch ? partition : undefined
     } catch (error) {
       if (!isStorageFailure(error)) throw error
-      // A replica that already exists is not reported as missing: it has gone offline with its log directory.
+      // If this broker already hosts the replica, the replica is not reported as missing. It has merely gone offline
+      // together with its log directory.
       if (this.get(topic, index) !== undefined) return undefined
       this.#absent.add(topic, index, error.message)
       if (error instanceof DiskError && error.code === 'EEXIST')

@@ -69,8 +69,8 @@ export class LeaderState {
   }
 
   /**
-   * Forgets which followers have copied this log from its start, since they may have fetched from another leader in
-   * between.
+   * Forgets which followers have copied this log from its start, because they may have fetched a part of their copy
+   * from another leader.
    */
   forgetCopies(): void {
     for (const remote of this.#remotes.values()) remote.copyBeganAt = undefined
@@ -118,7 +118,10 @@ export class LeaderState {
     return end
   }
 
-  /** The ISR plus a follower whose addition is pending. A member whose removal is pending is still included. */
+  /**
+   * The ISR, plus any follower whose addition to the ISR is pending. A member whose removal is pending is still
+   * included.
+   */
   get maximalIsr(): readonly number[] {
     return this.#proposal?.kind === 'expand' ? this.#proposal.isr : this.#partition.isr
   }
@@ -168,7 +171,10 @@ export class LeaderState {
     return this.#proposal
   }
 
-  /** Returns whether a follower may join the ISR: active, and not restarted since its last fetch (KIP-903). */
+  /**
+   * Returns whether a follower may join the ISR. Its broker must be active, and must not have restarted since the
+   * follower's last fetch (KIP-903).
+   */
   #isEligible({ brokerId, brokerEpoch }: RemoteReplica): boolean {
     const { isActive, brokerEpochOf } = this.#context
     return isActive(brokerId) && (brokerEpoch === -1 || brokerEpoch === brokerEpochOf(brokerId))

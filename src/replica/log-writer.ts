@@ -29,7 +29,8 @@ export class LogWriter {
   }
 
   /**
-   * Writes all scheduled logs now. Does not wait for fsync: partitions that need one notify their write waiters later.
+   * Writes all scheduled logs now. It does not wait for fsync. If a partition needs an fsync, the requests that wait
+   * for its write are notified later.
    */
   flush(): void {
     const dirty = this.#dirty

@@ -25,7 +25,10 @@ export interface PartitionContext {
   monotonicMs(): number
   /** Returns whether the broker is registered and unfenced. */
   isAlive(brokerId: number): boolean
-  /** Returns whether the broker may join an ISR: registered, unfenced and not in controlled shutdown. */
+  /**
+   * Returns whether a broker may join an ISR. The broker must be registered and unfenced, and must not be in controlled
+   * shutdown.
+   */
   isActive(brokerId: number): boolean
   /** Returns the epoch of the broker's registration; undefined if it is not registered. */
   brokerEpochOf(brokerId: number): BrokerEpoch | undefined
@@ -34,7 +37,10 @@ export interface PartitionContext {
 /** Returns a key that is unique across deleted and recreated topics. */
 export const partitionKey = ({ topicId, index }: { topicId: string; index: number }): string => `${topicId}:${index}`
 
-/** Copy of the partition's log in another log directory, while the replica moves there (KIP-113). */
+/**
+ * The copy of a partition's log that is built in another log directory while the replica is moving to that directory
+ * (KIP-113).
+ */
 export interface FutureCopy {
   readonly logStartOffset: Offset
   /** Called when the current log was truncated to `offset`. */
@@ -319,9 +325,9 @@ export class Partition {
   }
 
   /**
-   * Appends batches that were copied from another log to the log of a leader, and keeps their offsets. Each batch gets
-   * this leader's epoch. Its producer fields are cleared, since producer ids, sequence numbers and transactions of the
-   * source mean nothing here. The caller must have the log written afterwards.
+   * Appends batches from another log to this leader's log, and keeps their offsets. Each batch gets this leader's
+   * epoch. The producer fields of each batch are cleared, since the source's producer ids, sequence numbers and
+   * transactions mean nothing here. The caller must then schedule a write of the log to its file.
    *
    * @param start the offset at which a new log begins, unless the first batch begins earlier
    */

@@ -30,7 +30,10 @@ export interface LeaderLinks {
 
 /** Connection to the active controller. */
 interface AlterPartitionChannel {
-  /** Sends AlterPartition. Rejects if no response arrives, or if the controller lacks v3 (Apache Kafka before 3.5). */
+  /**
+   * Sends an AlterPartition request. Rejects if no response arrives, or if the controller does not support version 3 of
+   * that API, as in Apache Kafka before 3.5.
+   */
   alterPartition(request: typeof AlterPartitionRequest.Input): Promise<AlterPartitionResponse>
 }
 

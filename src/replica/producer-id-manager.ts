@@ -19,10 +19,10 @@ export type AllocateBlock = () => Promise<ProducerIdBlock>
 const PREFETCH_AT = 0.9
 
 /**
- * Assigns producer ids (KIP-98) from blocks. Ids left in a block when the broker stops are never used.
- *
- * Apache Kafka answers COORDINATOR_LOAD_IN_PROGRESS while it requests a block; here callers wait for it. One request is
- * pending at a time, and all callers share its outcome. After a failure the next call requests again.
+ * Assigns producer ids (KIP-98) from blocks that the controller allocates. Ids that are left in a block when the broker
+ * stops are never used. While a block is being requested, Apache Kafka answers COORDINATOR_LOAD_IN_PROGRESS, whereas
+ * this class makes callers wait for the block. Only one request for a block is pending at a time, and all callers share
+ * its outcome. If it fails, the next call sends a new request.
  */
 export class ProducerIdManager {
   readonly #allocate: AllocateBlock

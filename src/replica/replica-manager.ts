@@ -67,8 +67,8 @@ export interface ReplicaManagerOptions {
   topicConfig(image: MetadataImage, topic: string): TopicConfig
   logger: Logger
   /**
-   * Returns the total size of the responses that clients have not received yet. The larger it is, the smaller new Fetch
-   * responses are made. The default is 0.
+   * Returns the total size of the responses that clients have not received yet. The larger this size is, the smaller
+   * the broker makes new Fetch responses. If this option is omitted, the size counts as 0.
    */
   unsentBytes?: () => number
   /** Returns the limit for the producer ids of all partitions together. Default: no limit. */
@@ -128,7 +128,10 @@ export class ReplicaManager {
   readonly onAppend: AppendListener | undefined
   readonly #logs: LogManager
   readonly #brokerId: number
-  /** Returns the epoch of this broker's registration; undefined without connections to other brokers. */
+  /**
+   * Returns the epoch of this broker's registration, or undefined if the replica manager has no connections to other
+   * brokers.
+   */
   readonly #ownEpoch: () => number | undefined
   readonly #hosted: HostedPartitions
   #image: MetadataImage = EMPTY_IMAGE
@@ -269,7 +272,10 @@ export class ReplicaManager {
     })
   }
 
-  /** Appends records; see serve/append.ts, and serve/append-in-transaction.ts for transactions of clients. */
+  /**
+   * Appends records. The implementation is in serve/append.ts. Transactional appends of clients go through
+   * serve/append-in-transaction.ts first.
+   */
   append(request: AppendRequest): Promise<ProduceResult[]> {
     const { transactionalId } = request
     return transactionalId === undefined ? append(this, request) : appendInTransaction(this, request, transactionalId)
@@ -296,7 +302,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Starts moving replicas to other log directories of this broker. Returns an error code for each, without waiting.
+   * Starts moving replicas to other log directories of this broker. Returns an error code for each replica, and does
+   * not wait for the moves to finish.
    */
   alterLogDirs(wanted: readonly WantedDirectory[]): ErrorCode[] {
     const find = (topic: string, partition: number) => this.find({ topic, topicId: ZERO_UUID, partition })
@@ -304,8 +311,8 @@ export class ReplicaManager {
   }
 
   /**
-   * Returns the id of the log directory that the metadata should name for a replica: the current one, or the target of
-   * a move.
+   * Returns the id of the log directory that the metadata should name for a replica. That is the directory that holds
+   * the replica now, unless the target directory of a move has already been reported to the controller.
    */
   directoryOf(topic: string, index: number): string | undefined {
     const partition = this.#hosted.get(topic, index)

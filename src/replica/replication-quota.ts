@@ -87,7 +87,10 @@ export class LeaderQuota extends ReplicationQuota {
     super('leader', options)
   }
 
-  /** Returns whether a follower is throttled. ISR members never are, since they would drop out of the ISR. */
+  /**
+   * Returns whether a follower is throttled. An ISR member is never throttled, since throttling would make it drop out
+   * of the ISR.
+   */
   throttles(partition: Partition, replicaId: number): boolean {
     return this.isListed(partition) && !partition.isr.includes(replicaId) && this.isExceeded
   }
@@ -99,8 +102,9 @@ export class FollowerQuota extends ReplicationQuota {
   }
 
   /**
-   * Returns whether the replication of a partition is throttled. `lag` is the number of records by which it is behind
-   * the leader's high watermark, or undefined before the first response. A replica without lag is never throttled.
+   * Returns whether the replication of a partition is throttled. `lag` is the number of records by which the local
+   * replica is behind the leader's high watermark, or undefined before the first Fetch response. A replica without lag
+   * is never throttled.
    */
   throttles(partition: Partition, lag: number | undefined): boolean {
     return lag !== 0 && this.isListed(partition) && this.isExceeded

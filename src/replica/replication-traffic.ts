@@ -11,7 +11,10 @@ export class ReplicationTraffic {
   bytesIn = 0
   /** Bytes sent to followers (Kafka's metric ReplicationBytesOutPerSec). */
   bytesOut = 0
-  /** Bytes received for replicas that a reassignment adds (Kafka's metric ReassignmentBytesInPerSec). */
+  /**
+   * The number of bytes fetched for replicas that a reassignment is adding to this broker (Kafka's metric
+   * ReassignmentBytesInPerSec).
+   */
   reassignmentBytesIn = 0
   /** Bytes sent to replicas that a reassignment adds (Kafka's metric ReassignmentBytesOutPerSec). */
   reassignmentBytesOut = 0

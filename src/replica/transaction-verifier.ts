@@ -90,7 +90,8 @@ export class TransactionVerifier {
   }
 
   /**
-   * Starts the verification for one partition. The result's verification is null if the coordinator need not be asked.
+   * Starts the verification for one partition. The field `verification` of the result is null if the coordinator does
+   * not need to be asked.
    */
   #start({ producerId, producerEpoch, operation }: TransactionalWrite, name: WrittenPartition): VerifiedPartition {
     const partition = this.#options.find(name)

@@ -35,8 +35,8 @@ export interface AppendRequest {
    */
   origin: 'client' | 'coordinator'
   /**
-   * The version of the Produce request. Internal appends set it too, but there it only decides whether an error result
-   * includes the current leader.
+   * The version of the Produce request. The broker's internal appends set it too. For those, it only decides whether an
+   * error result includes the current leader.
    */
   apiVersion: number
   /** The producer's transactional id. It is set if a client sends batches of a transaction. */
@@ -63,10 +63,16 @@ export interface ProduceEntry extends PartitionName {
   verification?: Verification | null | undefined
 }
 
-/** Is called before a follower removes its records from `offset` on, because the log of its leader does not have them. */
+/**
+ * A listener that is called before a follower removes its records from `offset` on. The follower removes them because
+ * its leader's log does not have them.
+ */
 export type DivergenceListener = (follower: Partition, offset: number) => void
 
-/** Is called when a leader has appended `records`, or has recognized them as a duplicate of an earlier batch. */
+/**
+ * A listener that is called when a leader has appended `records`, or has recognized them as a duplicate of an earlier
+ * batch.
+ */
 export type AppendListener = (leader: Partition, records: Buffer, info: AppendInfo) => void
 
 export interface ProduceResult extends PartitionName {
@@ -113,7 +119,10 @@ export interface FetchPartition extends PartitionName {
   fetchOffset: number
   /** Leader epoch that the client knows; -1 if it is not to be checked. */
   currentLeaderEpoch: number
-  /** Epoch of the last record that the follower has, to detect divergence; -1 if it is not to be checked. */
+  /**
+   * The leader epoch of the follower's last record. The leader uses it to detect that the two logs diverge. The value
+   * -1 skips that check.
+   */
   lastFetchedEpoch: number
   /** The follower's log start offset; -1 for consumers. */
   logStartOffset: number

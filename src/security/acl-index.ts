@@ -63,7 +63,10 @@ class TypeIndex {
     if (isPrefix) this.#countPrefix(name, 1)
   }
 
-  /** Removes an ACL. It leaves no empty map behind, since a resource without ACLs may be open to everyone. */
+  /**
+   * Removes an ACL. It leaves no empty map behind, because the resource would then still seem to have ACLs. That
+   * matters since a resource without ACLs may be open to everyone.
+   */
   remove(acl: Acl): void {
     const { resourceName: name, principal } = acl
     const isPrefix = acl.patternType === PATTERN_TYPE.PREFIXED

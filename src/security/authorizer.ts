@@ -60,7 +60,10 @@ export class Authorizer {
     return decision === 'allowed' || (decision === 'no acls' && this.#options.allowsUnlisted)
   }
 
-  /** Returns whether the operation is allowed on any resource of the type, existing or not (KIP-679). */
+  /**
+   * Returns whether the operation is allowed on at least one resource of the type, whether or not that resource exists
+   * (KIP-679).
+   */
   isAllowedSomewhere(requester: Requester, operation: Operation, resourceType: ResourceType): boolean {
     const index = this.#currentIndex()
     if (this.#isSuperUser(requester)) return true

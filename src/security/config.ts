@@ -11,8 +11,9 @@ const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthor
 const DEFAULT_PRINCIPALS = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder'
 
 /**
- * Configuration keys of authentication and authorization. The SASL keys can have the prefix
- * `listener.name.<listener>.`, and connections.max.reauth.ms also `listener.name.<listener>.<mechanism>.`.
+ * The configuration keys for authentication and authorization. The SASL keys can have the prefix
+ * `listener.name.<listener>.`. The key connections.max.reauth.ms can also have the prefix
+ * `listener.name.<listener>.<mechanism>.`.
  */
 export const securityConfig = configTable({
   ...oauthConfig,

@@ -43,7 +43,8 @@ interface Token {
 }
 
 /**
- * Parses `<module> <flag> (<option>=<value>)*;`, the single entry of sasl.jaas.config (KIP-85). @throws JaasError
+ * Parses the value of sasl.jaas.config, which is a single entry of the form `<module> <flag> (<option>=<value>)*;`
+ * (KIP-85). Throws a JaasError if the text is invalid.
  */
 export function parseJaas(text: string): JaasEntry {
   const tokens = new Tokens(text)
@@ -55,7 +56,7 @@ export function parseJaas(text: string): JaasEntry {
 /**
  * Parses a JAAS file, which consists of sections of the form `<name> { <entry>* };`.
  * @param properties the system properties, to which a value may refer as `${name}`
- * @throws JaasError that names the line
+ * @throws JaasError if the file is invalid. The message gives the line number.
  */
 export function parseJaasFile(text: string, properties: ReadonlyMap<string, string>): Map<string, JaasEntry[]> {
   const tokens = new Tokens(text)

@@ -1,4 +1,5 @@
-// Finds the JAAS login module of a SASL mechanism. Its options contain the users and their passwords.
+// This file finds the JAAS login module of a SASL mechanism. The module's options contain the users and their
+// passwords.
 import { isScram } from '../metadata/scram.ts'
 import { type JaasEntry, JaasError, type JaasFile, parseJaas } from './jaas.ts'
 import { OAUTHBEARER, OAUTHBEARER_MODULE } from './oauth/settings.ts'

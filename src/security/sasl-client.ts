@@ -24,8 +24,8 @@ const MAX_ITERATIONS = 1_000_000
 export interface SaslClient {
   readonly mechanism: string
   /**
-   * Starts an exchange. `answer` returns the token for a challenge, or undefined when the exchange is complete. Its
-   * first call has no challenge.
+   * Starts an exchange. `answer` returns the token for a challenge, or undefined when the exchange is complete. The
+   * first call of `answer` passes no challenge.
    */
   begin(): { answer(challenge: Buffer | undefined): Buffer | undefined }
 }
@@ -38,7 +38,7 @@ export function saslClient(credentials: PasswordCredentials, random: Random): Sa
   return { mechanism, begin: () => ({ answer }) }
 }
 
-/** Client side of SCRAM (RFC 5802). Caches the salted password, because it is the same on all nodes of a cluster. */
+/** The client side of SCRAM (RFC 5802). It caches the salted password, which is the same for all nodes of a cluster. */
 class ScramClient implements SaslClient {
   readonly mechanism: ScramMechanism
   readonly #user: string

@@ -7,7 +7,10 @@ export * from '../../base/json/value.ts'
 
 type Failure = JsonOptions['fail']
 
-/** Parses JSON. On an error it calls `fail` with the rest of a sentence, such as "is not JSON: ...". */
+/**
+ * Parses JSON. On an error it calls `fail` with a description that has no subject, such as "is not JSON: ...". The
+ * caller adds the subject.
+ */
 export const parseJson = (text: string, fail: Failure, options?: Pick<JsonOptions, 'allowsComments' | 'lines'>): Json =>
   parseExactJson(text, { fail, maxDepth: MAX_DEPTH, ...options })
 

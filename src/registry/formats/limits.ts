@@ -17,7 +17,10 @@ export const MAX_DECLARATIONS = 10_000
 export const MAX_COMPARISON_STEPS = 200_000
 /** Limit for the steps that decoding, encoding or validating one value takes. */
 export const MAX_VALUE_STEPS = 1_000_000
-/** Limit for the characters of a value as JSON. Long names in a schema could turn a small record into gigabytes. */
+/**
+ * The maximum number of characters in the JSON text of a value. Without this limit, long field names in a schema could
+ * turn a small record into gigabytes of text.
+ */
 export const MAX_JSON_LENGTH = 32 * 1024 * 1024
 /** The maximum number of incompatibilities that one comparison of two schemas reports. */
 export const MAX_INCOMPATIBILITIES = 20

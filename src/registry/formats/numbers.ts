@@ -1,7 +1,10 @@
 // This file provides exact arithmetic for JSON numbers, which may have more digits than a double can hold.
 import { isNumber, type Json, type JsonNumber, SpelledNumber } from './json.ts'
 
-/** Limit for the digits of a whole number that becomes a bigint, and for the digits that `toPrecision` prints. */
+/**
+ * The maximum number of digits in a whole number that is converted to a bigint. It is also the largest precision that
+ * `toPrecision` accepts.
+ */
 const MAX_DIGITS = 100
 
 /** The number `digits * 10^exponent`. The digits do not end with a zero, so equal numbers have equal fields. */
@@ -30,7 +33,7 @@ export function aligned(one: JsonNumber | string, other: JsonNumber | string): [
   return [a.digits * 10n ** BigInt(a.exponent - least), b.digits * 10n ** BigInt(b.exponent - least)]
 }
 
-/** Returns -1, 0 or 1, as the first number is less than, equal to or greater than the second number. */
+/** Returns -1 if the first number is less than the second, 0 if they are equal, and 1 if the first is greater. */
 export function compareNumbers(one: JsonNumber | string, other: JsonNumber | string): number {
   const [a, b] = typeof one === 'number' && typeof other === 'number' ? [one, other] : aligned(one, other)
   return a < b ? -1 : a > b ? 1 : 0
@@ -40,7 +43,10 @@ export function compareNumbers(one: JsonNumber | string, other: JsonNumber | str
 export const narrowed = (whole: bigint): number | bigint =>
   Number.isSafeInteger(Number(whole)) ? Number(whole) : whole
 
-/** Returns the value of a whole number in any spelling, such as `10.0` or `1e3`; undefined for all other JSON. */
+/**
+ * Returns the value of a whole number, however it is written, such as `10.0` or `1e3`. Returns undefined for any other
+ * JSON value.
+ */
 export function wholeOf(json: Json | undefined): number | bigint | undefined {
   if (typeof json === 'bigint' || Number.isSafeInteger(json)) return json as number | bigint
   if (!isNumber(json) || (typeof json === 'number' && !Number.isInteger(json))) return undefined

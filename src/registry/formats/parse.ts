@@ -27,8 +27,9 @@ export interface SchemaTexts {
 }
 
 /**
- * Parses a schema with all that it refers to. The libraries of a format are loaded at its first use.
- * @throws SchemaError with the cause
+ * Parses a schema together with all the schemas that it refers to. The libraries for a format are loaded when that
+ * format is first used.
+ * @throws SchemaError if the schema or one of its references is invalid
  */
 export const parseSchema = (source: SchemaSource, find: FindReference = () => undefined): Schema =>
   parseTexts(textsOf(source, find))
@@ -47,7 +48,8 @@ export function parseTexts({ type, text, dependencies }: SchemaTexts): Schema {
 }
 
 /**
- * Collects the texts of a schema and all its references. @throws SchemaError for a wrong reference, or too many bytes
+ * Collects the texts of a schema and all its references.
+ * @throws SchemaError if a reference cannot be resolved, or if the texts together exceed the size limit for a schema
  */
 export function textsOf(source: SchemaSource, find: FindReference): SchemaTexts {
   const dependencies = dependenciesOf(source, find)

@@ -87,9 +87,15 @@ export interface Schema {
    * @throws ValueError if the payload does not fit the schema
    */
   validate(payload: Buffer): void
-  /** Decodes a payload. A JSON payload is returned even if it does not fit its schema. @throws ValueError */
+  /**
+   * Decodes a payload. A JSON payload is returned even if it does not fit its schema. Throws a ValueError if the
+   * payload cannot be decoded.
+   */
   decode(payload: Buffer, options?: DecodeOptions): Json
-  /** Returns the name of the Protobuf message of a payload, unless it is the first message of the schema. */
+  /**
+   * Returns the name of a payload's Protobuf message type. Returns undefined if that type is the first one in the
+   * schema.
+   */
   messageOf?(payload: Buffer, options?: PayloadOptions): string | undefined
   /** Encodes a JSON value as a payload of this schema. @throws ValueError */
   encode(value: Json, options?: EncodeOptions): Buffer

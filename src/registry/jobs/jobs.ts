@@ -9,7 +9,10 @@ import { describeIncompatibility, type Schema, SchemaError, SchemaTooLargeError 
 export interface Printed {
   /** The text to store. */
   readonly text: string
-  /** The text with its numbers rounded to doubles, as older records in `_schemas` store it. See `roundedText`. */
+  /**
+   * The schema text with its numbers rounded to doubles. Older records in `_schemas` store schemas in this form. See
+   * the function `roundedText`.
+   */
   readonly roundedText: string
   /** The reason why the schema must not be registered as a new version, or undefined if it may be. */
   readonly objection: string | undefined
@@ -26,7 +29,8 @@ const JOBS = {
   print({ schema, normalize }: { schema: SchemaTexts; normalize: boolean }): Printed {
     const parsed = parseTexts(schema)
     const text = normalize ? parsed.normalText() : parsed.text
-    // Printing adds indentation and full names. The stored text must still be small enough to be parsed again.
+    // Check the size again, because printing the schema adds indentation and fully qualified names. The printed text is
+    // what the registry stores, so it must be small enough to be parsed again.
     checkSize({ ...schema, text }, ' when printed')
     return {
       text,
@@ -40,7 +44,11 @@ const JOBS = {
 
   serialize: ({ schema }: { schema: SchemaTexts }): string => parseTexts(schema).serialized(),
 
-  /** Returns why the schema cannot read the data of the old schema (`backward`), and the reverse (`forward`). */
+  /**
+   * Compares a schema with an older one. In the result, `backward` lists the reasons why the new schema cannot read
+   * data written with the old schema, and `forward` lists the reasons why the old schema cannot read data written with
+   * the new one.
+   */
   compare(job: { schema: SchemaTexts; old: SchemaTexts; backward: boolean; forward: boolean }) {
     if (!isDeepStrictEqual(lastCompared?.texts, job.schema))
       lastCompared = { texts: job.schema, schema: parseTexts(job.schema) }

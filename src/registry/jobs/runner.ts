@@ -7,7 +7,8 @@ import type { TimeSlicer } from '../time-slicer.ts'
 import { type Job, type JobInput, type JobName, type JobResult, outcomeOf } from './jobs.ts'
 
 /**
- * An Avro job up to this size runs on the main thread: it needs no library, and takes less time than starting a worker.
+ * A job runs on the main thread if its schemas are Avro and have at most this many bytes. Such a job needs no library,
+ * and takes less time than starting a worker thread.
  */
 const MAX_SMALL_BYTES = 10_000
 

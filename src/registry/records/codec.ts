@@ -104,15 +104,15 @@ export class RecordCodec {
   /**
    * Encodes a key or value with the latest schema of a subject.
    *
-   * @param text JSON, or a string without its quotes
+   * @param text the key or value as JSON. A string may also be given without the surrounding quotes.
    */
   async encode(subject: string, text: string, message?: string): Promise<Buffer> {
     return this.#encode(await this.#latest(subject), text, message)
   }
 
   /**
-   * Encodes those keys and values of the records for which a subject is given. The message of an error begins with the
-   * position of the failing record in the input.
+   * Encodes each record's key and value with a schema, if the record names a subject for that key or value. If a record
+   * cannot be encoded, the error message begins with the record's position in the input.
    */
   async encodeRecords(records: readonly PlacedRecord[]): Promise<PlacedRecord[]> {
     const latest = new Map<string, RegisteredSchema>()

@@ -81,7 +81,10 @@ export class RegistryClient implements SchemaLookup {
     )
   }
 
-  /** Sends a request, and returns the JSON of the response. Redirects are not followed. @throws RegistryClientError */
+  /**
+   * Sends a request, and returns the JSON of the response. Redirects are not followed. Throws a RegistryClientError if
+   * the registry cannot be reached or does not answer with success.
+   */
   async request<T>(method: string, path: string, body?: object): Promise<T> {
     const where = `The schema registry at ${this.shownUrl}`
     const { status, text } = await this.#exchange(method, path, body).catch((cause: Error) => {

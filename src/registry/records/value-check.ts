@@ -34,8 +34,8 @@ export class ValueCheck {
   }
 
   /**
-   * Validates each batch, and returns its error or undefined. It yields between records, so that other clients are
-   * served.
+   * Validates the batches, and returns for each one either its error or undefined. It yields to the event loop between
+   * records, so that other clients are served.
    */
   async refusals(entries: readonly { topic: string; records: Buffer }[]): Promise<(BatchRefusal | undefined)[]> {
     const slices = new Slices(this.#system)
@@ -46,7 +46,8 @@ export class ValueCheck {
   }
 
   /**
-   * Returns whether a topic is validated. The pattern `*` skips internal topics, whose names begin with an underscore.
+   * Returns whether the values of a topic are validated. The topic pattern `*` does not match internal topics, whose
+   * names begin with an underscore.
    */
   #covers(topic: string): boolean {
     const begins = (prefix: string) => topic.startsWith(prefix) && !topic.startsWith('_')

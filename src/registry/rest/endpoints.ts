@@ -27,7 +27,10 @@ export interface Call {
 
 /** A route of the REST API, which either reads or changes the registry's state. Its result is sent as JSON. */
 export type Endpoint = Pick<Route, 'method' | 'path'> & {
-  /** With `text`, the result is sent as it is. With `list`, the result is an array that is sent item by item. */
+  /**
+   * How the result is sent, if it is not simply serialized as JSON. With `text`, the result is a string that is sent
+   * unchanged. With `list`, the result is an array that is sent item by item.
+   */
   readonly form?: 'text' | 'list'
 } & ({ read(state: RegistryState, call: Call): unknown } | { write(call: Call): Decide<unknown> })
 
@@ -58,7 +61,7 @@ async function formatted(state: RegistryState, version: Version, { query, jobs, 
 type Shown = Registered & Partial<Pick<Version, 'deleted' | 'messageIndexes'>>
 
 /**
- * Returns the JSON of a schema for a response. The field `messageIndexes` is an extension of Odradek, which tells its
+ * Returns the JSON of a schema for a response. Only Odradek has the field `messageIndexes`. It tells Odradek's
  * command-line tools how producers number the schema's nested Protobuf messages.
  */
 const schemaJson = (found: Shown): JsonObject => ({ ...contentJson(found), messageIndexes: found.messageIndexes })
@@ -157,7 +160,8 @@ const SUBJECT = '/subjects/{subject}'
 const VERSION = `${SUBJECT}/versions/{version}`
 
 /**
- * Returns the routes for configs and modes. @param suffix names the subject in the path; empty for the whole registry
+ * Returns the routes under /config and /mode. `suffix` is the part of the path that names a subject. It is empty for
+ * the routes of the global settings.
  */
 function settingsEndpoints(suffix: string): Endpoint[] {
   const scope = (state: RegistryState, { path: { subject = ':.:' } }: Call) =>

@@ -12,7 +12,10 @@ import type { TimeSlicer } from '../time-slicer.ts'
 import { type Call, ENDPOINTS, type Endpoint } from './endpoints.ts'
 
 const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json'
-/** The limit for a request body. It fits the largest schema, even with its quotation marks and line ends escaped. */
+/**
+ * The maximum size of a request body. It leaves room for the largest allowed schema, even when the schema's quotation
+ * marks and line ends are escaped.
+ */
 const MAX_BODY_BYTES = 2_500_000
 const MAX_DESCRIPTOR_BYTES = 8 * 1024 * 1024
 
@@ -78,8 +81,8 @@ function accessOf(config: RegistryConfig): Guard {
 }
 
 /**
- * Returns an error as JSON with a code. Clients parse even the 404 of an unknown route, to learn what a registry
- * supports.
+ * Converts an error to a JSON response with an `error_code`. The 404 response for an unknown route has this form too,
+ * because clients parse it to learn what a registry supports.
  */
 function failure(error: Error, logger: Logger): Reply {
   const reply = (status: number, code: number, message = error.message): Reply => ({

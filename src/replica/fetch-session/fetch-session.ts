@@ -21,8 +21,8 @@ export type { FetchContext, SessionPartition, SessionRequest, SessionResult } fr
 /** The cache is split into this many shards, each with its own limit (KAFKA-9401). */
 const SHARDS = 8
 /**
- * The most partitions that all fetch sessions together may hold. Limiting the sessions is not enough, since one session
- * may name as many partitions as fit into a request.
+ * The maximum number of partitions that all fetch sessions together may hold. A limit on the number of sessions is not
+ * enough, since one session may name as many partitions as fit into a request.
  */
 const MAX_CACHED_PARTITIONS = 500_000
 const IDS_PER_SHARD = Math.floor(MAX_INT32 / SHARDS)
@@ -56,7 +56,10 @@ export class FetchSessionCache {
     return sum
   }
 
-  /** The number of sessions that were evicted to make room (IncrementalFetchSessionEvictionsPerSec). */
+  /**
+   * The number of sessions that were evicted to make room for other sessions (Kafka's metric
+   * IncrementalFetchSessionEvictionsPerSec).
+   */
   get evictions(): number {
     return this.#shards.reduce((sum, shard) => sum + shard.evictions, 0)
   }
@@ -101,7 +104,10 @@ export class FetchSessionCache {
     return shard.open(request, results, this.#clock.monotonicMs())
   }
 
-  /** Returns whether `added` more partitions fit into the cache; drops idle sessions if they do not. */
+  /**
+   * Returns whether `added` more partitions fit into the cache. If the cache is too full, it first drops idle sessions
+   * to make room.
+   */
   #hasRoom(added: number): boolean {
     if (this.#weight + added <= this.#maxPartitions) return true
     for (const shard of this.#shards) shard.dropIdle(this.#clock.monotonicMs())

@@ -65,11 +65,14 @@ export interface FetchContext {
   /** The partitions to fetch. Earlier partitions take priority when the response's size limit is reached. */
   readonly partitions: readonly SessionPartition[]
   /**
-   * Builds the response from results in the order of `partitions`, followed by the results of refused partitions. It
-   * releases the records of each result that the response leaves out.
+   * Builds the response. `results` must have one result for each entry of `partitions`, in the same order, and then the
+   * results of any refused partitions. The method releases the records of each result that the response leaves out.
    */
   build<Result extends SessionResult>(results: readonly Result[]): SessionAnswer<Result>
-  /** Builds the response for a throttled client: no partitions, and the session's state stays as it was. */
+  /**
+   * Builds the response for a throttled client. The response has no partitions, and the session's state does not
+   * change.
+   */
   throttled(): SessionAnswer<never>
 }
 
@@ -174,7 +177,8 @@ export function update(session: Session, request: SessionRequest): void {
 
 /**
  * Returns the value that the session stores as the high watermark last sent for a partition. After an error or a
- * diverging epoch it is -1, which forces the partition into a later response once it can be read.
+ * diverging epoch the value is -1. This ensures that the partition is included in a later response, once the partition
+ * can be read.
  */
 export function sentHighWatermark(result: SessionResult): number {
   return result.errorCode !== ErrorCode.NONE || result.divergingEpoch !== undefined ? -1 : result.highWatermark

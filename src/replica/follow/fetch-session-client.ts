@@ -18,7 +18,10 @@ type SessionFields = Required<
   Pick<typeof FetchRequest.Input, 'sessionId' | 'sessionEpoch' | 'topics' | 'forgottenTopicsData'>
 >
 
-/** Client side of an incremental fetch session (KIP-227): requests name only the partitions that changed. */
+/**
+ * The client side of an incremental fetch session (KIP-227). Within a session, a request names only the partitions that
+ * have changed.
+ */
 export class FetchSessionClient {
   #id = NO_SESSION
   #epoch = INITIAL_EPOCH
@@ -35,8 +38,10 @@ export class FetchSessionClient {
   }
 
   /**
-   * Builds the session fields of the next request.
-   * @param wanted all partitions to fetch, the most urgent first; must not change afterwards
+   * Builds those fields of the next Fetch request that depend on the session: its id, its epoch, and the partitions to
+   * update or forget.
+   *
+   * @param wanted all partitions to fetch, with the most urgent first. The caller must not change the map afterwards.
    */
   request(wanted: ReadonlyMap<string, AskedPartition>): SessionFields {
     const before = this.#asked

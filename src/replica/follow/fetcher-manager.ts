@@ -47,8 +47,8 @@ export class FetcherManager {
   }
 
   /**
-   * Restarts replication for partitions that have a new leader epoch. It only stops replication if the partition has
-   * been deleted, or if this broker is now its leader.
+   * Restarts replication for partitions that have a new leader epoch. If a partition has been deleted, or if this
+   * broker is now its leader, its replication is stopped and not started again.
    */
   restart(partitions: Iterable<Partition>): void {
     if (this.#closed) return

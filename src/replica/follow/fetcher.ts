@@ -345,8 +345,8 @@ export class Fetcher {
     const { partition } = state
     const { highWatermark, logEndOffset } = partition.log
     const isCopiedAnew = truncation.kind === 'cut' && truncation.to === 0 && isCompacted(partition.log.config)
-    // A truncation to offset 0 need not mean that records are lost. The leader also demands it to make a follower copy
-    // the whole log again, for example if the follower lacks the beginning of the log.
+    // A truncation to offset 0 need not mean that records are lost. The leader also requests such a truncation to make
+    // a follower copy the whole log again, for example if the follower lacks the beginning of the log.
     const isRefetched = (isCopiedAnew || partition.log.logStartOffset > 0) && highWatermark > 0
     if (truncation.kind === 'cut' && truncation.to < logEndOffset && !(truncation.to === 0 && isRefetched))
       this.#context.onDivergence?.(partition, truncation.to)

@@ -8,7 +8,10 @@ export interface FollowerLog {
   readonly highWatermark: Offset
   /** The newest leader epoch in the log's leader epoch cache, or -1 if the cache is empty. */
   readonly latestEpoch: LeaderEpoch
-  /** Returns the offset at which a leader epoch ends in this log. Both fields are -1 if the epoch is unknown. */
+  /**
+   * Returns a leader epoch and the offset at which it ends in this log. Both fields of the result are -1 if the
+   * requested epoch is unknown.
+   */
   endOffsetForEpoch(epoch: LeaderEpoch): { epoch: LeaderEpoch; endOffset: Offset }
 }
 
@@ -64,8 +67,8 @@ export function truncationOutOfRange(log: FollowerLog, leader: { start: Offset; 
 export type Reaction = 'retry' | 'out of range' | 'fail'
 
 /**
- * Decides how to react to an error. `isSameEpoch` is true if the request's leader epoch is still current on this
- * broker.
+ * Decides how a follower reacts to a partition's error code in a Fetch response. `isSameEpoch` is true if the request's
+ * leader epoch is still current on this broker.
  */
 export function reactionTo(code: ErrorCode, isSameEpoch: boolean): Reaction {
   if (code === ErrorCode.OFFSET_OUT_OF_RANGE) return 'out of range'

@@ -31,8 +31,8 @@ export interface AlterPartitionItem {
 type PartitionAnswer = AlterPartitionResponse['topics'][number]['partitions'][number]
 
 /**
- * Sends ISR changes to the controller in AlterPartition requests, one at a time. A request carries all pending changes,
- * at most one per partition. Changes without an answer are sent again.
+ * Sends ISR changes to the controller. Only one AlterPartition request is in flight at a time. It carries all pending
+ * changes, at most one per partition. Changes that get no answer are sent again.
  */
 export class AlterPartitionManager {
   readonly #ports: ReplicationPorts

@@ -27,7 +27,10 @@ export class IsrUpdates {
   shrinks = 0
   /** Number of ISR expansions that the controller has accepted (IsrExpandsPerSec). */
   expands = 0
-  /** Number of ISR changes that were rejected, or whose response was outdated (FailedIsrUpdatesPerSec). */
+  /**
+   * The number of ISR changes that were rejected, or whose response was outdated (Kafka's metric
+   * FailedIsrUpdatesPerSec).
+   */
   failures = 0
   readonly #brokerId: number
   readonly #ports: ReplicationPorts

@@ -27,9 +27,8 @@ export class RemoteReplica {
   /** Last time at which the follower had all records that the leader had at that time. */
   lastCaughtUpMs: number
   /**
-   * Identifies the leader's most recent compaction that removed tombstones, as of the moment when this follower began
-   * to copy the log from its start. If there has been no such compaction since, the follower cannot have missed a
-   * tombstone.
+   * When this follower begins to copy the log from its start, this field records the leader's latest compaction that
+   * removed tombstones. If no such compaction has run since then, the follower cannot have missed a tombstone.
    */
   copyBeganAt: Purge | undefined
   #lastFetchMs = Number.NEGATIVE_INFINITY
@@ -56,8 +55,8 @@ export class RemoteReplica {
   }
 
   /**
-   * Resets the follower's timestamps when this broker is re-elected as leader, and keeps its offsets. For an ISR member
-   * the caller passes the current time, so that it counts as caught up.
+   * Resets the follower's timestamps when this broker is re-elected as leader, and keeps the follower's offsets. For an
+   * ISR member the caller passes the current time as `lastCaughtUpMs`, so that the member counts as caught up.
    */
   newEpoch(lastCaughtUpMs: number, epochStartOffset: Offset): void {
     this.lastCaughtUpMs = lastCaughtUpMs

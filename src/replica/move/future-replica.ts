@@ -9,8 +9,8 @@ import type { FutureCopy, Partition } from '../partition.ts'
 import { divergence } from '../serve/fetch-read.ts'
 
 /**
- * The most bytes that one read copies to another log directory, unless the first batch is larger. The broker serves
- * requests between two reads.
+ * The maximum number of bytes that are copied to another log directory in one step. A step exceeds this limit only if
+ * its first batch is larger. The broker serves requests between the steps.
  */
 const COPY_BYTES = 1024 * 1024
 
@@ -66,7 +66,10 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     return this.log.logStartOffset
   }
 
-  /** True once the target directory was reported to the controller: the metadata may name it from then on. */
+  /**
+   * Whether the target directory has been reported to the controller. From then on, the metadata may name that
+   * directory as the replica's location.
+   */
   get isAssigned(): boolean {
     return this.#stage === 'assigned'
   }
@@ -120,7 +123,10 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     return isCurrent && !partition.log.hasPending && log.writtenEndOffset === partition.log.logEndOffset
   }
 
-  /** Truncates the copy where it differs from the current log, then copies the next batches. Returns their size. */
+  /**
+   * Truncates the copy where it differs from the current log, and then copies the next batches. Returns the number of
+   * bytes copied.
+   */
   async copy(): Promise<number> {
     this.#hasChanged = false
     const state = this.#truncateToMatch()
@@ -143,8 +149,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     }
     const read = source.read(options)
     const slice = read instanceof Promise ? await read : read
-    // If the move was cancelled, the log was truncated or the leader epoch changed during the read, the batches are
-    // dropped.
+    // The batches are dropped if any of these happened during the read: the move was cancelled, the log was truncated,
+    // or the leader epoch changed.
     if (this.hasEnded || this.partition.truncations !== truncations || this.leaderEpoch !== state.leaderEpoch)
       giveBack(slice.records)
     else await this.#append(state, slice)
@@ -170,7 +176,8 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     this.#truncatedTo = Number.POSITIVE_INFINITY
     if (this.#state === undefined || this.#state.leaderEpoch !== this.leaderEpoch) this.#state = new FetchState(this)
     while (this.#truncate(this.#state)) {
-      // The condition does the work: each call truncates at most one leader epoch from the end of the copied log.
+      // The loop body is empty because `#truncate` does the work. Each call removes at most one leader epoch from the
+      // end of the copied log.
     }
     return this.#state
   }

@@ -49,8 +49,8 @@ export interface ReplicaMovesOptions {
 
 /**
  * Moves replicas between the log directories of this broker (KIP-113). The config `num.replica.alter.log.dirs.threads`
- * limits how many replicas are copied at a time. They are taken in the order of their names, and each is copied until
- * it has caught up. The broker keeps serving requests meanwhile.
+ * limits how many replicas are copied at a time. The replicas are taken in the order of their partition names, and each
+ * is copied until it has caught up. The broker keeps serving requests meanwhile.
  */
 export class ReplicaMoves {
   readonly #options: ReplicaMovesOptions

@@ -80,7 +80,10 @@ async function verify(manager: ReplicaManager, write: TransactionalWrite): Promi
   }
 }
 
-/** Returns the error for the producer. Coordinator errors become NOT_ENOUGH_REPLICAS, which every client retries. */
+/**
+ * Converts the transaction coordinator's error code to the error that is sent to the producer. If the coordinator is
+ * unavailable, the producer gets NOT_ENOUGH_REPLICAS, because every client retries that error.
+ */
 function refusalFor(operation: TransactionOperation, code: ErrorCode): [code: ErrorCode, message: string | null] {
   switch (code) {
     case ErrorCode.CONCURRENT_TRANSACTIONS:

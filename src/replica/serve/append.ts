@@ -82,7 +82,10 @@ export class ProduceOperation implements WriteWaiter {
   readonly #request: AppendRequest
   readonly #results: ProduceResult[] = []
   #appended: Appended[] = []
-  /** Number of log writes, and of validations of large batches, for which this request still waits. */
+  /**
+   * The number of steps that this request is still waiting for. Each log write and each validation of a large batch is
+   * one step.
+   */
   #unwritten = 0
   readonly #work = new RequestWork()
   #listedErrors = 0
@@ -268,7 +271,10 @@ export class ProduceOperation implements WriteWaiter {
     wait.start(this.#manager.produces, timeoutMs)
   }
 
-  /** Returns whether the records are below the high watermark, or this broker no longer leads the partition. */
+  /**
+   * Returns whether the wait for replication is over. It is over when the records are below the high watermark, or when
+   * this broker no longer leads the partition.
+   */
   #isReplicated({ partition, lastOffset, result }: Appended): boolean {
     const code = partition.check(-1, true)
     if (code === ErrorCode.NONE) {

@@ -72,7 +72,10 @@ function advanceLogStart(manager: ReplicaManager, partition: Partition, offset: 
   }
 }
 
-/** Returns whether all live replicas have deleted the records, or this broker no longer leads the partition. */
+/**
+ * Returns whether the wait for the followers is over. It is over when all live replicas have deleted the records, or
+ * when this broker no longer leads the partition.
+ */
 function isReplicated({ partition, offset, result }: Deletion): boolean {
   result.errorCode = partition.check(-1, true)
   if (result.errorCode !== ErrorCode.NONE) return true

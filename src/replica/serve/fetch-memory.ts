@@ -7,7 +7,7 @@ export const MAX_FETCHED_BYTES = 128 * 1024 * 1024
 const SHARE_OF_FREE = 1 / 8
 /**
  * The size that a consumer's Fetch response may have even when memory is short. It equals the number of unsent bytes
- * that a connection may have when the broker starts on its next request.
+ * that a connection may have before the broker stops processing further requests from it.
  */
 export const MIN_CONSUMER_BYTES = 256 * 1024
 /**

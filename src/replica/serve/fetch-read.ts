@@ -46,7 +46,10 @@ type Slice = FetchSlice<Buffer | FileRange>
 /** Result of reading the partitions of a fetch once. */
 export interface ReadOutcome {
   results: FetchPartitionResult[]
-  /** The replicas read, by position in the request; undefined if the partition is not on this broker. */
+  /**
+   * This broker's replica for each partition of the request, in request order. An element is undefined if the partition
+   * is not on this broker.
+   */
   partitions: (Partition | undefined)[]
   /** Total size of the records. */
   bytes: number
@@ -56,9 +59,9 @@ export interface ReadOutcome {
    */
   isUrgent: boolean
   /**
-   * For each partition that was read from disk, the number of bytes found and the offset limit of the read. A fetch
-   * that waits for min_bytes counts these bytes without reading them again. A read is not listed if a limit other than
-   * partition_max_bytes has cut it short.
+   * Describes each read that went to disk. `bytes` is how many bytes the read found, and `upTo` is the offset up to
+   * which it was allowed to read. A fetch that waits for min_bytes counts these bytes without reading them again. A
+   * read is not listed if it was cut short by a size limit other than partition_max_bytes.
    */
   fromDisk: Map<FetchPartition, { bytes: number; upTo: Offset }> | undefined
 }
@@ -86,8 +89,8 @@ export function readBound(partition: Partition, request: FetchRequest): Offset {
 }
 
 /**
- * Returns where the client's log diverges from ours, judging by the leader epoch of its last record; undefined if it
- * does not.
+ * Returns the point at which the client's log diverges from this broker's log, or undefined if it does not diverge. The
+ * check uses the leader epoch of the client's last record.
  */
 export function divergence(
   partition: Pick<Partition, 'log'>,
@@ -122,7 +125,10 @@ class ReadPass {
   readonly #noteFollower: boolean
   readonly #outcome: ReadOutcome = { results: [], partitions: [], bytes: 0, isUrgent: false, fromDisk: undefined }
   #remaining: number
-  /** True until records are found: the first batch is returned whole, even if it exceeds the limits. */
+  /**
+   * Whether the next read must return its first batch whole, even if the batch exceeds the size limits. It is true
+   * until some partition has returned records.
+   */
   #minOneBatch: boolean
   readonly #conversion: ConversionBudget = { bytes: REQUEST_LIMITS.convertedBytes }
   /** Bytes reserved in the fetch memory for reads from disk. */
@@ -239,8 +245,8 @@ class ReadPass {
     const request = this.#request
     const code = partition.check(asked.currentLeaderEpoch, leaderOnly(request))
     if (code !== ErrorCode.NONE || !isFollower(request)) return code
-    // The sender is not a replica in this leader's metadata. If the request has a leader epoch, that metadata may be
-    // outdated.
+    // A follower that this leader's metadata does not list as a replica is refused. If its request has a leader epoch,
+    // the error is UNKNOWN_LEADER_EPOCH, because this leader's metadata may be outdated.
     if (partition.leaderState?.remote(request.replicaId) === undefined) {
       return asked.currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH
     }

@@ -9,9 +9,10 @@ import { divergence, isFollower, isThrottled, leaderOnly, type ReadOutcome, read
 import type { DelayedOperation } from './purgatory.ts'
 
 /**
- * Reads from partitions on this broker, in the given order. Resolves as soon as there are `minBytes`, an error or a
- * diverging epoch, and at the latest after `maxWaitMs`. Results are in the order of `partitions`. In a fetch session, a
- * partition with nothing new has no result. The records share memory with the log: do not write to them.
+ * Reads from partitions on this broker, in the given order. Resolves as soon as `minBytes` of records are available, or
+ * a partition has an error or a diverging epoch. At the latest, it resolves after `maxWaitMs`. Results are in the order
+ * of `partitions`. In a fetch session, a partition with nothing new has no result. The records share memory with the
+ * log: do not write to them.
  */
 export function fetch(
   manager: ReplicaManager,
@@ -142,8 +143,8 @@ class ParkedFetch implements DelayedOperation<Partition> {
     if (isThrottled(this.#manager, partition, this.#request)) return false
     const bound = readBound(partition, this.#request)
     if (bound <= this.#countedTo[place]! || asked.partitionMaxBytes <= this.#counted[place]!) return false
-    // Respond now if any record satisfies min_bytes, or if the fetch offset is in an older segment. A read never spans
-    // two segments, so in that case waiting would not add records.
+    // Respond now if min_bytes is so small that a single record is enough. Also respond if the fetch offset is in an
+    // older segment. A read never spans two segments, so in that case waiting would not add records.
     if (this.#request.minBytes <= 1 || log.isInOlderSegment(asked.fetchOffset, bound)) return true
     return this.#count(place, partition, bound)
   }

@@ -41,8 +41,9 @@ export class UnfinishedCheck {
  * Schedules the validation of produced batches, so that decompressing them does not block other clients. Each turn of
  * the event loop has a budget of bytes and time. A batch is validated at once if budget is left, and otherwise in a
  * later turn. A batch that needs more than a whole budget is validated over several turns. Only one such batch is
- * validated at a time, which bounds the memory for decompression. Each request has at most one waiting batch, so
- * requests take turns. Appends to a partition keep their order. The number of requests in flight bounds the queues.
+ * validated at a time, which bounds the memory for decompression. Each request has at most one waiting batch, so the
+ * requests are served in rotation, and there are never more waiting batches than requests in flight. Appends to a
+ * partition keep their order.
  */
 export class LargeAppends {
   readonly #clock: Clock
@@ -50,7 +51,10 @@ export class LargeAppends {
   readonly #logger: Logger
   readonly #appends = new OrderedTasks<Partition>()
   readonly #queues = new OrderedTasks<RequestWork | 'waiting' | 'large'>()
-  /** Bytes and time that checks have used in this turn of the event loop; undefined if no check has run. */
+  /**
+   * The bytes and the time that the validation of batches has used in this turn of the event loop. It is undefined if
+   * no batch has been validated in this turn.
+   */
   #turn: { bytes: number; ms: number } | undefined
   #reportedPackages = 0
 
@@ -101,8 +105,9 @@ export class LargeAppends {
   }
 
   /**
-   * Tries to validate a deferred batch. It first waits for at most one turn of the event loop, so that new requests
-   * cannot starve the batch. Returns undefined if the batch needs more than one turn.
+   * Tries to validate a deferred batch. If the budget of the current turn of the event loop is used up, it waits for
+   * the next turn. It waits only once, so that new requests cannot starve the batch. Returns undefined if the batch
+   * needs more than one turn.
    */
   async #attemptLater(start: () => Check, request: RequestWork): Promise<CheckedRecords | undefined> {
     if (this.#isTurnOver()) await this.#nextTurn()

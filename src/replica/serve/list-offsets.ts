@@ -22,7 +22,10 @@ export const SPECIAL_TIMESTAMP = {
   EARLIEST_PENDING_UPLOAD: -6,
 } as const
 const KNOWN_SINCE: Readonly<Record<number, number>> = { [-1]: 0, [-2]: 0, [-3]: 7, [-4]: 8, [-5]: 9, [-6]: 11 }
-/** First version whose clients know OFFSET_NOT_AVAILABLE; older ones get LEADER_NOT_AVAILABLE (KIP-207). */
+/**
+ * The first ListOffsets version whose clients understand OFFSET_NOT_AVAILABLE. Older clients get LEADER_NOT_AVAILABLE
+ * instead (KIP-207).
+ */
 const NOT_AVAILABLE_SINCE = 5
 /** Replica id of debugging tools, which may read any replica up to its log end. */
 const DEBUGGING_REPLICA = -2
@@ -113,7 +116,8 @@ function listOne(
 }
 
 /**
- * Returns the end of what the client can read: high watermark or last stable offset for consumers, else the log end.
+ * Returns the offset up to which the client can read. For a consumer, that is the high watermark or the last stable
+ * offset. For any other client, it is the log end offset.
  */
 function readableEnd(request: ListOffsetsRequest, partition: Partition): Offset {
   if (request.replicaId !== -1) return partition.log.logEndOffset

@@ -1,6 +1,6 @@
-// While a follower was offline, the leader's compaction may have removed a tombstone or transaction marker that the
-// follower has not seen. The follower would keep the deleted value or the open transaction, so it must fetch the whole
-// log again (ADR 14).
+// This file detects followers that have missed deletions. While a follower was offline, the leader's compaction may
+// have removed a tombstone or transaction marker that the follower has not seen. The follower would keep the deleted
+// value or the open transaction, so it must fetch the whole log again (ADR 14).
 import { batches } from '../../../protocol/records/batch.ts'
 import { hasGaps } from '../../log/purge.ts'
 import { isCompacted, isDeleted } from '../../log/topic-config.ts'

@@ -5,7 +5,10 @@ import type { Partition } from '../partition.ts'
 /** The value of preferred_read_replica that tells a consumer to keep reading from this broker. */
 export const NO_PREFERENCE = -1
 
-/** Accepted values of `replica.selector.class`: the classes that are part of Apache Kafka (KIP-392). */
+/**
+ * The accepted values of `replica.selector.class`. They are the names of the selector classes that ship with Apache
+ * Kafka (KIP-392).
+ */
 export const REPLICA_SELECTOR = {
   LEADER: 'org.apache.kafka.common.replica.LeaderSelector',
   RACK_AWARE: 'org.apache.kafka.common.replica.RackAwareReplicaSelector',

@@ -7,7 +7,10 @@ const ONE_BATCH_SINCE = 3
 /** First Produce version that may carry zstd (KIP-110). */
 const ZSTD_SINCE = 7
 
-/** Returns the size of the batch at `at`: 0 if it is incomplete, undefined if its size or magic is invalid. */
+/**
+ * Returns the size of the batch that starts at the position `at`. Returns 0 if the batch is incomplete, and undefined
+ * if its size field or magic byte is invalid.
+ */
 function sizeAt(records: Buffer, at: number): number | undefined {
   try {
     return wholeBatchSize(records, at)

@@ -4,8 +4,8 @@ import type { Clock } from '../../base/time.ts'
 import type { Partition } from '../partition.ts'
 
 /**
- * The broker allows one producer per this many bytes of heap. A producer's state takes up to 600 bytes in a partition,
- * so producers may fill more than half of the heap.
+ * The broker allows one producer state per this many bytes of heap. A producer's state in one partition takes up
+ * to 600 bytes, so at the limit these states can fill more than half of the heap.
  */
 export const HEAP_BYTES_PER_PRODUCER = 1024
 /**
@@ -13,7 +13,10 @@ export const HEAP_BYTES_PER_PRODUCER = 1024
  * partition.
  */
 const APPENDS_PER_COUNT = 1000
-/** While the limit is reached, the producers are also counted again after this time, since some may have expired. */
+/**
+ * While the broker is at its limit on producers, it counts them again at this interval, since some of them may have
+ * expired.
+ */
 const RECOUNT_MS = 1000
 
 export interface ProducerBudgetOptions {
@@ -44,7 +47,10 @@ export class ProducerBudget {
     this.#options = options
   }
 
-  /** Returns why a client's batch may not be appended; undefined if there is room, or if the batch adds no producer. */
+  /**
+   * Returns the error message if a client's batch would exceed the limit on producers. Returns undefined if the limit
+   * is not reached, or if the batch does not add a new producer to the partition.
+   */
   refusalOf(partition: Partition, records: Buffer): string | undefined {
     const isDue = this.#refusal !== undefined && this.#options.clock.monotonicMs() - this.#countedMs >= RECOUNT_MS
     if (++this.#appends >= APPENDS_PER_COUNT || isDue) this.#count()

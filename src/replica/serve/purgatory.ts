@@ -29,12 +29,10 @@ interface Parked<Key> {
 }
 
 /**
- * Delayed operations (Kafka's DelayedOperationPurgatory). An operation watches keys, here partitions, and is checked
- * whenever one of them changes. A completed operation leaves all watch lists at once, so the
- * `*.purgatory.purge.interval.requests` keys have no effect.
- *
- * Invariant: an operation is in the list of each of its keys from `park` until it completes or expires, and no list is
- * empty.
+ * Holds delayed operations, like Kafka's DelayedOperationPurgatory. An operation watches keys, which here are
+ * partitions, and is checked whenever one of them changes. A completed operation leaves all watch lists at once, so the
+ * settings `*.purgatory.purge.interval.requests` have no effect. Invariant: an operation is in the watch list of each
+ * of its keys from `park` until it completes or expires, and no watch list is empty.
  */
 export class Purgatory<Key> {
   readonly #timers: Timers

@@ -35,7 +35,10 @@ export function isWellFormed(batches: readonly AcknowledgementBatch[], isRenewal
   })
 }
 
-/** Checks that the member has acquired all offsets of the batches. Offsets below the start offset are ignored. */
+/**
+ * Checks that the member has acquired all the offsets that it acknowledges. Offsets below the share partition's start
+ * offset are ignored.
+ */
 export function checkAcknowledgements(
   records: InFlightRecords,
   memberId: string,

@@ -30,7 +30,7 @@ export function roomFor(records: InFlightRecords, fetchOffset: number, maxRecord
 }
 
 /**
- * Locks available records of the batches for a member.
+ * Locks the available records in the given batches for a member of a share group.
  *
  * @param batches the batches of the log from `fetchOffset` on; there is at least one
  */

@@ -100,8 +100,8 @@ export class InFlightRecords {
   }
 
   setState(run: Run, deliveryState: number, pending?: number): void {
-    // A range of offsets below the start offset is not counted. It may have been dropped while its state was being
-    // written to the share coordinator.
+    // Offsets below the start offset are no longer counted. A run can lie below the start offset if it was dropped
+    // while its state was being written to the share coordinator.
     const size = run.lastOffset < this.#startOffset ? 0 : sizeOf(run)
     this.#count(stateOf(run), -size)
     Object.assign(run, { deliveryState, pending })

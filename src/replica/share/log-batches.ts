@@ -31,9 +31,10 @@ export class LogBatches {
   }
 
   /**
-   * Reads the next batches, up to `maxBytes` but at least one batch. Returns false if the log has no further batch.
+   * Reads the next batches, up to `maxBytes`. It always reads at least one batch if there is one, and returns false if
+   * there is none.
    *
-   * @throws ProtocolError
+   * @throws ProtocolError if the partition cannot be read
    */
   async read(maxBytes: number, isReadCommitted: boolean): Promise<boolean> {
     const { topic, topicId, index: partition } = this.#partition

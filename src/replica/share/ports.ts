@@ -29,7 +29,8 @@ export interface DeadLetterTopics {
   /** Checks that share groups may use the topic, and creates it if that is allowed. Returns its max.message.bytes. */
   prepare(topic: string): Promise<number>
   /**
-   * Appends a batch with acks=all. The number of the source partition chooses the partition of the dead-letter topic.
+   * Appends a batch to a dead-letter topic with acks=all. The partition to write to is derived from the index of the
+   * source partition.
    */
   produce(topic: string, sourcePartition: number, batch: Buffer): Promise<void>
 }

@@ -21,14 +21,20 @@ export interface ShareFetchOptions {
   readonly maxBytes: number
   readonly maxRecords: number
   readonly batchSize: number
-  /** Whether `maxRecords` is a strict limit, which may not be exceeded to complete a batch (KIP-1206). */
+  /**
+   * Whether `maxRecords` is a strict limit (KIP-1206). If it is not, the member may get more records, so that it gets
+   * the whole of the last batch.
+   */
   readonly isStrict: boolean
 }
 
 /** The result of a fetch for one partition. */
 export interface SharedRecords {
   readonly failure: Failure | undefined
-  /** Whole batches, which may have more records than were acquired. They are slices of the log's memory. */
+  /**
+   * The batches to send to the member. They are whole batches, so they may contain records that were not acquired. The
+   * buffers are slices of the log's memory.
+   */
   readonly records: readonly Buffer[]
   readonly acquiredRecords: AcquiredRange[]
 }
@@ -48,8 +54,8 @@ export class ShareFetch {
   readonly #options: ShareFetchOptions
   readonly #settings: ShareSettings
   /**
-   * Records which offsets were available in each partition when this fetch last read it. A partition is read again only
-   * after they have changed.
+   * Remembers which offsets were available in each partition when this fetch last read it. A partition is read again
+   * only after its available offsets have changed.
    */
   readonly #seen = new Map<SharePartition, string>()
   #recordCount = 0

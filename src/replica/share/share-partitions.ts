@@ -10,8 +10,8 @@ import { type SessionPartition, type ShareSession, ShareSessions } from './share
 export type { AcknowledgementBatch, Failure, SharedRecords, ShareSession }
 
 /**
- * Serves share groups in the partitions that this broker leads: it keeps sessions, delivers records and takes
- * acknowledgements.
+ * Serves share groups in the partitions that this broker leads. It manages share sessions, delivers records and
+ * processes acknowledgements.
  */
 export class SharePartitions {
   readonly sessions: ShareSessions
@@ -49,8 +49,8 @@ export class SharePartitions {
     partitions: readonly SessionPartition[],
     options: ShareFetchOptions,
   ): Promise<SharedRecords[]> {
-    // When the limit on share partitions is reached, those that have ended are dropped, so that failed loads do not use
-    // up the limit.
+    // When the limit on share partitions is reached, drop those that have ended. Otherwise share partitions whose state
+    // has failed to load could use up the limit.
     if (this.#size >= MAX_SHARE_PARTITIONS && partitions.some(({ isUnreported }) => isUnreported)) this.dropEnded()
     const shares = partitions.map((id) => this.#loaded(session.groupId, id))
     return new ShareFetch(this.context, session, shares, options).run()

@@ -6,7 +6,10 @@ import type { ClientConnection } from '../../base/request.ts'
 const MAX_EPOCH = 2 ** 31 - 1
 
 export interface SessionPartition extends PartitionId {
-  /** Whether the next response must name the partition even without records, because it is new or has had an error. */
+  /**
+   * Whether the next response must include this partition even if it has no records. That is the case if the partition
+   * is new in the session or has had an error.
+   */
   isUnreported: boolean
 }
 
@@ -114,8 +117,8 @@ export class ShareSessions {
     }
     const fits =
       partitions.size <= Math.min(SESSION_LIMITS.partitionsOfSession, SESSION_LIMITS.partitionsOfBroker - ofOthers)
-    // A session that exceeds a limit is emptied at once, so that its partitions do not count against other sessions
-    // until it is closed.
+    // A session that exceeds a limit is emptied at once. Otherwise its partitions would count towards the broker's
+    // limit until the session is closed, and leave less room for other sessions.
     if (!fits) partitions.clear()
     this.#partitionCount = ofOthers + partitions.size
     if (!fits) return undefined

@@ -7,8 +7,8 @@ import { OAUTHBEARER, type TokenCredentials, type TokenOrigin } from './settings
 import { unsecuredToken } from './unsecured.ts'
 
 /**
- * The fraction of a token's lifetime during which new logins reuse it. A connection re-authenticates only after this
- * point, and so always gets a new token.
+ * The fraction of a token's lifetime during which new logins reuse the token. A connection re-authenticates only after
+ * this fraction has passed, and so always gets a new token.
  */
 const REUSED_PART = 0.5
 /** How long a failure of the token endpoint is remembered, and how long a token without a known expiry is reused. */

@@ -9,7 +9,10 @@ export const OAUTHBEARER = 'OAUTHBEARER'
 const PACKAGE = 'org.apache.kafka.common.security.oauthbearer'
 export const OAUTHBEARER_MODULE = `${PACKAGE}.OAuthBearerLoginModule`
 const UNSECURED_VALIDATOR = `${PACKAGE}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler`
-/** The class names of the validator for signed tokens. Apache Kafka 3 also has the class in the package `secured`. */
+/**
+ * The class names of the validator for signed tokens. There are two, because Apache Kafka 3 has a second copy of the
+ * class in the subpackage `secured`.
+ */
 const SIGNED_VALIDATORS = ['', '.secured'].map((part) => `${PACKAGE}${part}.OAuthBearerValidatorCallbackHandler`)
 const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url'
 const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url'
@@ -37,10 +40,11 @@ export type AcceptedTokens =
   | { readonly kind: 'custom'; readonly validate: TokenValidator }
 
 /**
- * Returns which tokens a listener accepts. Without a validator class Apache Kafka accepts unsigned tokens, even if it
- * has the URL of a key set. Odradek accepts unsigned tokens only if their validator class is named.
+ * Returns which tokens a listener accepts. If no validator class is configured, Apache Kafka accepts unsigned tokens,
+ * even when the URL of a key set is configured. Odradek accepts unsigned tokens only if the configuration names the
+ * validator class for unsigned tokens.
  *
- * @throws SaslConfigError
+ * @throws SaslConfigError if the OAuth settings are incomplete or invalid
  */
 export function acceptedTokens(
   setting: Setting,
@@ -110,7 +114,7 @@ type ClientSetting = (key: ClientKey) => string | undefined
  * Returns the settings with which a node or a CLI command obtains the OAuth token for its own login.
  *
  * @param options the JAAS options of OAuthBearerLoginModule
- * @throws SaslConfigError
+ * @throws SaslConfigError if the OAuth settings are incomplete or invalid
  */
 export function tokenCredentials(setting: ClientSetting, options: JaasOptions): TokenCredentials {
   const extensions = [...options].flatMap(([option, value]) => {

@@ -2,7 +2,10 @@
 export interface AcceptedToken {
   /** Name of the user: `alice` has the principal `User:alice`. */
   readonly user: string
-  /** When the client must authenticate again, as a date or in milliseconds since 1970. Default: never. */
+  /**
+   * The time at which the client must authenticate again, as a Date or in milliseconds since 1970. By default the login
+   * never expires.
+   */
   readonly expiresAt?: Date | number
 }
 

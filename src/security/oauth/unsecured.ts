@@ -1,4 +1,5 @@
-// Tokens without a signature (KIP-255). They are for development only, since any client can claim any name with them.
+// This file handles OAuth tokens without a signature (KIP-255). They are for development only, since any client can
+// claim any name with them.
 import type { Clock } from '../../base/time.ts'
 import { type Claims, partOf, userIn } from './claims.ts'
 import { InsufficientScope } from './exchange.ts'

@@ -2,7 +2,9 @@ import type { Json } from '../json.ts'
 import { digitCount, scaled, wholeOf } from '../numbers.ts'
 import type { AvroType } from './types.ts'
 
-/** A decimal with a higher precision is treated as plain bytes, since printing a BigInt takes quadratic time. */
+/**
+ * A decimal whose precision exceeds this limit is treated as plain bytes, since printing a BigInt takes quadratic time.
+ */
 const MAX_PRECISION = 1000
 export const MAX_DECIMAL_BYTES = 416
 

@@ -19,7 +19,10 @@ export interface Declaration {
 export const parseAvroJson = (text: string, lines?: Map<Json, number>): Json =>
   parseJson(text, (problem) => new SchemaError(`the schema ${problem}`), { allowsComments: true, lines })
 
-/** Returns the names that a schema uses as types, and its declarations by their full names. Skips what is invalid. */
+/**
+ * Returns the type names that a schema uses, and the types that it declares, keyed by their full names. Invalid parts
+ * of the schema are skipped.
+ */
 export function typeNamesIn(schema: Json): { used: Set<string>; declared: Map<string, Declaration> } {
   const [used, declared] = [new Set<string>(), new Map<string, Declaration>()]
   const visit = (json: Json | undefined, outer: string): void => {

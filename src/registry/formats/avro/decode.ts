@@ -92,8 +92,9 @@ class Decoder {
   #union(union: UnionType): Json {
     const branch = this.#choice(union.branches, this.#int(), 'a branch of the union')
     const value = this.#value(branch, '')
-    // A union value is wrapped in an object with the name of its branch if the JSON would otherwise be ambiguous. That
-    // includes a float such as "NaN" and a date printed as text, since both are JSON strings.
+    // A union value is wrapped in an object with the name of its branch if the JSON would otherwise be ambiguous. For
+    // example, a float such as "NaN" and a date printed as text are both JSON strings, and could be mistaken for the
+    // value of a string branch.
     const isWord = typeof value === 'string' && (branch.kind === 'float' || branch.kind === 'double')
     const isTime = typeof value === 'string' && timeTypeOf(branch) !== undefined
     const needsName =

@@ -54,7 +54,10 @@ class Encoder {
     return type.kind === 'bytes' ? this.#bytes(type, value, false, false) : this.value(type, value, false)
   }
 
-  /** Writes one value. @param isDefault true for a default from the schema, in which a decimal is given as its bytes */
+  /**
+   * Writes one value. `isDefault` is true if the value is a field's default from the schema. In a default, a decimal is
+   * given as its raw bytes instead of as a number.
+   */
   value(type: AvroType, value: Json, isDefault: boolean): Misfit | undefined {
     this.#budget.enter()
     const misfit = this.#write(type, value, isDefault)

@@ -13,8 +13,8 @@ import {
  * Prints a schema with its attributes in the order of Apache Avro's `Schema.toString`, as other registries return it.
  * Unlike the Parsing Canonical Form, it keeps defaults, documentation and properties.
  *
- * @param declared the names to declare; other named types come from references
- * @param sorted sorts properties and aliases
+ * @param declared the names of the types to print in full. Other named types are declared in referenced schemas.
+ * @param sorted whether to sort properties and aliases
  */
 export function printAvro(root: AvroType, declared: ReadonlySet<string>, sorted: boolean): string {
   const printed = new Set<string>()
@@ -80,7 +80,10 @@ function relative(name: string, namespace: string, noNamespace = ''): string {
   return name.includes('.') ? name : noNamespace + name
 }
 
-/** Returns an object with the entries of `attributes` and then of `further`, omitting undefined values. */
+/**
+ * Returns an object with the entries of `attributes`, followed by the entries of `further`. Entries with an undefined
+ * value are omitted.
+ */
 function present(attributes: Record<string, Json | undefined>, further: [string, Json | undefined][]): JsonObject {
   const entries = [...Object.entries(attributes), ...further]
   return objectOf(entries.filter((entry): entry is [string, Json] => entry[1] !== undefined))

@@ -2,7 +2,9 @@ import type { Json } from '../json.ts'
 
 export const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes', 'string'] as const
 
-/** The additional properties of a declaration, such as `logicalType`, besides the standard attributes of its kind. */
+/**
+ * The properties of an Avro declaration that are not standard attributes of the declared type, such as `logicalType`.
+ */
 export type Properties = Readonly<Record<string, Json>>
 
 interface Named {

@@ -20,6 +20,9 @@ const JSON_KINDS: Record<AvroType['kind'], string> = {
 
 export const jsonKindOf = (type: AvroType): string => JSON_KINDS[type.kind]
 
-/** True if two branches look alike in JSON. A value is then written as `{"branch": value}`, as in Avro's JSON. */
+/**
+ * Returns whether two branches of a union look alike in JSON. A value of such a union is written as `{"branch":
+ * value}`, as in Avro's JSON encoding.
+ */
 export const isAmbiguous = ({ branches }: UnionType): boolean =>
   branches.length > 6 || new Set(branches.map(jsonKindOf)).size < branches.length

@@ -86,7 +86,10 @@ export class Cases {
     })
   }
 
-  /** Lists all values in the given set, if it is a finite list such as an `enum`. Returns undefined otherwise. */
+  /**
+   * Returns all values in the given set, if they can be enumerated, as those of an `enum` can. Returns undefined
+   * otherwise.
+   */
   values({ type, parts, excluded }: Case): Json[] | undefined {
     const listed =
       type === 'null'

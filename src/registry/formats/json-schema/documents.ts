@@ -40,7 +40,10 @@ export function loadDocuments(text: string, dependencies: readonly Dependency[])
 class Documents {
   readonly #budget = declarationBudget()
   readonly #nodes = new Map<JsonObject, Node>()
-  /** The subschemas that a `$ref` can name. The key is a URL, a URL with an anchor, or the name of a reference. */
+  /**
+   * The subschemas that a `$ref` can point to. The key is a URL, a URL with an anchor, or the name under which the
+   * schema references another registered schema.
+   */
   readonly #resources = new Map<string, Resource>()
   readonly #references: Reference[] = []
   /** Maps each JSON array and object to its line number in the schema text. */
@@ -152,8 +155,9 @@ const anchorsOf = (json: JsonObject, draft: Draft): Json[] =>
   [idOf(json, draft).split('#')[1], json.$anchor, json.$dynamicAnchor].filter((each) => typeof each === 'string')
 
 /**
- * Returns the definitions to parse up front. Before draft 2019-09 the meta-schema does not check `$defs`, so an entry
- * there is parsed only when a `$ref` names it.
+ * Returns the subschemas in `definitions` and `$defs`, which are parsed even if nothing refers to them. Before draft
+ * 2019-09 the meta-schema does not check `$defs`, so in those drafts an entry of `$defs` is parsed only when a `$ref`
+ * names it.
  */
 const definitionsOf = (json: JsonObject, draft: Draft): Json[] =>
   [json.definitions, draft >= 2019 && json.$defs].flatMap((each) => (isObject(each) ? Object.values(each) : []))

@@ -5,7 +5,8 @@ import { boundsOf, type Case, least, most } from './cases.ts'
 import type { Node } from './node.ts'
 import { boundText, isMultiple, isWithin } from './numbers.ts'
 
-// Compares the keywords that have no subschemas, to find where a reader accepts fewer values than a writer.
+// This file compares the JSON Schema keywords that have no subschemas, to find where the reader's schema accepts fewer
+// values than the writer's schema.
 
 /** A list of incompatibilities, whose paths are relative to the value that was compared. */
 export type Problems = readonly Incompatibility[]

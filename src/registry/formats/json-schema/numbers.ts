@@ -13,7 +13,10 @@ export function isMultiple(value: JsonNumber, of: JsonNumber): boolean {
 
 export type Side = 'lower' | 'upper'
 
-/** True if all numbers that the bound `inner` allows are allowed by `outer`. A single number is an inclusive bound. */
+/**
+ * Returns whether the bound `outer` allows all numbers that the bound `inner` allows. To test a single number, pass it
+ * as an inclusive `inner` bound.
+ */
 export function isWithin(inner: Bound, outer: Bound, side: Side): boolean {
   const order = compareNumbers(inner.value, outer.value)
   if (order !== 0) return side === (order > 0 ? 'lower' : 'upper')

@@ -21,7 +21,7 @@ const ATOM =
 /**
  * Returns the source and the flags with which JavaScript reads a pattern. JSON Schema asks for Unicode mode, but many
  * patterns have escapes such as `\-` that only the older mode allows.
- * @throws SyntaxError
+ * @throws SyntaxError if the pattern is invalid in both modes
  */
 export function syntaxOf(pattern: string): { source: string; flags: string } {
   const [prefix = '', javaFlags = ''] = /^\(\?([ims]+)\)/.exec(pattern) ?? []

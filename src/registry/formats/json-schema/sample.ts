@@ -2,10 +2,16 @@ import { type Json, objectOf } from '../json.ts'
 import { MAX_SAMPLE_DEPTH, sampleBudget } from '../tasks.ts'
 import type { Node } from './node.ts'
 
-/** Returns an example with the types and properties of a schema. It does not follow rules such as `pattern` or `not`. */
+/**
+ * Returns an example value that has the types and properties that a schema declares. The example may violate keywords
+ * such as `pattern` or `not`.
+ */
 export function jsonSample(root: Node): Json {
   const budget = sampleBudget()
-  /** Returns the subschemas that apply to one value: all of `allOf`, and the first choice of `anyOf` and `oneOf`. */
+  /**
+   * Returns `node` and the subschemas that the example must match along with it: every element of `allOf`, and the
+   * first element of `anyOf` and of `oneOf`.
+   */
   const applying = (node: Node): Node[] => {
     const nodes = new Set([node])
     for (const { allOf = [], anyOf = [], oneOf = [] } of nodes) {

@@ -59,7 +59,10 @@ export class Validator {
     return found
   }
 
-  /** Returns the subschemas that `properties`, `patternProperties` and `additionalProperties` have for a name. */
+  /**
+   * Returns the subschemas that apply to the property `name`. They come from the keywords `properties`,
+   * `patternProperties` and `additionalProperties`.
+   */
   ofProperty(node: Node, name: string): Node[] {
     const nodes = node.properties?.has(name) ? [node.properties.get(name)!] : []
     for (const [pattern, each] of node.patternProperties ?? [])

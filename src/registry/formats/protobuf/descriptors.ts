@@ -69,7 +69,10 @@ export class DeclarationError extends SchemaError {
   }
 }
 
-/** Returns the message of an error, with the line of its declaration if the file was parsed from text. */
+/**
+ * Returns the error's message. If the file was parsed from text, the message includes the line number of the faulty
+ * declaration.
+ */
 export function withLine({ file, lines }: ParsedFile, { place, message }: DeclarationError): string {
   const name = place.startsWith('"') || file.package === '' ? place : place.slice(file.package.length + 1)
   return atLine(lines?.get(name)) + message

@@ -60,8 +60,9 @@ export function readIndexes(payload: Buffer): { indexes: number[]; bytes: Buffer
 
 /**
  * Returns all message types that a record's message indexes could refer to. There can be several, because an index may
- * count any number of the hidden entry types of map fields. For example, the Go serializer computes indexes from its
- * descriptor, but registers a schema text that declares the types in a different order.
+ * count none, some or all of the hidden entry types that Protobuf generates for map fields. The Go serializer can
+ * appear to count only some of them: it computes indexes from its descriptor, but registers a schema text that declares
+ * the types in a different order.
  */
 export function messagesAt(file: DescFile, [first, ...rest]: readonly number[]): DescMessage[] {
   const childrenAt = ({ proto, nestedMessages }: DescMessage, index: number): DescMessage[] => {

@@ -112,8 +112,8 @@ class Parser {
   #declared(what: string, scope: string): string {
     this.#budget.spend()
     const { current, line } = this.#tokens
-    // Line numbers are not recorded inside a scope whose name is too long, since each map key would repeat that name.
-    // The name is refused later.
+    // Line numbers are not recorded inside a scope whose name is too long, since every key that is added to `#lines`
+    // would repeat that name. The name is refused later.
     if (scope.length <= MAX_NAME_LENGTH) this.#lines.set(inScope(scope, current), line)
     return this.#tokens.identifier(`the name of ${what}`)
   }

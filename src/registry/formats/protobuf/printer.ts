@@ -41,7 +41,7 @@ export interface LinkedFile {
 
 /**
  * Prints a descriptor as `.proto` text. Messages keep their order, since records name a message by its index.
- * @param normal sorts the imports, and prints full names
+ * @param normal whether to normalize the text by sorting the imports and printing fully qualified type names
  */
 export function printProto(linked: LinkedFile, normal: boolean): string {
   return new Printer(linked, normal).file()
@@ -53,8 +53,8 @@ const block = (head: string, body: Lines): Lines =>
   body.length === 0 ? [`${head} {}`] : [`${head} {`, ...body.map((line) => `  ${line}`), '}']
 
 /**
- * Hands out the nested messages of one scope for printing, in their original order. A map or group field declares its
- * message implicitly, so the messages before that one must be printed before the field.
+ * Hands out the nested messages of one scope for printing, in their original order. A map or group field implicitly
+ * declares a message. All messages that precede this implicit message must therefore be printed before the field.
  */
 class Messages {
   readonly #all: readonly DescriptorProto[]

@@ -88,7 +88,10 @@ export class ProtobufSchema implements Schema {
   }
 }
 
-/** Sorts the fields by number, with the oneofs last, and moves the maps before the nested messages. */
+/**
+ * Sorts the fields by number, except that the fields of oneofs come last. It also moves the entry types of map fields
+ * in front of the other nested messages.
+ */
 function sortFields(message: DescriptorProto): void {
   const oneofOf = (field: DescriptorProto['field'][number]) => (isInOneof(field) ? field.oneofIndex : -1)
   message.field.sort((a, b) => oneofOf(a) - oneofOf(b) || a.number - b.number)

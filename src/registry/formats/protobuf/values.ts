@@ -35,7 +35,7 @@ export function checkPayload(file: DescFile, registry: Registry, payload: Buffer
  * several types, in which case the type that fits the bytes is chosen. If several types fit, `counting` decides: it
  * says how the producer numbers nested messages.
  *
- * @throws ValueError if the bytes fit no message, or if the message cannot be known
+ * @throws ValueError if the bytes fit no message type, or if they fit several and `counting` does not select one
  */
 export function messageOfPayload(file: DescFile, registry: Registry, payload: Buffer, { counting }: PayloadOptions) {
   const { indexes, bytes, fitting } = checkPayload(file, registry, payload)

@@ -35,9 +35,9 @@ const layouts = new WeakMap<DescMessage, Layout>()
  * Protobuf-ES cannot do this: it has no such limit, and accepts a field with the wrong wire type. Unknown fields are
  * allowed, as everywhere in Protobuf.
  *
- * @param registry has the types that an `Any` may name
- * @returns whether a writer of this very type could have written the bytes: no field is unknown, and no bool is above 1
- * @throws ValueError
+ * @param registry the types that an `Any` may name
+ * @returns whether the bytes fit this type exactly, which means that no field is unknown and no bool is above 1
+ * @throws ValueError if the encoding is invalid or the budget is exceeded
  */
 export function checkWire(type: DescMessage, bytes: Buffer, budget: Budget, registry?: Registry): boolean {
   const walk = new Walk(bytes, budget, registry, type.name)
