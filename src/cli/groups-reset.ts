@@ -64,7 +64,7 @@ interface GroupChange extends OffsetChange {
   readonly group: string
 }
 
-/** `odradek groups reset-offsets GROUP`: changes the committed offsets of groups without members. */
+/** Implements `odradek groups reset-offsets`, which changes the committed offsets of groups that have no members. */
 export async function resetOffsets(args: ResetArguments): Promise<void> {
   const { bootstrapServer, groups, topic, allTopics, fromFile, dryRun, execute } = args
   if (dryRun && execute) throw new CommandError('Give --dry-run or --execute, not both.')

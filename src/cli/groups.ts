@@ -8,7 +8,10 @@ import { withClient } from './with-client.ts'
 
 type GroupsArguments = BootstrapArguments & { groups: string[] }
 
-/** `odradek groups list|describe|reset-offsets|delete`, with the columns of kafka-consumer-groups. */
+/**
+ * Defines `odradek groups list|describe|reset-offsets|delete`. Its tables have the same columns as those of
+ * kafka-consumer-groups.
+ */
 export const groupsCommand: CommandModule = {
   command: 'groups',
   describe: 'list, describe and delete consumer groups, and reset their offsets',

@@ -12,8 +12,10 @@ const SAMPLE_BYTES = 4096
 type Chunks = AsyncIterable<Buffer>
 
 /**
- * Splits standard input into lines without their line ends: LF, CRLF, or CR in input that has no LF. A byte-order mark
- * is removed, and UTF-16 that has such a mark becomes UTF-8. All other bytes pass unchanged. Throws CommandError.
+ * Splits standard input into lines, and removes the line ends. A line ends with LF or CRLF, or with CR if the input
+ * contains no LF. A byte-order mark is removed, and UTF-16 input that has such a mark is converted to UTF-8. All other
+ * bytes pass unchanged. Throws CommandError if a line is too long, or if the input is UTF-32, invalid UTF-16, or UTF-16
+ * without a byte-order mark.
  */
 export async function* linesOf(stream: Chunks): AsyncGenerator<Buffer[], void, void> {
   let lineEnd: number | undefined

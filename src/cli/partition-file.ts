@@ -24,8 +24,9 @@ const COMMON_FIELDS: Readonly<Record<string, FieldRule>> = {
  * Reads a JSON file that lists partitions, in the format of Apache Kafka's tools:
  * `{"partitions": [{"topic": …, "partition": …, …}]}`.
  *
- * @param problem what to say of a file without that list, such as `is not a plan`
- * @throws CommandError that names the first wrong entry
+ * @param problem the words that follow the file's path in the error message if the file has no such list, for example
+ *   `is not a plan`
+ * @throws CommandError if the list is missing, or if an entry has an invalid field or repeats a partition
  */
 export function readPartitionFile<Extra>(
   path: string,

@@ -12,8 +12,8 @@ export interface ViewOptions {
 }
 
 /**
- * Fetches the input of the reassignment planner from the cluster: the brokers, the replicas and their sizes. Replicas
- * are moved off a fenced broker only if it is listed in `drain`.
+ * Fetches the input of the reassignment planner from the cluster: the brokers, the replicas and their sizes. The input
+ * tells the planner to leave the replicas of a fenced broker in place, unless that broker is listed in `drain`.
  */
 export async function planView(client: Client, { drain, topics: wanted }: ViewOptions): Promise<PlanView> {
   const { brokers } = await clusterInfo(client)

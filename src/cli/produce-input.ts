@@ -7,8 +7,8 @@ import { warn } from './progress.ts'
 /** Turns the lines of standard input into records. */
 export interface LineParser {
   /**
-   * Parses one input line, and returns the records that are ready to be sent as a result. If the line is invalid,
-   * throws an ExpectedError that names it.
+   * Parses one input line, and returns the records that are now ready to be sent. If the line is invalid, throws an
+   * ExpectedError whose message says which line it is.
    */
   parse(line: Buffer): readonly PlacedRecord[]
   /** Called at the end of the input. Returns any records that `parse` has not returned yet. */
@@ -39,7 +39,8 @@ const CR = 0x0d
 const SPACE = 0x20
 
 /**
- * Parses lines that hold a value, or a key and a value. Empty lines at the end, which editors leave, are not records.
+ * Parses lines that hold either a value alone, or a key and a value. Empty lines at the end of the input do not become
+ * records, because text editors often add such lines.
  */
 export class TextLines implements LineParser {
   readonly #separatorText: string | undefined

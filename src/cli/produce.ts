@@ -179,8 +179,8 @@ async function recordRouter(client: Client, producer: RecordProducer, options: P
   const encoded = recordEncoder(options)
   const topics = new Map<string, TopicMetadata>()
   const lookUp = async (name: string): Promise<TopicMetadata> => {
-    // Refuses an internal topic before the metadata request, which could create the topic. Refusing this early also
-    // avoids writing other records first.
+    // Refuse an internal topic before sending the metadata request, because that request could create the topic. The
+    // early check also makes the command fail before it has written buffered records to other topics.
     guardInternalTopics('produce', [name], options)
     const [topic] = await client.topics([name], { create: true })
     if (!topic) throw new CommandError(`Topic ${name} does not exist.`)

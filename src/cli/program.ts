@@ -11,7 +11,7 @@ const NAME = 'odradek'
  * Builds the yargs parser with the commands and their options. Its `parseAsync` method runs the command in `args`, and
  * throws CommandError if the command line is invalid.
  *
- * @param addTools adds the commands after `start`
+ * @param addTools a function that registers all commands other than `start`
  */
 export function createProgram(args: readonly string[], addTools?: (program: Argv) => void): Argv {
   const program = yargs(prepareWords(args))

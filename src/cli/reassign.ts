@@ -25,7 +25,10 @@ interface StartArguments extends PlanArguments {
   wait: boolean
 }
 
-/** `odradek reassign plan|start|status|cancel`: balances replicas, leaders and bytes, or carries out a plan file. */
+/**
+ * Defines `odradek reassign plan|start|status|cancel`. The command either spreads replicas, leaders and disk usage
+ * evenly over the brokers, or carries out the reassignments in a plan file.
+ */
 export const reassignCommand: CommandModule = {
   command: 'reassign',
   describe: 'move replicas between brokers',

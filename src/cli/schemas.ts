@@ -133,8 +133,8 @@ async function requestOf(client: RegistryClient, { file, type, reference }: Argu
 }
 
 /**
- * Returns an error handler that adds the schema's file name to an error from the registry. If the message mentions the
- * option for the schema type, the handler replaces it by the option's name in this command.
+ * Returns an error handler that adds the schema's file name to an error from the registry. If the registry's message
+ * advises the user to set `schemaType`, the handler names the command-line option --type instead.
  */
 const inFile =
   ({ file }: Arguments) =>

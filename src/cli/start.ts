@@ -198,7 +198,10 @@ export async function processOptions(args: StartArguments): Promise<ProcessOptio
   return secured(await withRegistry(plain, args), args)
 }
 
-/** Applies --schema-registry and --schema. Reads all schema files, so that a missing file is found before the start. */
+/**
+ * Applies --schema-registry and --schema. All schema files are read here, so that a missing file is reported before the
+ * broker starts.
+ */
 async function withRegistry(options: ProcessOptions, args: StartArguments): Promise<ProcessOptions> {
   const { schemaRegistry: address, schema: pairs = [] } = args
   if (address === undefined && pairs.length === 0) return options

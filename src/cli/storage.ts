@@ -22,9 +22,9 @@ interface FormatArguments {
 }
 
 /**
- * `odradek storage format|info|random-uuid`, as in kafka-storage. Formatting by hand is needed only for a quorum of
- * several controllers that uses controller.quorum.bootstrap.servers. In all other cases `odradek start` formats the
- * directories.
+ * Defines `odradek storage format|info|random-uuid`, which corresponds to kafka-storage. Users need to format the log
+ * directories themselves only for a quorum of several controllers that uses controller.quorum.bootstrap.servers. In all
+ * other cases `odradek start` formats them.
  */
 export const storageCommand: CommandModule = {
   command: 'storage',

@@ -11,7 +11,9 @@ import { offsetsOptions, showOffsets } from './topics-offsets.ts'
 import { truncateOptions, truncateTopics } from './topics-truncate.ts'
 import { withClient } from './with-client.ts'
 
-/** `odradek topics create|list|describe|offsets|alter|truncate|delete`, with the output of kafka-topics. */
+/**
+ * Defines `odradek topics create|list|describe|offsets|alter|truncate|delete`. Its output follows that of kafka-topics.
+ */
 export const topicsCommand: CommandModule = {
   command: 'topics',
   describe: 'create, list, describe, alter, truncate and delete topics',

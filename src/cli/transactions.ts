@@ -7,7 +7,10 @@ import { type FindHangingArguments, findHanging, findHangingOptions } from './ha
 import { type BootstrapArguments, bootstrapServer, tabbedTable } from './options.ts'
 import { withClient } from './with-client.ts'
 
-/** `odradek transactions list|describe|find-hanging|abort`, with the options and columns of kafka-transactions. */
+/**
+ * Defines `odradek transactions list|describe|find-hanging|abort`. It has the same options and table columns as
+ * kafka-transactions.
+ */
 export const transactionsCommand: CommandModule = {
   command: 'transactions',
   describe: 'list and describe transactions, find hanging ones and abort them',

@@ -21,7 +21,8 @@ const requestFilter = (filter: AclFilter) => ({
 })
 
 /**
- * Returns the ACLs that match the filter. Throws ClientError, with SECURITY_DISABLED if the cluster has no authorizer.
+ * Returns the ACLs that match the filter. Throws ClientError if the broker returns an error, such as SECURITY_DISABLED
+ * when the cluster has no authorizer.
  */
 export async function describeAcls(sender: Sender, filter: AclFilter = {}): Promise<Acl[]> {
   const { errorCode, errorMessage, resources } = await sender.send(API_KEY.DESCRIBE_ACLS, requestFilter(filter))

@@ -1,6 +1,9 @@
 import { ExpectedError } from '../../protocol/expected-error.ts'
 
-/** An error from a broker, or a request for something that the cluster does not have. The message is for users. */
+/**
+ * Thrown when a broker returns an error, or when the caller asks for something that the cluster does not have. The
+ * message is written to be shown to users.
+ */
 export class ClientError extends ExpectedError {
   override name = 'ClientError'
   /** The error code of the response, if the error came from a broker. */

@@ -93,8 +93,8 @@ export interface TopicMetadata {
 export type Transport = Pick<Peer, 'versions' | 'send' | 'sendOneWay' | 'onClose' | 'close'>
 
 /**
- * Something through which to send a request that any broker can answer: a single connection, or a client, which sends
- * it to its bootstrap server.
+ * An object that can send the requests that any broker can answer. It is either a single connection or a client. A
+ * client sends such requests to its bootstrap server.
  */
 export type Sender = Pick<Connection, 'send' | 'timeoutMs'>
 
@@ -314,7 +314,10 @@ export class Client {
     return (await this.findCoordinator('group', group)).connection
   }
 
-  /** Returns the coordinator of a group or transactional id, once it has loaded the key's state. Throws ClientError. */
+  /**
+   * Returns the coordinator of a group or transactional id, after waiting for the coordinator to load its state. Throws
+   * ClientError if the lookup fails or the coordinator is not ready within the client's timeout.
+   */
   async findCoordinator(kind: CoordinatorKind, key: string): Promise<Coordinator> {
     const { errorCode, coordinator } = await this.#unlessPending(() => this.#tryFindCoordinator(kind, key))
     check(errorCode, `${COORDINATORS[kind].about} ${key}`)

@@ -139,7 +139,10 @@ const withoutElr = (partition: Omit<PartitionInfo, 'eligibleLeaderReplicas' | 'l
 
 const byIndex = (one: PartitionInfo, other: PartitionInfo): number => one.partitionIndex - other.partitionIndex
 
-/** Returns the reassignments in progress. The list is empty if the bootstrap server does not have the API. */
+/**
+ * Returns the reassignments in progress. The list is empty if the bootstrap server does not support
+ * ListPartitionReassignments.
+ */
 export async function reassignments(client: Client): Promise<Reassignment[]> {
   if (!client.serves(API_KEY.LIST_PARTITION_REASSIGNMENTS)) return []
   const request = { timeoutMs: client.timeoutMs, topics: null }

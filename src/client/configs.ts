@@ -70,7 +70,10 @@ export async function topicConfigs(
   return found
 }
 
-/** Returns the names of the resources of one type that have configs (KIP-1142). @throws ClientError */
+/**
+ * Lists the resources of one type that have configs (KIP-1142), and returns their names. Throws ClientError if the
+ * broker returns an error.
+ */
 export async function configResourceNames(client: Client, resourceType: number): Promise<string[]> {
   const response = await client.send(API_KEY.LIST_CONFIG_RESOURCES, { resourceTypes: [resourceType] })
   check(response.errorCode, 'Config resources')

@@ -4,7 +4,10 @@ import { ConsumerProtocolAssignment } from '../../protocol/group/consumer-protoc
 import { ConsumerProtocolSubscription } from '../../protocol/group/consumer-protocol-subscription.ts'
 import { Reader } from '../../protocol/wire/reader.ts'
 
-/** Returns the partitions assigned to a member; none if the assignment does not follow the consumer protocol. */
+/**
+ * Returns the partitions assigned to a member. The list is empty if the assignment is not encoded in the format of the
+ * consumer protocol.
+ */
 export function partitionsOf({
   memberAssignment,
 }: {

@@ -20,7 +20,10 @@ const SESSION_TIMEOUT_MS = 30_000
 const REBALANCE_TIMEOUT_MS = 60_000
 const HEARTBEAT_MS = 3_000
 
-/** Errors after which the member must join again: its generation ended, or the coordinator moved or removed it. */
+/**
+ * The errors after which the member must join again. They mean that its generation has ended, that the coordinator has
+ * moved, or that the member has been removed from the group.
+ */
 const REJOIN: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
   ErrorCode.ILLEGAL_GENERATION,

@@ -27,7 +27,8 @@ export interface DescribedGroup {
 
 /**
  * Returns a row for each partition that has a committed offset or an assigned member. A member without partitions gets
- * a row without offsets, and so does each additional member of a partition in a share group.
+ * a row without offsets. If several members of a share group read the same partition, each gets a row, but only one of
+ * these rows has the offsets.
  */
 export async function describedGroup(client: Client, group: string): Promise<DescribedGroup> {
   const coordinator = await client.coordinator(group)

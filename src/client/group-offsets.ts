@@ -1,4 +1,5 @@
-// Reads and changes the committed offsets of groups. A share group (KIP-932) has start offsets in their place.
+// Reads and changes the committed offsets of groups. A share group (KIP-932) has no committed offsets, so its start
+// offsets are used instead.
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { Connection } from './client.ts'
@@ -80,7 +81,10 @@ export const offsetsOfGroups = (
   groupIds: readonly string[],
 ): Promise<GroupOffsets[]> => (type === 'share' ? shareStartOffsets : committedOffsets)(coordinator, groupIds)
 
-/** Returns a group's offsets, and leaves out the partitions for which it has no offset. @throws ClientError */
+/**
+ * Returns a group's offsets, and leaves out the partitions for which it has no offset. Throws ClientError if the
+ * coordinator returns an error.
+ */
 export async function offsetsOfGroup(coordinator: Connection, { groupId, type }: Group): Promise<CommittedOffset[]> {
   const groups = await offsetsOfGroups(coordinator, type, [groupId])
   checkAll(groups)

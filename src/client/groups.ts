@@ -29,7 +29,10 @@ export async function tryListGroups(broker: Connection): Promise<{ errorCode: nu
   return { errorCode, groups: listed }
 }
 
-/** Returns the groups that one broker coordinates. @throws ClientError, also while the broker loads its groups */
+/**
+ * Returns the groups that one broker coordinates. Throws ClientError if the broker returns any error, including the
+ * error that it is still loading its groups.
+ */
 export async function listGroupsAt(broker: Connection): Promise<ListedGroup[]> {
   const { errorCode, groups } = await tryListGroups(broker)
   check(errorCode, 'Groups')
@@ -51,8 +54,8 @@ export async function listGroups(client: Client): Promise<ListedGroup[]> {
 }
 
 /**
- * Describes groups that this coordinator has returned from ListGroups, and returns the descriptions by group id. Groups
- * of an unknown type are left out.
+ * Describes groups that the given coordinator has listed in a ListGroups response, and returns the descriptions by
+ * group id. Groups of an unknown type are left out.
  */
 export async function describeGroups(
   client: Client,
@@ -85,7 +88,10 @@ export async function tryDescribeGroup(coordinator: Connection, groupId: string)
   return { about: `Group ${groupId}`, errorCode: ErrorCode.NONE, groupId, ...missing }
 }
 
-/** Describes a group of any type. A group that does not exist has the state Dead. @throws ClientError */
+/**
+ * Describes a group of any type. A group that does not exist has the state Dead. Throws ClientError if the coordinator
+ * returns an error.
+ */
 export async function describeGroup(coordinator: Connection, groupId: string): Promise<GroupInfo> {
   const group = await tryDescribeGroup(coordinator, groupId)
   checkAll([group])

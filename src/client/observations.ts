@@ -7,8 +7,9 @@ import { ClientError, NotOffered } from './client-error.ts'
 const BROKER_RESOURCE = 4
 
 /**
- * Asks one broker for the diagnostic data that it has recorded, such as its clients or their requests. Needs
- * DESCRIBE_CONFIGS on the cluster. Throws ClientError and PeerError.
+ * Asks one broker for the diagnostic data that it has recorded, such as its clients or their requests. The caller needs
+ * the DESCRIBE_CONFIGS permission on the cluster. Throws ClientError if the broker returns an error or keeps no such
+ * data, and PeerError if the connection fails.
  */
 export async function observationsOf<Question extends keyof Observations>(
   client: Client,

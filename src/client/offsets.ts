@@ -29,8 +29,8 @@ export interface FoundOffset {
 }
 
 /**
- * Returns the offsets of the first records at or after a time, by partitionKey. Throws ClientError if any partition
- * fails.
+ * Looks up, in each partition, the offset of the first record at or after a timestamp. The keys of the returned map
+ * come from `partitionKey`. Throws ClientError if the lookup fails for any partition.
  */
 export async function offsetsAt(
   client: Client,

@@ -21,7 +21,10 @@ export interface OpenTransaction {
   readonly lastTimestamp: number
 }
 
-/** Returns the open transactions in the partitions, as each partition's leader reports them. Throws ClientError. */
+/**
+ * Returns the open transactions in the partitions, as each partition's leader reports them. Throws ClientError if a
+ * leader returns an error.
+ */
 export async function openTransactions(
   client: Client,
   partitions: readonly LedPartition[],
@@ -61,7 +64,10 @@ async function openTransactionsAt(
 
 export type ProducerToAbort = Pick<OpenTransaction, 'producerId' | 'producerEpoch' | 'coordinatorEpoch'>
 
-/** Writes an abort marker to one partition, without the transaction's coordinator. Throws ClientError. */
+/**
+ * Writes an abort marker directly to one partition, bypassing the transaction's coordinator. Throws ClientError if the
+ * partition's leader returns an error.
+ */
 export async function abortTransaction(
   client: Client,
   led: LedPartition,

@@ -25,7 +25,7 @@ export interface ProduceOptions extends GuardOptions {
 
 /**
  * Writes one batch to the leader of its partition. With acks=0 there is no response, and the base offset is -1.
- * @throws InternalTopicError
+ * @throws InternalTopicError if the topic is internal and `options` does not allow writing to it
  */
 export async function produceBatch(
   leader: Connection,

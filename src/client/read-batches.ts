@@ -23,7 +23,7 @@ export interface ReadBatch {
  * unless the log ends at that offset. It uses both isolation levels: only read_committed tells which transactions were
  * aborted, and only read_uncommitted reads past an open transaction.
  *
- * @throws ClientError or PeerError
+ * @throws ClientError if the broker returns an error, or PeerError if the connection fails
  */
 export async function readBatches(
   client: Client,
@@ -71,10 +71,10 @@ export interface CommittedBatches extends TopicPartition {
 }
 
 /**
- * Fetches several partitions from their leader with read_committed, and does not wait for new records. A consumer above
- * its quota gets no partitions.
+ * Fetches several partitions from their leader with read_committed, and does not wait for new records. If this client
+ * has exceeded its fetch quota, the returned list of partitions is empty.
  *
- * @throws ClientError or PeerError
+ * @throws ClientError if the request fails as a whole, or PeerError if the connection fails
  */
 export async function fetchCommitted(
   leader: Connection,

@@ -56,8 +56,8 @@ export class RecordProducer {
   }
 
   /**
-   * Queues a record. If it names no partition, its key is hashed as in Kafka's Java client. Records without a key go
-   * round-robin, unless the producer is sticky.
+   * Queues a record. If the record names no partition, the hash of its key selects one, as in Kafka's Java client.
+   * Records without a key are spread round-robin over the partitions, unless sticky partitioning is on.
    */
   add(topic: TopicMetadata, record: NewRecord): void {
     const { key, value, headers, timestamp = this.#client.system.clock.wallMs() } = record

@@ -15,7 +15,10 @@ export interface ReplicaAssignment extends TopicPartition {
   readonly replicas: readonly number[] | null
 }
 
-/** Starts or cancels reassignments, and does not wait for them to finish. @throws ClientError if all of them fail */
+/**
+ * Starts or cancels reassignments, and does not wait for them to finish. Throws ClientError if the request fails as a
+ * whole. The error of a single partition is returned in its outcome.
+ */
 export async function reassignPartitions(sender: Sender, targets: readonly ReplicaAssignment[]): Promise<Outcome[]> {
   const topics = nestedInTopics(targets, ({ partition, replicas }) => ({ partitionIndex: partition, replicas }))
   const response = await sender.send(API_KEY.ALTER_PARTITION_REASSIGNMENTS, { timeoutMs: sender.timeoutMs, topics })
@@ -33,7 +36,7 @@ export const canElectLeaders = (client: Client): boolean => client.serves(API_KE
 /**
  * Elects partition leaders. A partition that already has the right leader gets the outcome ELECTION_NOT_NEEDED.
  *
- * @param partitions null for all
+ * @param partitions the partitions to include, or null for all partitions
  * @throws ClientError if the election fails as a whole
  */
 export async function electLeaders(
@@ -69,7 +72,7 @@ async function ofBrokers(client: Client, ask: (nodeId: number) => Promise<[strin
   return new Map(answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : [])))
 }
 
-/** Returns the sizes of replicas in bytes. @param partitions null for all */
+/** Returns the size in bytes of each replica of the given partitions, or of all partitions if `partitions` is null. */
 export function replicaSizes(client: Client, partitions: readonly TopicPartition[] | null): Promise<OfReplicas> {
   const request = { topics: partitions && indexesByTopic(partitions) }
   return ofBrokers(client, async (nodeId) => {

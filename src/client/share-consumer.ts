@@ -20,7 +20,7 @@ type Acquired = ShareFetchResponse['responses'][number]['partitions'][number]
 
 /**
  * A callback that processes the fetched records of one partition, and resolves to the number of records that it has
- * finished. The remaining records are released, so that the share group delivers them again.
+ * processed. The remaining records are released, so that the share group delivers them again.
  */
 type Handle = (records: DecodedRecord[], source: { topic: string; partition: number }) => Promise<number>
 

@@ -55,8 +55,8 @@ export interface Fetched {
 interface ReaderOptions {
   readonly isolationLevel: IsolationLevel
   /**
-   * If true, records of aborted transactions are returned too, and marked. This needs READ_COMMITTED, since brokers
-   * list aborted transactions only then.
+   * If true, records of aborted transactions are returned too, and are marked as aborted. This needs READ_COMMITTED,
+   * since brokers list aborted transactions only at that isolation level.
    */
   readonly keepsAborted?: boolean
   /**
@@ -92,7 +92,8 @@ export class TopicReader {
    * Fetches from the leaders of the partitions, and waits up to half a second for records. It does not advance the
    * offsets in `positions`; the caller must do that.
    *
-   * @param stopsAtEnd leaves out the partitions that are at their `end`, whose later records would fill the response
+   * @param stopsAtEnd if true, partitions that have reached their `end` are not fetched, so that their newer records
+   *   do not take up room in the response
    */
   async read(stopsAtEnd: boolean): Promise<Fetched[]> {
     if (this.#lost !== undefined) await this.#findLeaders(this.#lost)

@@ -88,9 +88,9 @@ export async function deleteTopics(
 /**
  * Adds partitions to a topic with a CreatePartitions request.
  *
- * @param count the new number of partitions
- * @param options may name the brokers of each new partition
- * @throws ClientError
+ * @param count the total number of partitions that the topic is to have
+ * @param options its optional `assignments` field lists the brokers that are to hold each new partition
+ * @throws ClientError if the topic is a protected internal topic, or if the broker returns an error
  */
 export async function addPartitions(
   sender: Sender,

@@ -14,7 +14,10 @@ export interface TransactionInfo extends State {
   readonly partitions: readonly string[]
 }
 
-/** Returns the state of a transactional id; undefined if its coordinator does not know it. Throws ClientError. */
+/**
+ * Returns the state of a transactional id, or undefined if its coordinator does not know the id. Throws ClientError if
+ * the coordinator returns any other error.
+ */
 export async function transactionInfo(client: Client, transactionalId: string): Promise<TransactionInfo | undefined> {
   const { nodeId, connection } = await client.findCoordinator('transaction', transactionalId)
   const request = { transactionalIds: [transactionalId] }
@@ -67,7 +70,9 @@ export async function listTransactions(
 
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence']
 
-/** Describes the transactions that one broker coordinates and that have not ended. @throws ClientError */
+/**
+ * Describes the unfinished transactions that one broker coordinates. Throws ClientError if the broker cannot list them.
+ */
 export async function describeOpenTransactions(coordinator: Connection): Promise<State[]> {
   const listed = await coordinator.send(API_KEY.LIST_TRANSACTIONS, { stateFilters: OPEN_STATES, producerIdFilters: [] })
   check(listed.errorCode, 'Transactions')
@@ -77,7 +82,10 @@ export async function describeOpenTransactions(coordinator: Connection): Promise
   return transactionStates.filter(({ transactionState }) => OPEN_STATES.includes(transactionState))
 }
 
-/** Fences the producer of a transactional id, which makes the coordinator abort its transaction. @throws ClientError */
+/**
+ * Fences the producer of a transactional id, which makes the coordinator abort its transaction. Throws ClientError if
+ * the coordinator refuses the request.
+ */
 export async function fenceProducer(client: Client, transaction: TransactionInfo): Promise<void> {
   const { coordinatorId, transactionalId, transactionTimeoutMs } = transaction
   const coordinator = await client.broker(coordinatorId)

@@ -11,7 +11,8 @@ const MAX_OPERATORS = 100
 
 /**
  * Authenticates requests to the console, and decides who may use the test controls. With SASL, each user logs in to the
- * cluster. Otherwise all users share one connection, and the console needs a password or a loopback address.
+ * cluster. Without SASL, all users share one connection to the cluster, so the console must either ask for a password
+ * or listen only on a loopback address.
  */
 export class Access {
   readonly sessions: Sessions

@@ -1,5 +1,5 @@
-// The response types of the console's routes. A number is null if its broker does not answer, or if the user may not
-// see it.
+// The response types of the console's routes. A numeric field is null if the broker that would supply the value does
+// not answer, or if the user is not authorized to see the value.
 import { boolean, doc, integer, list, number, object, oneOf, orNull, type TypeOf, text } from '../http/shape.ts'
 
 const count = orNull(integer)

@@ -22,7 +22,7 @@ const underWay = new WeakMap<Client, Promise<ControllerView>>()
  * there is no controller, a broker keeps these requests waiting, which blocks all later requests on the same
  * connection.
  *
- * @param client has a connection for this purpose alone
+ * @param client a client that is used for nothing else, so that no other requests are blocked
  */
 export function controllerView(client: Client): Promise<ControllerView> {
   const known = underWay.get(client)

@@ -5,8 +5,8 @@ import type { Route } from '../http/routes.ts'
 import { ConfigError } from '../node/config/config.ts'
 
 /**
- * The candidate paths of the web page's folder: relative to the bundled program, to the bundled library, and to this
- * source file.
+ * The paths at which to look for the folder with the web page's files. They are relative to the running module, which
+ * may be the bundled program (first path), the bundled library (second path) or this source file (third path).
  */
 const FOLDERS = ['console/', 'program/console/', '../../program/console/']
 
@@ -31,8 +31,10 @@ const POLICY = [
 const HEADERS = { 'content-security-policy': POLICY, 'cache-control': 'no-cache', vary: 'accept-encoding' }
 
 /**
- * Returns a route for each file. The files are read up front, since an upgrade may replace them while the node runs.
- * @throws ConfigError
+ * Returns an HTTP route for each file of the web page. The files are read up front, since an upgrade may replace them
+ * while the node runs.
+ *
+ * @throws ConfigError if the web page has not been built
  */
 export function fileRoutes(): Route[] {
   const folder = FOLDERS.map((path) => new URL(path, import.meta.url)).find((url) =>

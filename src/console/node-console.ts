@@ -21,9 +21,11 @@ const KEY = 'odradek.console.listener'
 /**
  * Opens the web console for the nodes of this process.
  *
- * @param running returns the running nodes of this process, at first all. They keep their addresses when they start again.
- * @param images returns the metadata of a cluster whose nodes can be down while the console runs
- * @throws ConfigError or NetworkError
+ * @param running returns the nodes of this process that are currently running. All nodes must be running when the
+ *   console opens. A node keeps its address when it is restarted.
+ * @param images returns the cluster's metadata. It is needed only if nodes can be down while the console runs.
+ * @throws ConfigError if the console's settings are invalid or unsafe
+ * @throws NetworkError if the console cannot listen on its address
  */
 export async function openNodeConsole(
   config: BrokerConfig,

@@ -33,8 +33,9 @@ type Partition = TopicMetadata['partitions'][number]
 export const HEALTH_ORDER: readonly Health[] = ['offline', 'under-min-isr', 'under-replicated', 'healthy']
 
 /**
- * Returns the topics' metadata with the brokers that refuse connections removed as leaders and from the ISRs. The
- * metadata lists a dead broker until the controller fences it, which never happens while no controller is active.
+ * Returns the topics' metadata, corrected so that a broker that refuses connections is neither a leader nor in an ISR.
+ * The correction is needed because the metadata lists a dead broker until the controller fences it, which never happens
+ * while no controller is active.
  */
 export async function withoutDeadBrokers(client: Client, topics: readonly TopicMetadata[]): Promise<TopicMetadata[]> {
   const ids = [...client.brokers.keys()]

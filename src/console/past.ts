@@ -32,8 +32,9 @@ export function pastOf(brokers: readonly Trends[], { topics, groupId }: PastScop
 }
 
 /**
- * Returns the offsets that the brokers recorded at one sampling time, by partition and group. If several brokers
- * recorded the same value, such as the high watermark of a replicated partition, the highest offset is used.
+ * Returns the offsets that the brokers recorded at one sampling time, by partition and group. Several brokers may have
+ * an entry for the same key, for example for the high watermark of a replicated partition. The highest offset is then
+ * used.
  */
 function offsetsAt(trends: readonly OffsetTrend[], sample: number): Map<string, CommittedOffset> {
   const offsets = new Map<string, CommittedOffset>()

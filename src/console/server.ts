@@ -51,7 +51,10 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
   readonly thread?: RouteThread
 }
 
-/** Starts the console's HTTP server. @throws NetworkError if it cannot listen at the address, or ConfigError */
+/**
+ * Starts the console's HTTP server. Throws NetworkError if it cannot listen at the address, and ConfigError if the web
+ * page has not been built.
+ */
 export async function openConsole(options: ConsoleOptions): Promise<OpenConsole> {
   const { at, key, tls, target, password, isReadOnly, controlled } = options
   const access = new Access(target, password, options.images)

@@ -38,7 +38,10 @@ export const isPasswordMechanism = (mechanism: string): boolean => mechanism ===
 
 export const isWrongLogin = (error: unknown): boolean => error instanceof HttpError && error.status === 401
 
-/** Returns whether the console itself refused a login with status 429, which says nothing about the brokers. */
+/**
+ * Returns whether the error is the console's own refusal of a login because of too many requests (status 429). Such an
+ * error does not mean that anything is wrong with the brokers.
+ */
 export const isOverloaded = (error: unknown): boolean => error instanceof HttpError && error.status === 429
 
 /** Returns a key that identifies a login without containing its password. */
@@ -64,8 +67,8 @@ export class Sessions {
   /**
    * Returns the Kafka client for a login.
    *
-   * @param version a text whose change makes the user log in to the cluster again
-   * @throws HttpError for a wrong login, or if no broker answers
+   * @param version a part of the key under which the client is cached. Passing a new value forces a new login.
+   * @throws HttpError if the credentials are wrong, if too many users are logged in, or if no broker answers
    */
   async clientOf(
     login: Login | undefined,

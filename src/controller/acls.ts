@@ -27,8 +27,8 @@ type Creation = CreateAclsRequest['creations'][number]
 
 const { RESOURCE_TYPE, PATTERN_TYPE, OPERATION, PERMISSION, CLUSTER_NAME } = ACL_CODES
 /**
- * Limits for one DeleteAcls request: how many ACLs its filters may be compared with in total, and how many they may
- * match.
+ * These two constants limit the work of one DeleteAcls request. The first limits the total number of comparisons
+ * between a filter and an ACL. The second limits the total number of matches.
  */
 const MAX_COMPARISONS = 2_000_000
 const MAX_MATCHES = 100_000
@@ -114,7 +114,8 @@ function problemOfHost({ features }: MetadataImage, { host }: Creation): Refusal
 /**
  * Deletes the ACLs that match the filters, and returns a separate result for each filter.
  *
- * @throws ProtocolError INVALID_REQUEST if more than MAX_RECORDS entries match, or if the filters cost too much
+ * @throws ProtocolError INVALID_REQUEST if more than MAX_RECORDS ACLs would be deleted, or if evaluating the filters
+ *   exceeds MAX_COMPARISONS or MAX_MATCHES
  */
 export function deleteAcls(
   image: MetadataImage,

@@ -17,7 +17,10 @@ import type { Decision, DecisionConfig } from './ports.ts'
 type Response = typeof AlterPartitionResponse.Input
 type Wanted = AlterPartitionRequest['topics'][number]['partitions'][number]
 
-/** A member of a proposed ISR, with the broker epoch that it had at its last fetch. The epoch -1 is not checked. */
+/**
+ * A member of a proposed ISR, with the broker epoch that it had at its last fetch. If the epoch is -1, the controller
+ * does not compare it with the broker's current epoch.
+ */
 type Member = Wanted['newIsrWithEpochs'][number]
 
 /** First version in which ISR members carry broker epochs (KIP-903). */

@@ -13,8 +13,12 @@ import { replayed } from './replayed.ts'
 type Response = typeof BrokerHeartbeatResponse.Input
 
 /**
- * State of a broker. Transitions: FENCED -> UNFENCED, SHUT_DOWN; UNFENCED -> FENCED, CONTROLLED_SHUTDOWN, SHUT_DOWN;
- * CONTROLLED_SHUTDOWN -> SHUT_DOWN. A broker that has shut down is fenced until it registers again.
+ * The state of a broker. These transitions are possible:
+ * - from FENCED to UNFENCED or SHUT_DOWN
+ * - from UNFENCED to FENCED, CONTROLLED_SHUTDOWN or SHUT_DOWN
+ * - from CONTROLLED_SHUTDOWN to SHUT_DOWN
+ *
+ * A broker that has shut down is fenced until it registers again.
  */
 type BrokerState = 'FENCED' | 'UNFENCED' | 'CONTROLLED_SHUTDOWN' | 'SHUT_DOWN'
 

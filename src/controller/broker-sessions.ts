@@ -88,8 +88,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Ends the session of a registration whose process is gone. Returns false if the broker sent a heartbeat after
-   * `askedMs`, or another incarnation has registered.
+   * Ends the session of a broker whose process was found to have ended by a check that began at `askedMs`. Does nothing
+   * and returns false if the broker has sent a heartbeat or registered again since then.
    */
   endStale({ id, epoch }: BrokerImage, askedMs: number): boolean {
     const session = this.#sessions.get(id)
@@ -126,8 +126,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns the offset of a broker's registration record, or `otherwise` if it was written before this controller
-   * became active.
+   * Returns the offset of a broker's registration record. If the broker registered before this controller became
+   * active, that offset is unknown and `otherwise` is returned.
    */
   registrationOffset(brokerId: number, otherwise: Offset): Offset {
     return this.#registrationOffsets.get(brokerId) ?? otherwise
@@ -135,7 +135,8 @@ export class BrokerSessions {
 
   /**
    * Remembers the offset that other brokers must reach before a broker can shut down.
-   * @param moved the last heartbeat moved more leadership away, with the record at `offset`
+   * @param moved true if the latest heartbeat moved the leadership of more partitions away from the broker. In that
+   *   case `offset` replaces any offset that was remembered before.
    */
   setShutdownOffset(brokerId: number, offset: Offset, moved: boolean): void {
     const session = this.#sessions.get(brokerId)

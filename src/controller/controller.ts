@@ -85,15 +85,24 @@ export interface ControllerOptions {
   readonly kraftVersion: () => number
   /** If set, feature levels are limited to those that this release of Apache Kafka supports. */
   readonly asRelease?: KafkaRelease | null
-  /** Upgrades kraft.version. The default refuses with INVALID_UPDATE_VERSION, as a quorum with fixed voters must. */
+  /**
+   * Upgrades kraft.version. If this function is omitted, upgrades are refused with INVALID_UPDATE_VERSION, which is the
+   * correct response for a quorum with a fixed set of voters.
+   */
   readonly upgradeKRaftVersion?: QuorumFeatures['upgradeKRaftVersion']
   /** Returns the ids of the quorum's voters. Default: only this node. */
   readonly voterIds?: () => readonly number[]
   /** Called if the metadata log fails. No further decision is possible and the node must stop. */
   readonly onFault: (cause: unknown) => void
-  /** Called if a decision throws an unexpected error. The node must resign, so that another controller takes over. */
+  /**
+   * Called if a controller operation throws an unexpected error. The node must then resign, so that another controller
+   * takes over.
+   */
   readonly onUnexpectedError?: () => void
-  /** Returns the committed metadata image, for read-only requests. Default: the image with uncommitted records. */
+  /**
+   * Returns the committed metadata image, from which read-only requests are answered. If this function is omitted, they
+   * are answered from the newest image, which includes uncommitted records.
+   */
   readonly committed?: () => MetadataImage
   /**
    * True if this node is the only voter. In that case, an existing broker registration with this node's id was made by
@@ -381,8 +390,8 @@ export class Controller {
   }
 
   /**
-   * Fences the broker with the oldest expired session. Returns whether there was one; then the caller must call again
-   * at once.
+   * Fences the broker with the oldest expired session, and returns false if no session has expired. After a result of
+   * true, the caller must call this method again at once, since more sessions may have expired.
    */
   async fenceSilentBroker(): Promise<boolean> {
     const { config, system } = this.#options
@@ -393,9 +402,9 @@ export class Controller {
   }
 
   /**
-   * Fences a broker whose port has refused a connection, and ends its session, so that its next process can register
-   * at once. Does nothing if the broker is still connected to this controller, or has sent a heartbeat or registered
-   * again since `askedMs`.
+   * Fences a broker whose port has refused a connection, and ends its session, so that its next process can register at
+   * once. `askedMs` is the time of the connection attempt. Does nothing if the broker is still connected to this
+   * controller, or has sent a heartbeat or registered again since that time.
    */
   async fenceEndedBroker({ id, epoch }: BrokerImage, askedMs: number): Promise<void> {
     const broker = this.image.cluster.brokers.get(id)

@@ -89,7 +89,8 @@ export class DecisionLog {
     this.#options.counters.operationsStarted++
     const { records, response, mayBeSplit, onAppended } = this.#decide(decide, access)
     const batches = batchesOf(records)
-    // Each batch is appended atomically. An operation that does not fit is refused before anything is written.
+    // Only a single batch is appended atomically. So an operation that needs several batches is refused unless it may
+    // be split. An operation is also refused if one of its batches is too large. Nothing has been written yet.
     const isRefused = (batches.length > 1 && !mayBeSplit) || batches.some((batch) => sizeOf(batch) > MAX_BATCH_BYTES)
     if (isRefused) throw new ProtocolError(ErrorCode.POLICY_VIOLATION)
     if (batches.length > 0) this.#lastAppend = this.#append(batches)
@@ -154,8 +155,8 @@ export class DecisionLog {
   }
 
   /**
-   * Limits the wait for an operation: after `timeoutMs`, it resolves with REQUEST_TIMED_OUT while the operation
-   * continues.
+   * Limits the wait for an operation. If the operation has not finished after `timeoutMs`, the returned promise
+   * resolves with a REQUEST_TIMED_OUT response. The operation itself continues.
    */
   withTimeout<Response>(
     timeoutMs: number,
@@ -180,8 +181,8 @@ const batchesOf = (records: readonly MetadataRecord[]): (readonly MetadataRecord
 
 /**
  * Returns the size of a batch in bytes.
- * @throws ProtocolError INVALID_REQUEST if a record cannot be encoded. Requests can cause that: text that is not valid
- * UTF-8 grows when it is decoded, and may exceed the limit of a string.
+ * @throws ProtocolError INVALID_REQUEST if a record cannot be encoded. A client can cause this by sending a string that
+ * is not valid UTF-8. Such a string grows when it is decoded, and may then exceed the protocol's maximum string length.
  */
 function sizeOf(batch: readonly MetadataRecord[]): number {
   try {

@@ -53,8 +53,9 @@ function deletionDisabled(version: number, { config }: DecisionContext): Refusal
 }
 
 /**
- * Returns each topic of the request once. A topic that is named twice, or by both name and id, is refused. Names are
- * matched with ids only for clients that may delete the topic, so that other clients cannot learn the id.
+ * Removes duplicates from the topics in the request. A topic that is named twice, or by both its name and its id, is
+ * marked as refused. A name and an id are recognized as the same topic only if the client may describe and delete that
+ * topic, because the refusal would otherwise reveal the topic's id.
  */
 function distinct(
   image: MetadataImage,

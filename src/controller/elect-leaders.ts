@@ -20,8 +20,8 @@ const MAX_ELECTIONS = 1000
 type Response = typeof ElectLeadersResponse.Input
 
 /**
- * Elects leaders (KIP-183, KIP-460). A null list means all partitions, and the response then omits partitions that need
- * no election.
+ * Handles ElectLeaders (KIP-183, KIP-460). If the request's list of partitions is null, the request applies to all
+ * partitions, and the response omits those that need no election.
  */
 export function electLeaders(
   image: MetadataImage,
@@ -40,8 +40,8 @@ export function electLeaders(
   const elected = new Set<string>()
   const replicaElectionResults = wanted.flatMap(({ topic, partitions }) => {
     const results = partitions.flatMap((partitionId) => {
-      // Track the partitions of this request, since `image` does not show its elections yet and a partition may be
-      // named twice.
+      // Remember the partitions for which this request has already elected a leader. The request may name a partition
+      // twice, and `image` does not show the result of the first election yet.
       const name = `${partitionId} of ${topic}`
       const errorCode = elected.has(name)
         ? ErrorCode.ELECTION_NOT_NEEDED

@@ -30,8 +30,8 @@ export const freshFeatureRecords = (release: KafkaRelease | null = null): Metada
   })
 
 /**
- * Returns a feature's level in a new cluster of an Apache Kafka release. Releases with ZooKeeper put no limit on
- * metadata.version.
+ * Returns the level that a feature has in a new cluster of the given Apache Kafka release. A release that runs with
+ * ZooKeeper has no metadata.version, so for that feature the result is Infinity, which means no limit.
  */
 function freshLevelOf(release: KafkaRelease, feature: string): number {
   const isUnlimited = feature === FEATURE.METADATA_VERSION && !featuresOf(release).has(feature)
@@ -39,8 +39,9 @@ function freshLevelOf(release: KafkaRelease, feature: string): number {
 }
 
 /**
- * Returns the first records of a new controller. They abort a metadata transaction that its predecessor left open. If
- * the log has no metadata.version yet, the records of this node's bootstrap.checkpoint follow in one transaction.
+ * Returns the first records that a newly active controller writes. If the previous controller left a metadata
+ * transaction open, they abort it. If the log has no metadata.version yet, the records of this node's
+ * bootstrap.checkpoint follow in one transaction.
  */
 export function activationRecords(
   image: MetadataImage,

@@ -28,7 +28,10 @@ export interface ChangeRequest {
   readonly election?: Election
   /** The requested new ISR. By default the current ISR is kept. */
   readonly isr?: readonly number[]
-  /** The new replica list, ending with the replicas that a reassignment removes. Default: unchanged. */
+  /**
+   * The new replica list, ending with the replicas that a reassignment removes. If this is omitted, the list does not
+   * change.
+   */
   readonly replicas?: readonly number[]
   readonly adding?: readonly number[]
   readonly removing?: readonly number[]
@@ -47,8 +50,8 @@ interface Elected {
 }
 
 /**
- * Returns the record that gives a partition the requested ISR and replicas and a leader that fits them, or undefined if
- * nothing changes. All changes of partitions are made here.
+ * Returns the metadata record that gives a partition the requested ISR and replicas, and elects a new leader if one is
+ * needed. Returns undefined if nothing would change. Every change to an existing partition goes through this function.
  */
 export function changePartition(request: ChangeRequest): MetadataRecord | undefined {
   const { partition, elrEnabled, level } = request
@@ -162,14 +165,16 @@ class TargetState {
       // The other eligible replicas have all committed records too, so they stay eligible.
       this.elr = this.elr.filter((id) => id !== leader)
     }
-    // If the new leader alone completes a reassignment, no other replica remains that could be eligible.
+    // The election may have reduced the ISR to the new leader alone. If that completes a reassignment, the partition
+    // keeps no other replica, so the list of eligible leader replicas becomes empty.
     if (this.#maybeCompleteReassignment()) this.elr = []
   }
 
   /**
-   * Without ELR the ISR must not become empty: its last member stays, even if it is offline. Until it returns, only an
-   * unclean election can elect a leader. If a cancelled reassignment leaves no member, the first replica becomes the
-   * ISR.
+   * Keeps the ISR from becoming empty, which is required when eligible leader replicas (ELR) are disabled. The last
+   * member stays in the ISR even if it is offline. Until that member returns, only an unclean election can elect a
+   * leader. If cancelling a reassignment removes every ISR member from the partition, the first remaining replica
+   * becomes the ISR.
    */
   keepLastMember(): void {
     const kept = this.#request.partition.isr.filter((id) => this.replicas.includes(id))
@@ -205,8 +210,8 @@ function elrFor(request: ChangeRequest, isr: readonly number[], replicas: readon
 }
 
 /**
- * Returns the new lastKnownElr: the last leader if the partition loses its leader, empty if it gets a leader, and null
- * if unchanged.
+ * Returns the new value of lastKnownElr. If the partition loses its leader, the list holds that leader. If the
+ * partition gets a leader, the list is empty. Returns null if the value does not change.
  */
 function lastKnownAfter({ partition, elrEnabled }: ChangeRequest, leader: number): number[] | null {
   const { lastKnownElr } = partition

@@ -83,11 +83,17 @@ export interface Decision<Response> {
   readonly response: Response
   /** If true, the records may be committed in several batches, because the state after each record is valid. */
   readonly mayBeSplit?: boolean
-  /** Called after the records are appended, for state that is not in records. Not called if the records are refused. */
+  /**
+   * Called after the records have been appended, so that the operation can update in-memory state that the metadata log
+   * does not store. It is not called if the records are refused.
+   */
   readonly onAppended?: () => void
 }
 
-/** The most records in one metadata batch. This also limits an operation whose records must be written atomically. */
+/**
+ * The maximum number of records in one metadata batch. It is therefore also the limit for an operation whose records
+ * must be written atomically.
+ */
 export const MAX_RECORDS = 10_000
 
 /**

@@ -110,7 +110,10 @@ function cancelReassignment(partition: PartitionImage, unclean: boolean): Change
   return { replicas, isr, adding: [], removing: [] }
 }
 
-/** Returns the running reassignments of the requested topics, or of all. Topics that do not exist are left out. */
+/**
+ * Returns the running reassignments of the requested topics, or of all topics if the request's topic list is null.
+ * Topics that do not exist are left out.
+ */
 export function listPartitionReassignments(
   image: MetadataImage,
   { topics: wanted }: ListPartitionReassignmentsRequest,

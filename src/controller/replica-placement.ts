@@ -10,10 +10,11 @@ export interface PlacementProblem {
 }
 
 /**
- * Chooses brokers for `count` new partitions of `factor` replicas each. First replicas go round-robin over the racks,
- * and over the brokers within each rack. Fenced brokers get a replica only if all other brokers already have one, and
- * are never the preferred leader. After as many partitions as there are live brokers, the order is shuffled again, so
- * that the same brokers do not always share partitions. Brokers without a rack count as one rack.
+ * Chooses brokers for `count` new partitions of `factor` replicas each. The first replica of each partition is placed
+ * round-robin over the racks, and over the brokers within each rack. A fenced broker gets a replica of a partition only
+ * if all other brokers already have one, and is never the preferred leader. Each time as many partitions have been
+ * placed as there are live brokers, the brokers are shuffled again, so that the same brokers do not always share
+ * partitions. All brokers without a rack are treated as one rack.
  */
 export function placeReplicas(
   cluster: ClusterImage,

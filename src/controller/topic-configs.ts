@@ -16,7 +16,7 @@ export const isElrEnabled = (image: MetadataImage): boolean => (image.features.l
 const setInCluster = ({ configs }: MetadataImage, topic: string, key: string): string | undefined =>
   configs.of(RESOURCE.TOPIC, topic).get(key) ?? configs.of(RESOURCE.BROKER, '').get(key)
 
-/** Returns min.insync.replicas of a topic, at most the replication factor of its first partition. */
+/** Returns a topic's min.insync.replicas, capped at the replication factor of the topic's first partition. */
 export function effectiveMinIsr(image: MetadataImage, topic: string, config: DecisionConfig): number {
   const set = setInCluster(image, topic, MIN_ISR)
   const factor = image.topics.byName.get(topic)?.partitions.get(0)?.replicas.length ?? Number.POSITIVE_INFINITY

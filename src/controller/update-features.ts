@@ -188,8 +188,8 @@ function problemOfDependency(
 }
 
 /**
- * Checks that the upgrade type allows the change's direction. The current level is accepted with any type, and is
- * written again.
+ * Checks that the request's upgrade type permits raising or lowering the level as requested. A request for the level
+ * that the feature already has is accepted with any upgrade type, and that level is written to the log again.
  */
 function problemOfDirection(level: number, current: number, type: number): string | undefined {
   if (level < current && type === UPGRADE_TYPE.UPGRADE)

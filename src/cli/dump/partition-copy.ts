@@ -40,7 +40,8 @@ export class PartitionCopy {
   /**
    * Writes the fetched records that lie within the offset range to be copied, and returns the batches that it wrote.
    *
-   * @throws ProtocolError for a damaged batch, DumpError
+   * @throws ProtocolError if a batch is damaged
+   * @throws DumpError if a segment file cannot be written
    */
   write(fetched: readonly BatchView[]): BatchView[] {
     const kept = fetched.flatMap((batch) => this.#withinRange(batch) ?? [])

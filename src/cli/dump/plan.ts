@@ -82,7 +82,10 @@ export async function planDump(client: Client, selection: Selection): Promise<Pl
   }
 }
 
-/** Returns the offsets of the named groups, or of all groups. Each broker is asked for the groups that it lists. */
+/**
+ * Returns the committed offsets of the named groups, or of all groups if `named` is empty. Each broker first lists the
+ * groups that it coordinates, and is then asked for their offsets.
+ */
 async function readGroups(client: Client, named: readonly string[]): Promise<DumpedGroup[]> {
   const groups = new Map<string, DumpedGroup>()
   for (const [nodeId, listed] of await client.everyBroker(tryListGroups)) {

@@ -21,7 +21,10 @@ const PASSING: ReadonlySet<number | undefined> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
 ])
 
-/** The cluster from which a dump is taken. A dump outlasts the failure of any broker, even of the bootstrap server. */
+/**
+ * The cluster from which a dump is taken. The dump continues if a broker fails, even if that broker is the bootstrap
+ * server.
+ */
 export class Source {
   readonly #bootstrap: Bootstrap
   /**
@@ -50,8 +53,8 @@ export class Source {
   }
 
   /**
-   * Runs a step with a client. If a connection fails or a leader moves, the step runs again with a new client. It fails
-   * with a CommandError when it has made no progress for the time limit of the client.
+   * Calls `step` with a connected client. If a connection fails or a leader moves, `step` is called again with a new
+   * client. Throws a CommandError once the failures have prevented progress for as long as the client's timeout.
    */
   async run<T>(step: (client: Client) => Promise<T>): Promise<T> {
     for (this.progressed(); ; await sleep(RETRY_MS)) {

@@ -21,7 +21,10 @@ export interface DumpOptions {
   readonly registry: RegistryClient | undefined
 }
 
-/** Writes a dump into a directory, and returns a line that counts its records, groups and schemas. A dump that fails removes its files. */
+/**
+ * Writes a dump into a directory, and returns a summary line with the numbers of records, groups and schemas. If the
+ * dump fails, the files written so far are removed.
+ */
 export async function takeDump(bootstrap: Bootstrap, dir: string, options: DumpOptions): Promise<string> {
   const writer = new DumpWriter(dir)
   try {
@@ -37,7 +40,8 @@ export async function takeDump(bootstrap: Bootstrap, dir: string, options: DumpO
 async function writeDump(source: Source, writer: DumpWriter, options: DumpOptions): Promise<string> {
   const { selection, bytesPerSecond, registry } = options
   const createdAt = new Date().toISOString()
-  // The registry is asked once before the records are read, so that a wrong address or login fails at once.
+  // Send a trial request to the schema registry before reading any records, so that a wrong address or wrong
+  // credentials are reported at once.
   await registry?.get('/schemas/types')
   const { topics, groups, notes } = await source.run((client) => planDump(client, selection))
   for (const note of notes) warn(note)

@@ -1,4 +1,5 @@
-// The part of kafka-configs for users, client ids and IP addresses, whose configs are quotas and SCRAM passwords.
+// Implements the part of kafka-configs that handles users, client ids and IP addresses. The configs of these entities
+// are quotas and, for users, SCRAM passwords.
 import { groupBy } from '../../base/group-by.ts'
 import { javaHash } from '../../base/hash.ts'
 import type { Client } from '../../client/client.ts'
@@ -25,8 +26,9 @@ const quotaEntity = (entities: readonly Entity[]): QuotaEntity =>
   )
 
 /**
- * Returns the user entity whose SCRAM passwords the command reads or changes. Returns undefined unless the command
- * selects only one named user or all users. The default user has no passwords.
+ * Returns the user entity whose SCRAM passwords the command reads or changes. That entity stands for one named user or
+ * for all users. Returns undefined if the command also selects another entity type, selects no user, or selects the
+ * default user, which has no passwords.
  */
 const scramUser = ([first, ...more]: readonly Entity[]): Entity | undefined =>
   first?.type === 'users' && first.name !== '' && more.length === 0 ? first : undefined

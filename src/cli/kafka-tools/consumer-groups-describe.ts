@@ -39,7 +39,8 @@ function printTable(header: Readonly<Record<string, number>>, rows: readonly Row
 }
 
 async function printOffsets(client: Client, { groupId, members }: GroupInfo): Promise<void> {
-  // The rows are sorted by member, the member with the most partitions first, and rows without a member last.
+  // The rows are grouped by member, starting with the member that has the most partitions. Rows of unassigned
+  // partitions come last.
   const busiest = members.toSorted((one, other) => other.partitions.length - one.partitions.length)
   const ranks = new Map<string | null, number>(busiest.map(({ memberId }, index) => [memberId, index]))
   const rankOf = ({ consumerId }: { consumerId: string | null }) => ranks.get(consumerId) ?? ranks.size

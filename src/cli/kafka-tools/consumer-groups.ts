@@ -115,7 +115,8 @@ async function list(client: Client, line: CommandLine): Promise<void> {
 }
 
 /**
- * Parses a comma-separated selection from `names`, ignoring case. Returns all of `names` if `text` is empty or missing.
+ * Parses `text` as a comma-separated list in which each item must be one of `names`, ignoring case. Returns all of
+ * `names` if `text` is empty or missing.
  */
 function chosen(text: string | undefined, names: readonly string[], listName: string, plural: string) {
   if (!text) return names

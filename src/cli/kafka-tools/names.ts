@@ -18,7 +18,10 @@ const TOOLS: Readonly<Record<string, () => Promise<{ tool: Tool }>>> = {
 /** The names of the supported Kafka tools. Each tool can also be called with the suffix `.sh`. */
 export const KAFKA_TOOL_NAMES: readonly string[] = Object.keys(TOOLS)
 
-/** Returns a function that runs the tool and resolves to whether it succeeded, or undefined if `word` names no tool. */
+/**
+ * Returns a function that runs the Kafka tool named by `word`. That function resolves to true if the tool succeeded.
+ * Returns undefined if no tool has that name.
+ */
 export function kafkaTool(word: string | undefined): ((args: readonly string[]) => Promise<boolean>) | undefined {
   const name = word?.replace(/\.sh$/, '')
   if (name === undefined || !KAFKA_TOOL_NAMES.includes(name)) return undefined

@@ -78,7 +78,7 @@ document.addEventListener('visibilitychange', () => document.hidden || reloadAll
 /**
  * Loads the data of a route, and reloads it periodically while the page is visible.
  *
- * @param path null loads nothing
+ * @param path the path of the route, or null to load nothing
  */
 export function useLoad<T>(path: string | null, options: LoadOptions = {}): Loaded<T> {
   const { once = false, leastMs = 0, mostMs = Number.POSITIVE_INFINITY } = options

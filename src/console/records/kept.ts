@@ -4,7 +4,7 @@ import type { RecordPart } from '../../registry/records/framing.ts'
 import type { Data, Mark, ShownRecord } from '../answers.ts'
 import type { Registry } from '../registry.ts'
 
-/** The console does not decode a key or value above this size, neither by its schema nor as JSON. */
+/** A key or value above this size is neither decoded with its schema nor parsed as JSON. */
 export const MAX_DECODED_BYTES = 512 * 1024
 export const TOO_LARGE = `it has more than ${MAX_DECODED_BYTES / 1024} KiB`
 export const MAX_HEADERS = 100
@@ -17,7 +17,10 @@ export interface View {
   readonly headers: number
 }
 
-/** How much of a record is shown in a list, in the view of one record, and when the user asks for all of it. */
+/**
+ * The limits on how much of a record is shown. `line` applies to a record in a list, `record` to a record that the user
+ * has opened, and `all` to a record that the user has asked to see in full.
+ */
 export const VIEWS = {
   line: { bytes: 300, headerBytes: MAX_HEADER_BYTES, headers: MAX_HEADERS },
   record: { bytes: 64 * 1024, headerBytes: MAX_HEADER_BYTES, headers: MAX_HEADERS },
@@ -98,7 +101,8 @@ async function decoding(
 /**
  * Returns a record for the page, with its key and value decoded by their schemas.
  *
- * @param headerNames the headers to show in a list. Of several headers with one name, the last header is shown.
+ * @param headerNames the names of the headers to show in the list of records. If the record has several headers with
+ *   the same name, the last one is shown.
  */
 export async function shown(
   record: KeptRecord,

@@ -69,7 +69,10 @@ async function wantedInBatch(
   return found
 }
 
-/** Decodes all headers of a record. @throws HttpError 413 for a record that is too large for that */
+/**
+ * Returns the record with all of its headers decoded. Throws an HttpError with status 413 if the record has too many
+ * bytes or headers to be decoded at once.
+ */
 export function wholeRecord(found: FoundRecord): DecodedRecord {
   checkSize(found)
   return withHeaders(found.record)

@@ -4,7 +4,9 @@ import { Slices } from '../../base/slices.ts'
 /** The number of records or headers that a loop processes before it calls `rest` to let the event loop run. */
 export const RECORDS_PER_STEP = 256
 
-/** Splits the reading of records into slices of time, so that the other work of the event loop does not wait long. */
+/**
+ * Splits the reading of records into time slices, so that other tasks on the event loop are not kept waiting for long.
+ */
 export interface Pace {
   /** Whether the current slice of time is used up. */
   readonly isDue: boolean

@@ -26,8 +26,8 @@ const FILTERED_MS = 250
 const UNFILTERED_MS = 3000
 const MAX_PROBLEMS = 10
 /**
- * The `after` parameter lists an end offset for each partition. This is the maximum number of its entries beyond the
- * number of searched partitions. Further entries are ignored.
+ * The `after` parameter lists an end offset for each partition, and may include partitions that are not being searched.
+ * The console reads one entry per searched partition plus this many extra entries, and ignores the rest.
  */
 const MAX_OTHER_ENDS = 10_000
 const MAX_HEADER_NAMES = 50

@@ -36,7 +36,10 @@ export class RouteThread {
     this.#thread.start()
   }
 
-  /** Runs a route on the thread, and resolves with its reply, even an error reply. Rejects if the thread ends first. */
+  /**
+   * Runs a route on the thread, and resolves with the route's reply, even if that reply reports an error. Rejects if
+   * the thread ends before it replies.
+   */
   async run(request: RouteRequest): Promise<Reply> {
     if (this.#isClosed) throw closed()
     const { tls, metadataVersion } = this.#options

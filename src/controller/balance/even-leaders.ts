@@ -2,8 +2,9 @@ import { evenOut, type Step } from './even-out.ts'
 import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from './layout.ts'
 
 /**
- * Evens out the number of preferred leaders. That usually means changing the order of replicas, which moves no data.
- * Partitions with one replica can have only one leader; if they prevent balance, two brokers exchange replicas.
+ * Evens out the number of preferred leaders per broker. Usually it is enough to reorder the replicas of partitions,
+ * which moves no data. Reordering cannot change the leader of a partition that has a single replica. If such partitions
+ * prevent a balance, two brokers exchange replicas.
  */
 export function evenLeaders(layout: Layout): void {
   demoteDrained(layout)
@@ -56,8 +57,8 @@ function* transferable(from: PlannedBroker, to: PlannedBroker): Generator<Planne
 }
 
 /**
- * Returns the cost of making a broker the preferred leader. Restoring the original leader is cheapest, then a partition
- * that the plan changes anyway, then an unchanged partition.
+ * Returns the cost of making a broker the preferred leader of a partition. The cost is 0 if the broker was the original
+ * preferred leader. Otherwise it is 1 if the plan already changes the partition, and 2 if it does not.
  */
 function rotationCost({ original, replicas }: PlannedPartition, to: PlannedBroker): number {
   if (original[0] === to.id) return 0

@@ -39,8 +39,8 @@ export function evenOut(work: EvenOutOptions): void {
 }
 
 /**
- * Takes the steps of a path in reverse order, so that no broker temporarily has more load than before. Returns the step
- * that failed, if any.
+ * Carries out the steps of a path from last to first, so that no broker along the path temporarily has more load than
+ * before. Returns the step that failed, if any.
  */
 function follow(work: EvenOutOptions, path: readonly Step[]): Step | undefined {
   for (const step of path.toReversed()) {

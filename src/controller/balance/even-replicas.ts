@@ -13,9 +13,9 @@ export function evenReplicas(layout: Layout): void {
 }
 
 /**
- * Returns the partition whose replica is the best one to move between two brokers. It prefers the move that copies the
- * fewest replicas. Ties are broken by how evenly the topic is then spread, and then by how equal the disk usage of the
- * two brokers becomes.
+ * Chooses the partition whose replica should move from broker `from` to broker `to`. It prefers the move that adds the
+ * fewest replica copies to the plan. Among equal moves, it prefers the one that spreads the topic most evenly, and then
+ * the one that brings the disk usage of the two brokers closest together.
  */
 function bestPartition(layout: Layout, from: PlannedBroker, to: PlannedBroker): PlannedPartition | undefined {
   const gap = from.bytes - to.bytes

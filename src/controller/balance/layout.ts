@@ -54,8 +54,8 @@ export class Layout {
 
   /**
    * Returns how moving a replica would affect the partition's distribution over racks: negative if it improves, 0 if it
-   * stays the same, positive if it gets worse. Ideally the racks' replica counts differ by at most one, as far as the
-   * racks have enough brokers.
+   * stays the same, positive if it gets worse. In the ideal distribution, the racks' replica counts differ by at most
+   * one, except where a rack has too few brokers for that.
    */
   spreadChange(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): number {
     if (from.rack === to.rack) return 0
@@ -149,8 +149,8 @@ export function byName(one: Named, other: Named): number {
 }
 
 /**
- * Returns the item with the lowest score, the first one if several are equal. Scores are compared number by number;
- * items with an undefined score are left out.
+ * Returns the item with the lowest score, or the first such item if there is a tie. A score is a list of numbers, and
+ * scores are compared lexicographically. Items whose score is undefined are ignored.
  */
 export function lowest<T>(items: Iterable<T>, score: (item: T) => readonly number[] | undefined): T | undefined {
   let best: T | undefined

@@ -51,8 +51,8 @@ export class Presence {
   }
 
   /**
-   * Whether the set of brokers is stable. It is false while a broker that just joined may leave again, or one that just
-   * left may return.
+   * Whether the set of brokers is stable. It is false if a broker has joined so recently that it might leave again, or
+   * has left so recently that it might return.
    */
   get isSettled(): boolean {
     return [...this.#seen.values()].every((seen) => this.#isLasting(seen))

@@ -86,8 +86,8 @@ function causesOf({ nodes, unhealthy }: Cluster): string[] {
 }
 
 /**
- * Shows the partitions that lack in-sync replicas, and names the nodes of those replicas. The list of partitions is
- * collapsed unless a partition is offline or below min.insync.replicas.
+ * Shows the partitions that have replicas out of sync, and names the nodes that hold those replicas. The list of
+ * partitions is collapsed unless a partition is offline or below min.insync.replicas.
  */
 export function UnhealthyPartitions(cluster: Cluster) {
   const { unhealthy } = cluster

@@ -15,8 +15,8 @@ import { SkipRecord } from './group-skip.tsx'
 const SHOWN_EVENTS = 50
 
 /**
- * The shortest interval between two loads of the ages of a group's unread records. Each load needs one fetch for each
- * partition.
+ * The page asks for the age of a group's unread records at most once in this interval, because each such request needs
+ * one fetch per partition.
  */
 const LEAST_AGES_MS = 5000
 

@@ -64,7 +64,10 @@ export const More = ({ shown, total, onMore }: { shown: number; total: number; o
 export const Unchecked = ({ unchecked }: { unchecked: readonly string[] }) =>
   unchecked.length > 0 ? <p class="notice idle">{unchecked.map(sentence).join(' ')}</p> : null
 
-/** Capitalizes the first word of a message, unless that word has digits or punctuation, as an address has. */
+/**
+ * Capitalizes the first word of a message. A word that contains digits or punctuation, such as a network address, is
+ * left unchanged.
+ */
 const capitalized = (message: string): string => message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase())
 
 /** Renders `children` with the data once it has loaded. Shows a notice if loading has failed or is slow. */

@@ -36,7 +36,10 @@ function roleIn({ leader, isr, logEnds }: PartitionSample, replica: number, plac
 const changesOf = (samples: readonly PartitionSample[], stateOf: (sample: PartitionSample) => string) =>
   samples.filter((sample, index) => index === 0 || stateOf(sample) !== stateOf(samples[index - 1]!))
 
-/** Draws the offsets of one partition over the time of a chaos run, above a bar for the state of each replica. */
+/**
+ * Plots the offsets of one partition during a chaos run. Below the plot, each replica has a bar that shows its state
+ * over time.
+ */
 export function PartitionChart({ run, timeline }: { run: ChaosTimeline; timeline: PartitionTimeline }) {
   const { topic, partition, replicas, samples, lost } = timeline
   const name = `${topic}-${partition}`

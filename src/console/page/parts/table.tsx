@@ -11,9 +11,16 @@ export interface Column<Row> {
   /** Shown in the table's header instead of the column's name. */
   readonly head?: ComponentChildren
   /**
-   * CSS classes: `number` aligns right, `fill` takes the free width and cuts its text, `name` shows a long name on several
-   * lines, `wrap` breaks lines, `mono` uses a monospaced font, and `unnamed` shows the column's name only to a screen
-   * reader. `minor` hides the column on a phone, `extra` also in a narrow window, and `rare` in all but a wide window.
+   * The CSS classes of the column:
+   * - `number` aligns the text to the right.
+   * - `fill` takes the remaining width, and truncates text that does not fit.
+   * - `name` spreads a long name over several lines.
+   * - `wrap` lets the text wrap.
+   * - `mono` uses a monospaced font.
+   * - `unnamed` shows the column's name only to screen readers.
+   * - `minor` hides the column on a phone.
+   * - `extra` hides the column on a phone and in a narrow window.
+   * - `rare` shows the column only in a wide window.
    */
   readonly style?: string
   cell(row: Row): ComponentChildren

@@ -2,7 +2,10 @@ import { useEffect, useState } from 'preact/hooks'
 
 const SHOWN_MS = 2000
 
-/** Writes to the clipboard. Browsers offer `navigator.clipboard` only to pages from localhost or over HTTPS. */
+/**
+ * Writes text to the clipboard. Browsers offer `navigator.clipboard` only to pages served from localhost or over HTTPS,
+ * so other pages fall back to `document.execCommand`.
+ */
 async function copy(text: string): Promise<void> {
   if (navigator.clipboard) return navigator.clipboard.writeText(text)
   const fill = (event: ClipboardEvent) => {

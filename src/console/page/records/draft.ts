@@ -9,8 +9,8 @@ import { subjectOf } from './subjects.tsx'
 export type Part = 'key' | 'value'
 
 /**
- * The labels of the formats by which the text of a key or value is turned into bytes. A format can also be
- * `subject:NAME`, which encodes the text with the schema of that registry subject.
+ * The label of each format. A format determines how the text of a key or value is turned into bytes. Besides those
+ * listed here, there is the format `subject:NAME`, which encodes the text with the schema of that registry subject.
  */
 export const FORMATS = { text: 'Text, not encoded', base64: 'Bytes in Base64' }
 

@@ -1,6 +1,10 @@
-// Names the time zone of the browser. The console shows local time, while logs and decoded timestamps have UTC.
+// Names the browser's time zone. The name is needed because the console shows local time, whereas logs and decoded
+// timestamps use UTC.
 
-/** Returns the browser's offset from UTC at a time, such as UTC+01:00, or UTC if there is no offset. */
+/**
+ * Returns the UTC offset that the browser's time zone has at the given time. The result looks like `UTC+01:00`, or is
+ * just `UTC` if the offset is zero.
+ */
 export function zoneAt(ms: number): string {
   const minutes = -new Date(ms).getTimezoneOffset()
   if (!minutes) return 'UTC'

@@ -7,7 +7,10 @@ import { Input, Select, type Values } from '../parts/fields.tsx'
 
 const TYPES = { '': 'Detect from the schema', AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' }
 
-/** A dialog that registers a schema, as a new version of `subject` or else under a subject that the user names. */
+/**
+ * A dialog that registers a schema. If `subject` is given, the schema becomes a new version of that subject. Otherwise
+ * the user enters the name of a subject.
+ */
 export function Register({ subject }: { subject?: { readonly name: string; readonly text: string } }) {
   const run = async ({ name = subject?.name, schema, type }: Values) => {
     const { version, id, isNew } = await call<Registered>('POST', 'subject', { name, schema, type })

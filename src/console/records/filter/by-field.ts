@@ -51,7 +51,8 @@ export class FieldSearch {
       }
     }
     const tests = condition.terms.map((term) => this.#testOf(term))
-    // One true term decides an `or`, and one false term decides an `and`, also if another term cannot be tested.
+    // One true term makes an `or` true, and one false term makes an `and` false, even if another term cannot be
+    // evaluated.
     const deciding = condition.kind === 'or'
     return (candidate) => {
       const earlierHits = candidate.hits.length

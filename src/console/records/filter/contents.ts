@@ -61,8 +61,9 @@ export function textOf({ bytes, decoded }: Content): string {
 /**
  * Returns the content as JSON, in which a filter can look up fields.
  *
- * @param hasFields whether the filter names a field. Otherwise the filter compares the whole text or number.
- * @throws ValueError if the content cannot be read in that way
+ * @param hasFields true if the filter names a field within the content, and false if it compares the whole content as
+ *   a text or a number
+ * @throws ValueError if the content cannot be decoded or is too large, or if `hasFields` is true and it is not JSON
  */
 export function jsonOf({ bytes, decoded, problem }: Content, hasFields: boolean): Json {
   if (problem !== undefined) throw new ValueError(problem)

@@ -11,7 +11,10 @@ const MAX_MARKED = 300
 
 /** A place in a record where a criterion has matched. */
 export interface Hit extends Omit<Mark, 'pieces'> {
-  /** Finds the match in the shown text. It is called only for the records that a search may return. */
+  /**
+   * Finds the position of the match in the displayed text. It is called only for matching records that are candidates
+   * for the search's response.
+   */
   locate(): Place
 }
 

@@ -1,5 +1,5 @@
-// Parses a filter by field, such as `status = SHIPPED and cents > 10000`. The parser reads each character once, and
-// its result is plain data.
+// Parses a filter expression that compares the fields of a record, such as `status = SHIPPED and cents > 10000`.
+// The parser reads each character once, and returns a syntax tree of plain objects. The grammar is:
 //
 //   filter     = all { "or" all }
 //   all        = term { "and" term }
@@ -7,7 +7,10 @@
 //   field      = name { "." name | "[" digits "]" }
 import { HttpError } from '../../../http/routes.ts'
 
-/** The longest filter. This limit also bounds the nesting, and the work that a filter does for each byte of a record. */
+/**
+ * The maximum length of a filter expression, in characters. This limit also bounds how deeply a filter can nest, and
+ * how much work it does for each byte of a record.
+ */
 export const MAX_FILTER_LENGTH = 500
 
 const SPACE = /\s*/y
@@ -24,7 +27,10 @@ export interface Comparison {
   /** The name of the field, exactly as it is written in the filter expression. */
   readonly field: string
   readonly source: 'key' | 'value' | 'header'
-  /** The names and array indexes that lead to the field. The path of a header has only the header's name. */
+  /**
+   * The names and array indexes that lead to the field. If the field is a header, the path consists of the header's
+   * name alone.
+   */
   readonly path: readonly (string | number)[]
   readonly operator: Operator
   readonly value: string

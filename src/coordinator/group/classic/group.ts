@@ -19,15 +19,23 @@ import {
 import { type ClassicState, mayEnter } from './states.ts'
 import { subscribedTopics } from './subscription.ts'
 
-/** Protocol type of consumers. Their metadata has the consumer protocol's format, so subscriptions can be read. */
+/**
+ * The protocol type that consumers use. The metadata of such members follows the consumer protocol, so the coordinator
+ * can read their subscriptions.
+ */
 const CONSUMER_PROTOCOL_TYPE = 'consumer'
 
 /**
  * The members, generation and state of a classic group, and its requests that are waiting for a response. This object
  * exists only in the coordinator's memory. The state that must survive a restart is written to GroupMetadata records
- * (see stored.ts). The following always holds. If the group has members, `leaderId` names one of them. All members
- * support the chosen protocol. `awaitingJoin` is the number of members with a waiting JoinGroup. Each instance id
- * belongs to only one member. A pending member id is not in `members`.
+ * (see stored.ts).
+ *
+ * The class maintains these invariants:
+ * - If the group has members, `leaderId` names one of them.
+ * - All members support the chosen protocol.
+ * - `awaitingJoin` is the number of members with a waiting JoinGroup.
+ * - Each instance id belongs to only one member.
+ * - A pending member id is not in `members`.
  */
 export class ClassicGroup implements Group {
   readonly type = 'classic'

@@ -76,8 +76,9 @@ function replace(env: GroupEnvironment, group: ClassicGroup, old: ClassicMember,
 }
 
 /**
- * Returns a JoinGroup response that keeps the current assignment. A group leader gets skipAssignment if it understands
- * the flag. An older client is told that its former member id is the leader, so that it does not assign again.
+ * Returns a JoinGroup response that keeps the current assignment. If the rejoining member is the group leader, it must
+ * be kept from computing a new assignment. A client that understands the skipAssignment flag gets that flag. An older
+ * client is instead told that the leader is its former member id, so that it acts as a follower.
  */
 function keepAssignment(
   group: ClassicGroup,

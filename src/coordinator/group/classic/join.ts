@@ -72,8 +72,8 @@ export function joinClassicGroup(
 }
 
 /**
- * Returns whether a member fits within group.max.size. During a rebalance only members that have rejoined count, so
- * that the first to rejoin stay if the limit was lowered.
+ * Returns whether the group has room for a member under group.max.size. During a rebalance, only members that have
+ * rejoined are counted. So if the limit has been lowered, the members that rejoin first keep their places.
  */
 function hasRoom(group: ClassicGroup, memberId: string, maxSize: number): boolean {
   switch (group.state) {

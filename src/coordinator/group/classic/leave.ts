@@ -40,7 +40,9 @@ function leaveOne(env: GroupEnvironment, group: ClassicGroup, leaving: LeavingMe
   return code
 }
 
-/** Returns the reason to log for the rebalance. It names the members that have left without an error. */
+/**
+ * Returns the text that is logged as the reason for the rebalance. It names the members that were removed successfully.
+ */
 export function leftReason(leaving: readonly LeavingMember[], codes: readonly ErrorCode[]): string {
   const left = leaving
     .filter((_, i) => codes[i] === ErrorCode.NONE)

@@ -5,7 +5,10 @@ import type { ClassicGroup } from './group.ts'
 import { type ClassicMember, NO_BYTES, type SyncAnswer, syncFailed } from './member.ts'
 import { groupRecord } from './stored.ts'
 
-/** Starts a rebalance. If a rebalance is under way already, completes it once all members have joined. */
+/**
+ * Starts a rebalance if none is under way. Otherwise it completes the current rebalance, provided that all members have
+ * joined.
+ */
 export function rebalanceOrComplete(env: GroupEnvironment, group: ClassicGroup, reason: string): Decision {
   return group.isIn('Empty', 'CompletingRebalance', 'Stable')
     ? prepareRebalance(env, group, reason)

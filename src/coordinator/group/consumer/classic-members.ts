@@ -113,7 +113,10 @@ function awaitSync(shard: GroupShard, groupId: string, member: Member): void {
   deadlines.set(shard, 'sync', groupId, member, member.metadata.rebalanceTimeoutMs)
 }
 
-/** Sends the answer once the records are committed. If the write fails, the caller of the operation sends the error. */
+/**
+ * Extends a decision so that `answer` is sent once its records are committed. If the write fails, nothing is sent from
+ * here, because the code that runs the operation sends the error response.
+ */
 const replyWhenCommitted = <T>(decision: Decision, reply: Reply<T>, answer: T): Decision => ({
   ...decision,
   settled: (code) => {
@@ -190,8 +193,8 @@ function canTakeStep(group: ConsumerGroup, { memberId, current }: Member): boole
 }
 
 /**
- * Handles LeaveGroup, with which admin clients also remove members of the consumer protocol. Returns an error code for
- * each member.
+ * Handles LeaveGroup for a consumer group, and returns an error code for each member. Classic members send this request
+ * to leave. Admin clients send it to remove members, including members that use the consumer protocol.
  */
 export function leaveAsClassic(
   shard: GroupShard,

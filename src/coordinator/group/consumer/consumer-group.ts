@@ -23,9 +23,8 @@ interface RegexSearch {
 }
 
 /**
- * A consumer group (KIP-848).
- *
- * Invariant: a partition is assigned to or being revoked by at most one member.
+ * A consumer group (KIP-848). Each partition has at most one owner at any time. A member owns a partition while the
+ * partition is assigned to it, and also while it is giving the partition up.
  */
 export class ConsumerGroup extends ModernGroup<ConsumerTypes> implements Group {
   readonly type = 'consumer'

@@ -30,7 +30,10 @@ export const decodeSubscription = (bytes: Buffer) => decode(ConsumerProtocolSubs
 
 export const decodeAssignment = (bytes: Buffer) => decode(ConsumerProtocolAssignment, bytes)
 
-/** Encodes an assignment in the version of the member's subscription, without topics that were deleted. */
+/**
+ * Encodes a member's assignment, using the same version of the consumer protocol as the member used for its
+ * subscription. Topics that have been deleted are left out.
+ */
 export function encodeAssignment(topics: TopicDirectory, assignment: Partitions, subscription: Buffer): Buffer {
   const wanted = subscription.length >= 2 ? subscription.readInt16BE() : 0
   const version = Math.max(0, Math.min(wanted, ConsumerProtocolAssignment.newest))

@@ -27,7 +27,10 @@ import { checkSubscription, updateMember } from './subscribe.ts'
 import { maybeAssign } from './target.ts'
 import { unstoredGroup, upgrade } from './upgrade.ts'
 
-/** A validated heartbeat with a member id. A null field, or -1 as the timeout, means that the value has not changed. */
+/**
+ * A heartbeat request that has been validated and is known to have a member id. If a field is null, its value has not
+ * changed since the previous heartbeat. A rebalance timeout of -1 means the same.
+ */
 export interface HeartbeatCommand extends ConsumerGroupHeartbeatRequest {
   readonly clientId: string
   readonly clientHost: string

@@ -31,7 +31,7 @@ export function checkSubscription(
  * Stores the client details and the subscription that a member has reported. Starts a new group epoch if the
  * subscriptions, the preferred assignor or the subscribed topics have changed.
  *
- * @param joined how the member joined, if it did
+ * @param joined a description of the join for the group's event history, or undefined if the member is not joining
  * @returns whether the member's subscription has changed
  */
 export function updateMember(

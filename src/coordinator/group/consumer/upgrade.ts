@@ -14,7 +14,7 @@ import { mayConvert } from './migration-policy.ts'
 
 /**
  * Converts a classic group to a consumer group while the members keep their partitions. The generation of the classic
- * group is the group epoch of the consumer group.
+ * group becomes the group epoch of the consumer group.
  */
 
 const MALFORMED = 'the embedded consumer protocol is malformed'
@@ -48,7 +48,10 @@ export function upgrade(env: GroupEnvironment, classic: ClassicGroup): GroupChan
   return new GroupChange(env, group, creation.records)
 }
 
-/** Converts the members of a classic group. Returns the reason as text if the group cannot be converted. */
+/**
+ * Converts the members of a classic group to members of a consumer group. If the group cannot be converted, returns a
+ * string that explains why.
+ */
 function convertMembers(env: GroupEnvironment, classic: ClassicGroup): Member[] | string {
   if (!mayConvert(env, 'upgrade')) return 'online upgrade is disabled'
   if (!classic.usesConsumerProtocol) return 'the group does not use the consumer embedded protocol'

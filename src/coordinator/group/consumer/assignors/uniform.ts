@@ -47,8 +47,8 @@ export const uniformAssignor: Assignor = (members, partitionCounts) => {
 }
 
 /**
- * Assigns the partitions if all members subscribe to the same topics. If the partitions do not divide evenly, the
- * members that already own the most get one more.
+ * Assigns the partitions when all members subscribe to the same topics. If the partitions do not divide evenly, the
+ * members that currently own the most partitions each get one partition more than the others.
  */
 function assignByQuota(topics: readonly Topic[], loads: readonly number[]): void {
   const total = topics.reduce((sum, { owners }) => sum + owners.length, 0)
