@@ -60,7 +60,8 @@ export class LogDir {
   /**
    * Opens and locks the log directory.
    *
-   * @throws DiskError ELOCKED if another process has the directory, EDAMAGED for an invalid meta.properties, and others
+   * @throws DiskError with the code ELOCKED if another process has locked the directory, with EDAMAGED if
+   *   meta.properties is invalid, or with the code of a disk operation that failed
    */
   constructor(disk: Disk, dir: string, logger: Logger) {
     this.#disk = disk
@@ -159,7 +160,10 @@ export class LogDir {
       .map((entry) => entry.name)
   }
 
-  /** Returns offsets by `topic-partition`. A file that cannot be read counts as empty, and all logs recover in full. */
+  /**
+   * Reads a checkpoint file and returns its offsets, keyed by `topic-partition`. A file that is missing or malformed is
+   * treated as empty. If that file held the recovery points, all logs are then recovered from their start.
+   */
   readCheckpoint(checkpoint: Checkpoint): Map<string, number> {
     const file = fileIn(this.path, CHECKPOINTS[checkpoint])
     const offsets = new Map<string, number>()

@@ -12,7 +12,9 @@ export interface Identity {
   readonly nodeId: number
   /** The expected cluster id. If it is set, a log directory that stores a different id is refused. */
   readonly clusterId?: string | undefined
-  /** The cluster id that a node without data takes if `clusterId` is not given. By default it takes a random id. */
+  /**
+   * The cluster id to assign to a node that has no data yet, if `clusterId` is not given. The default is a random id.
+   */
   readonly freshClusterId?: string | undefined
 }
 
@@ -86,8 +88,8 @@ function watch(dir: LogDir, sync: Promise<void>, failed: Failed): void {
 const isOnline = (dir: LogDir | UnopenedDir): dir is LogDir => dir.isOnline
 
 /**
- * The log directories of a node: checks that they belong to this node and cluster, tracks failures, and places new
- * replicas.
+ * Manages the log directories of a node. It checks that they belong to this node and cluster, tracks which of them have
+ * failed, and chooses the directory for each new replica.
  */
 export class LogDirs {
   readonly #environment: LogEnvironment
@@ -133,9 +135,10 @@ export class LogDirs {
   // The following methods open the log directories when the node starts.
 
   /**
-   * Locks the log directories, so that no other process uses them.
+   * Opens and locks the log directories, so that no other process uses them.
    *
-   * @throws DiskError, LogDirError if none can be used
+   * @throws DiskError if another process has locked one of the directories
+   * @throws DiskError or LogDirError if none of the directories can be used
    */
   open(): void {
     for (const dir of this.#options.dirs) this.#openDir(path.resolve(dir))
@@ -170,7 +173,7 @@ export class LogDirs {
    * Checks that all log directories belong to this node and cluster, and assigns a directory id to each directory that
    * has none.
    *
-   * @param failed called if a sync fails that the start does not wait for
+   * @param failed called if the background sync of a meta.properties file fails
    */
   identify({ nodeId, clusterId, freshClusterId }: Identity, failed: Failed): void {
     const { random, clock } = this.#environment
@@ -267,10 +270,10 @@ export class LogDirs {
   }
 
   /**
-   * Chooses the directory of a new log: the requested path, else the directory with the preferred id, else the
-   * uncordoned directory with the fewest logs.
+   * Chooses the directory for a new log. The first choice is `requestedPath`, and the second is the directory with the
+   * id `preferredId`. If neither is online, the log goes to the uncordoned directory with the fewest logs.
    *
-   * @param counts number of logs by directory path
+   * @param counts the number of logs in each directory, keyed by the directory's path
    */
   forNew(
     preferredId: string | undefined,
@@ -295,7 +298,8 @@ export class LogDirs {
   // The following methods handle failed directories and the shutdown.
 
   /**
-   * Marks the directory that holds the path as offline. Returns undefined if there is none or it is offline already.
+   * Marks the log directory that contains the path `at` as offline, and returns it. Returns undefined if no online log
+   * directory contains that path.
    */
   fail(at: string, error: DiskError): LogDir | undefined {
     const dir = this.#dirs.find(({ path: own }) => at === own || at.startsWith(own + path.sep))

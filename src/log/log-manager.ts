@@ -38,11 +38,13 @@ export interface LogManagerOptions {
    */
   identity?: Identity
   /**
-   * Returns the configuration of a topic while its logs are being loaded. Without it, the logs use the broker's
-   * defaults.
+   * Returns the configuration of a topic while its logs are being loaded. If this option is omitted, the logs use the
+   * broker's defaults.
    */
   topicConfig?: (topic: string) => TopicConfig
-  /** The most bytes of recent batches that all logs together keep in memory. The default is MAX_TAIL_BYTES. */
+  /**
+   * The maximum total size in bytes of the recent batches that all logs keep in memory. The default is MAX_TAIL_BYTES.
+   */
   maxTailBytes?: number | undefined
 }
 
@@ -90,9 +92,10 @@ export class LogManager {
   readonly #removals: RemovalCheckpoints
 
   /**
-   * Locks the directories and loads all logs.
+   * Locks the log directories and loads all logs.
    *
-   * @throws DiskError (ELOCKED if another process uses a directory), LogDirError if no directory can be used
+   * @throws DiskError with the code ELOCKED if another process has locked one of the directories
+   * @throws DiskError or LogDirError if none of the directories can be used
    */
   static async start(options: LogManagerOptions): Promise<LogManager> {
     const manager = new LogManager(options)
@@ -274,10 +277,12 @@ export class LogManager {
   // The following methods create and delete logs.
 
   /**
-   * Returns the log of a partition; creates it if it does not exist. A new log goes to the directory requested for it,
-   * else the preferred one, else the one with the fewest logs.
+   * Returns the log of a partition, and creates the log if it does not exist. A new log goes to the directory that
+   * AlterReplicaLogDirs requested for it, or otherwise to the directory `preferredDirId`. If neither is available, it
+   * goes to the directory with the fewest logs.
    *
-   * @throws ProtocolError INCONSISTENT_TOPIC_ID, DiskError
+   * @throws ProtocolError INCONSISTENT_TOPIC_ID if the existing log has a different topic id
+   * @throws DiskError if the log is offline or cannot be created
    */
   getOrCreate(topic: string, partition: number, topicId: string, config: TopicConfig, preferredDirId?: string): Log {
     const name = partitionDirName({ topic, partition })
@@ -307,7 +312,10 @@ export class LogManager {
     return counts
   }
 
-  /** Creates a log. If its directory name is taken or the file system refuses it, only this partition fails. */
+  /**
+   * Creates a log. If the name of its directory is already taken or is rejected by the file system, only this partition
+   * fails, and the log directory stays online.
+   */
   #make(dir: string, what: Pick<LogOptions, 'topic' | 'partition' | 'topicId' | 'config'>): Log {
     this.#ensureNameFree(dir)
     try {
@@ -363,9 +371,9 @@ export class LogManager {
   // The following methods move logs to other log directories.
 
   /**
-   * Creates an empty log in another directory, to replace the current one when it has caught up.
+   * Creates an empty future log in another log directory. The future log replaces `current` once it has caught up.
    *
-   * @throws DiskError
+   * @throws DiskError if the log cannot be created
    */
   createFuture(current: Log, dir: string): Log {
     const { topic, partition, topicId, config } = current
@@ -442,11 +450,12 @@ export class LogManager {
 
   /**
    * At start-up, decides which log to keep for each partition that has two logs. The log that matches the cluster
-   * metadata stays. The second log is from a directory that was offline while the topic was recreated, or while the
+   * metadata stays. A second log can exist if its directory was offline while the topic was recreated, or while the
    * replica moved away and back.
    *
-   * @param rankOf 0: the cluster has no such replica here; 1: it has one; 2: it has one in the directory of this log
-   * @throws LogDirError
+   * @param rankOf returns 0 if the metadata does not place the log's replica on this broker, 1 if it places the replica
+   *   on this broker, and 2 if it also places the replica in the log's directory
+   * @throws LogDirError if both logs of a partition have the same rank and that rank is above 0
    */
   resolveDuplicates(rankOf: (log: Log, dirId: string | undefined) => number): void {
     const pairs = [...this.#duplicates].map(([name, duplicate]) => {
@@ -460,7 +469,10 @@ export class LogManager {
     this.#markStray(pairs.map(({ goes }) => goes))
   }
 
-  /** Renames every log that the cluster metadata does not assign to this broker to -stray, and stops serving it. */
+  /**
+   * Stops serving every log that the cluster metadata does not assign to this broker, and renames its directory with
+   * the suffix `-stray`.
+   */
   retainOnly(isPlacedHere: (log: Log) => boolean): void {
     const strays: Log[] = []
     for (const logs of [this.#logs, this.#futures]) {
@@ -560,7 +572,7 @@ export class LogManager {
    * Flushes and closes all logs, writes the checkpoints and then the clean shutdown marker, and releases the
    * directories.
    *
-   * @param brokerEpoch of this run; -1 if there is none
+   * @param brokerEpoch the broker epoch to store in the marker, or -1 if the broker has no epoch
    */
   async shutdown(brokerEpoch = -1n): Promise<void> {
     // Wait until the directories of deleted logs are renamed. Otherwise the next start would mistake them for stray

@@ -56,9 +56,10 @@ export interface SegmentSlice<Piece = Buffer> {
 }
 
 /**
- * Reads from the batch that holds `offset`, or from the next batch; undefined if the segment ends before it. A reader
- * that continues where its last read ended costs a single disk read. The records are in pooled buffers: return them
- * with `giveBack` (base/slabs.ts).
+ * Reads batches from a segment, starting with the batch that contains `offset`, or with the next batch if none contains
+ * it. Returns undefined if the segment ends before `offset`. A read that continues where the previous one ended needs
+ * only one disk access. The records are in pooled buffers, which the caller must release with `giveBack`
+ * (base/slabs.ts).
  */
 export function* readBatches(segment: Segment, options: ReadOptions): Reading<SegmentSlice | undefined> {
   const { offset, maxBytes, upTo, minOneBatch } = options
@@ -98,8 +99,9 @@ export function* readBatches(segment: Segment, options: ReadOptions): Reading<Se
 const MIN_READ_BYTES = 128
 
 /**
- * Returns how many of the bytes read may be sent: at most `limit`, and nothing of a batch that reaches the offset
- * `upTo`. It also stores in `slice` where the next sequential read will begin.
+ * Returns how many of the bytes that were read may be sent. The result is at most `limit`, and ends before the first
+ * batch that contains an offset at or above `upTo`. The function also stores in `slice` where the next sequential read
+ * will begin.
  */
 function cutAt(bytes: Buffer, slice: SegmentSlice, limit: number, upTo: number): number {
   let at = 0
@@ -130,14 +132,17 @@ export interface FoundRecord {
 
 /**
  * A search for a record by timestamp. It returns `large batch` if it reaches a batch that is too large to decompress in
- * one turn of the event loop. The caller then repeats it with `isAlone`, from a queue that runs one such search at a
- * time.
+ * one turn of the event loop. The caller then repeats the search with `isAlone` set to true, from a queue that runs one
+ * such search at a time.
  */
 export type Search = Reading<FoundRecord | undefined | 'large batch'>
 
 const SEARCHED_AT_ONCE_BYTES = 4 * 1024 * 1024
 
-/** Finds the first record with an offset of at least `from` and a timestamp of at least `timestamp` in one segment. */
+/**
+ * Searches one segment for the first record whose offset is at least `from` and whose timestamp is at least
+ * `timestamp`.
+ */
 export function* findByTimestamp(segment: Segment, timestamp: Int64, from: number, isAlone: boolean): Search {
   // The time index rounds timestamps above 2^53 by up to 512, so the lookup uses a slightly earlier timestamp for
   // those.

@@ -90,7 +90,10 @@ export class LogReader {
     return segment.readLending(readBatches(segment, options), slabs, readAhead)
   }
 
-  /** Returns the batches as a range of the segment's file, or in buffers if a range is not possible. */
+  /**
+   * Returns the batches as a byte range of the segment file. If they cannot be sent directly from the file, it reads
+   * them into buffers instead.
+   */
   #readRange(
     segment: Segment,
     options: ReadOptions,
@@ -212,8 +215,8 @@ export class LogReader {
     for (const segment of this.#log.segments.from(from)) {
       if (segment.largestTimestampMs < Number(timestamp)) continue
       const found = await this.#search(segment, (isAlone) => findByTimestamp(segment, timestamp, from, isAlone))
-      // If nothing was found for a timestamp above 2^53, try the next segment. At that size a segment's largest
-      // timestamp is rounded, so this segment may have been chosen wrongly.
+      // If nothing was found for a timestamp above 2^53, try the next segment. A segment's largest timestamp is rounded
+      // when it exceeds 2^53, so this segment may have been chosen wrongly.
       if (found !== undefined || typeof timestamp === 'number') return found
     }
     return undefined

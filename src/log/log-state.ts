@@ -41,7 +41,7 @@ export class LogState {
   logStartOffset: number
   /** Offset of the next record. */
   logEndOffset: number
-  /** The offset below which all records are written to the file, and so survive the death of the process. */
+  /** The offset below which all records have been written to the file, and therefore survive a crash of the process. */
   writtenEndOffset: number
   /**
    * A counter that increases when records are removed from either end of the log or its files are renamed. A running
@@ -164,7 +164,10 @@ export class LogState {
     return error
   }
 
-  /** Like `fail`, for a read. If the log was closed during the read, returns the error for a closed log. */
+  /**
+   * Handles an error from a read by passing it to `fail`. If it is a disk error and the log was closed during the read,
+   * this returns the error for a closed log instead.
+   */
   failRead(error: unknown): unknown {
     return this.#isClosed && error instanceof DiskError ? this.#closedError(error) : this.fail(error)
   }

@@ -134,10 +134,10 @@ export class LogTruncator {
   }
 
   /**
-   * Replaces segments with the result of their compaction, whose base offset may be higher. A crash during this leaves
-   * either the old segments, or .swap files with which the next start completes the replacement.
+   * Replaces segments with the result of their compaction, whose base offset may be higher. A crash during the
+   * replacement leaves either the old segments, or .swap files with which the next start completes the replacement.
    *
-   * @param compacted its files are synced and named .cleaned
+   * @param compacted the new segment, whose files must already be synced and have the suffix .cleaned
    */
   replace(old: readonly Segment[], compacted: Segment): void {
     const { segments, producers, tail } = this.#log

@@ -47,7 +47,10 @@ export interface LogOptions {
   /** The topic id. If it is ZERO_UUID, the id in partition.metadata is used. */
   topicId: string
   config: TopicConfig
-  /** False if `config` has only the broker's defaults, since the topic's own keys are not known yet. Default true. */
+  /**
+   * False if `config` holds only the broker's defaults, because the topic's own settings are not known yet. The default
+   * is true.
+   */
   hasTopicConfig?: boolean
   /** True after a clean shutdown. A new directory counts as clean. */
   clean?: boolean
@@ -73,7 +76,7 @@ export interface LogOptions {
    * the log was truncated. It may throw a DiskError.
    */
   beforeRoll?: (log: Log) => void
-  /** Called once, when the disk fails under this log. Every later operation fails with KAFKA_STORAGE_ERROR. */
+  /** Called once, when a disk operation of this log fails. Every later operation fails with KAFKA_STORAGE_ERROR. */
   onFailure?: (log: Log, error: DiskError) => void
 }
 
@@ -92,7 +95,10 @@ export interface LogOptions {
 export class Log {
   readonly topic: string
   readonly partition: number
-  /** True if the start found records missing: either between two segments, or at the end below the recovery point. */
+  /**
+   * True if records were found to be missing when the log was loaded, either between two segments or between the end of
+   * the log and the recovery point.
+   */
   readonly wasIncomplete: boolean
   readonly #state: LogState
   readonly #reader: LogReader
@@ -227,7 +233,7 @@ export class Log {
     return this.#state.logEndOffset
   }
 
-  /** The offset below which all records are written to the file, and so survive the death of the process. */
+  /** The offset below which all records have been written to the file, and therefore survive a crash of the process. */
   get writtenEndOffset(): number {
     return this.#state.writtenEndOffset
   }
@@ -302,7 +308,11 @@ export class Log {
 
   // The following code manages the log's topic id.
 
-  /** Assigns the topic id, which cannot be changed later. @throws ProtocolError INCONSISTENT_TOPIC_ID */
+  /**
+   * Assigns the topic id, which cannot be changed later.
+   *
+   * @throws ProtocolError INCONSISTENT_TOPIC_ID if the log already has a different topic id
+   */
   assignTopicId(topicId: string): void {
     const { topicIdFile, dir, environment } = this.#state
     const known = topicIdFile.topicId
@@ -323,10 +333,11 @@ export class Log {
   // The following methods append records.
 
   /**
-   * Appends as the leader. Offsets and leader epoch are assigned in place; the caller must not use the buffer
-   * afterwards.
+   * Appends records on the leader. The offsets and the leader epoch are written into `records` itself, so the caller
+   * must not use that buffer afterwards.
    *
-   * @throws ProtocolError; a RecordValidationError names the invalid records
+   * @throws ProtocolError if the append is refused. If individual records are invalid, the error is a
+   *   RecordValidationError that lists them.
    */
   appendAsLeader(records: Buffer, options: LeaderAppend): AppendInfo {
     const state = this.#state
@@ -367,9 +378,10 @@ export class Log {
    * ignored. Batches larger than the segment size are accepted, because compaction can enlarge batches and
    * `segment.bytes` may have been larger before.
    *
-   * @param isFilling true if a leader is restoring stored batches into a new log. Offset gaps then do not force its
-   *   followers to copy the log again, because the followers never had the missing records (ADR 14).
-   * @throws ProtocolError CORRUPT_MESSAGE and others
+   * @param isFilling true if a leader is restoring stored batches into a new log. An offset gap normally forces
+   *   followers to copy the log again. Gaps in restored batches do not, because the followers never had the missing
+   *   records (ADR 14).
+   * @throws ProtocolError if a batch is invalid, for example CORRUPT_MESSAGE if its checksum is wrong
    */
   appendAsFollower(
     records: Buffer,
@@ -388,8 +400,8 @@ export class Log {
   }
 
   /**
-   * Records leader epochs, and rolls the segment if necessary. As in Apache Kafka, this happens before the producer
-   * state is checked.
+   * Adds the leader epochs of the batches to the epoch cache, and rolls the segment if necessary. As in Apache Kafka,
+   * this happens before the producer state is checked.
    */
   #prepare(batches: readonly BatchView[]): number {
     const { epochs, config, segments, environment, logEndOffset } = this.#state
@@ -439,9 +451,10 @@ export class Log {
 
   /**
    * Writes all appended records to the file at once. If `flush.messages` requires a flush, it returns a promise, and
-   * the records may be acknowledged only when that resolves.
+   * the records may be acknowledged only when that promise resolves.
    *
-   * @throws DiskError (or rejects with it): the log has failed, and records not yet written are lost
+   * @throws DiskError if the write fails. A failed flush rejects the promise with a DiskError. In both cases the log
+   *   goes offline, and records that were not yet written are lost.
    */
   write(): void | Promise<void> {
     const state = this.#state
@@ -471,10 +484,10 @@ export class Log {
   // The following methods read records.
 
   /**
-   * Reads stored batches, beginning with the one that holds `offset`, or the next one. Recent batches are read from
-   * memory and returned directly; a disk read returns a promise.
+   * Reads stored batches, starting with the batch that contains `offset`, or with the next batch if none contains it.
+   * Recent batches are read from memory and returned directly. A read from disk returns a promise.
    *
-   * @throws ProtocolError OFFSET_OUT_OF_RANGE
+   * @throws ProtocolError OFFSET_OUT_OF_RANGE if `offset` is outside the log
    */
   read(options: ReadOptions): FetchSlice | Promise<FetchSlice> {
     return this.readToSend(options, undefined) as FetchSlice | Promise<FetchSlice>
@@ -490,8 +503,8 @@ export class Log {
   }
 
   /**
-   * Reads all batches from `from` on, synchronously: for start-up only. Each buffer is one whole batch, which may share
-   * memory with others.
+   * Reads all batches, starting at the offset `from`. The reads are synchronous, so use this only at start-up. Each
+   * buffer holds one whole batch, and may share memory with other buffers.
    */
   batches(from = this.#state.logStartOffset): Generator<Buffer, void, undefined> {
     this.#state.ensureOnline()
@@ -499,7 +512,9 @@ export class Log {
     return this.#reader.batches(from)
   }
 
-  /** Finds the first record with a timestamp of at least `timestamp` (ms); undefined if there is none. */
+  /**
+   * Returns the first record whose timestamp is at least `timestamp` (in ms), or undefined if there is no such record.
+   */
   async offsetForTimestamp(timestamp: Int64): Promise<FoundRecord | undefined> {
     this.#state.ensureOnline()
     return this.#reader.offsetForTimestamp(timestamp)
@@ -580,7 +595,10 @@ export class Log {
     return this.#state.guard(() => this.#truncator.removeOldest(count))
   }
 
-  /** Removes the segments that retention no longer keeps, or about `maxSegments` of them. Returns their total size. */
+  /**
+   * Removes the segments that the retention settings no longer keep, and returns their total size. `maxSegments` sets
+   * an approximate limit on how many segments one call removes.
+   */
   applyRetention(maxSegments = Number.POSITIVE_INFINITY): number {
     this.#state.ensureOnline()
     return this.#state.guard(() => this.#retention.apply(maxSegments))
@@ -589,10 +607,9 @@ export class Log {
   // The following methods move the log to another directory.
 
   /**
-   * Renames the log's directory. An open log stays open, and reads in progress continue. Throws a DiskError on failure;
-   * if `isBusy` is true for that error, the log is unchanged.
+   * Renames the log's directory. An open log stays open, and reads in progress continue.
    *
-   * @throws DiskError, which leaves the log as it was if `isBusy`
+   * @throws DiskError if the rename fails. If `isBusy` is true for that error, the log is unchanged.
    */
   relocate(dir: string): void {
     const state = this.#state

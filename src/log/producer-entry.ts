@@ -25,7 +25,8 @@ export const firstOffset = (batch: ProducerBatch): number => batch.lastOffset - 
 
 /**
  * Holds the state of one idempotent or transactional producer in a partition (KIP-98). `batches` lists the producer's
- * recent batches in its current epoch, oldest first. A new epoch clears the list, and must start at sequence number 0.
+ * recent batches in its current epoch, oldest first. The list is cleared when a new epoch begins. The first batch of
+ * that epoch must start at sequence number 0.
  */
 export class ProducerEntry {
   readonly producerId: number

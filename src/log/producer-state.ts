@@ -124,10 +124,9 @@ export class ProducerState {
 
   /**
    * Records that the coordinator is being asked to verify a transaction (KIP-890). Returns undefined if the transaction
-   * is already open in this partition, and so needs no verification. Throws a ProtocolError if the producer epoch is
-   * stale.
+   * is already open in this partition, and so needs no verification.
    *
-   * @throws ProtocolError INVALID_PRODUCER_EPOCH
+   * @throws ProtocolError INVALID_PRODUCER_EPOCH if the producer epoch is stale
    */
   startVerification(wanted: Verification): Verification | undefined {
     const entry = this.#producers.get(wanted.producerId)
@@ -141,7 +140,7 @@ export class ProducerState {
    * Throws if the batch would begin a transaction that the coordinator has not verified. Call it after `check`, so that
    * a stale epoch is reported first.
    *
-   * @param given result of `startVerification`
+   * @param given the value that `startVerification` returned for this transaction
    */
   checkVerified(batch: BatchView, given: Verification | undefined): void {
     if (!batch.isTransactional || this.hasOngoingTxn(batch.producerId, batch.producerEpoch)) return
@@ -183,9 +182,9 @@ export class ProducerState {
   }
 
   /**
-   * Updates the state with an appended batch that has a producer id.
+   * Updates the producer state with an appended batch that has a producer id.
    *
-   * @returns the transaction that a marker completed
+   * @returns the completed transaction if the batch is a transaction marker that ends one, and otherwise undefined
    */
   update(batch: BatchView): CompletedTxn | undefined {
     this.#sliced?.beforeChange(batch.producerId)
@@ -240,7 +239,10 @@ export class ProducerState {
     this.#endOffset = endOffset
   }
 
-  /** First offset of the oldest transaction that is open, or completed but not yet below the high watermark. */
+  /**
+   * The first offset of the oldest unstable transaction. A transaction is unstable while it is open, and until the high
+   * watermark has passed its marker.
+   */
   get firstUnstableOffset(): number | undefined {
     if (this.#ongoing.size + this.#unreplicated.size === 0) return undefined
     let [first] = this.#ongoing.keys()

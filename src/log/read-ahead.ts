@@ -10,8 +10,8 @@ import type { Segment } from './segment.ts'
  */
 export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
 /**
- * The minimum size of a read that is started ahead of a consumer's request. It keeps the number of such reads in memory
- * low.
+ * The minimum size of a prefetch for a consumer. With this minimum, only a small number of prefetches fit within the
+ * memory limit.
  */
 export const MIN_AHEAD_BYTES = 128 * 1024
 

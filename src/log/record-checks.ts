@@ -51,7 +51,8 @@ const isStoredAsSent = (batch: BatchView, config: TopicConfig): boolean =>
   targetCodec(batch.codec, config) === batch.codec && batch.timestampType === TimestampType.CREATE_TIME
 
 /**
- * Validates the records in one quick pass. Returns undefined if some record may be invalid, and needs the full check.
+ * Validates the records in one quick pass. Returns undefined if a record may be invalid, in which case the caller must
+ * run the full check.
  */
 function checkByScan(
   batch: BatchView,
@@ -68,8 +69,11 @@ function checkByScan(
 }
 
 /**
- * Checks the records of one v2 batch or of several legacy messages, and converts them to the topic's codec and to v2.
- * @throws ProtocolError, RecordValidationError
+ * Checks the records of one v2 batch or of several legacy messages. If necessary, it converts them to the v2 format and
+ * to the topic's compression codec.
+ *
+ * @throws ProtocolError if the records are refused. If individual records are invalid, the error is a
+ *   RecordValidationError that lists them.
  */
 export function* checkRecords(sent: readonly BatchView[], config: TopicConfig, nowMs: number): Steps<CheckedRecords> {
   const first = sent[0]!

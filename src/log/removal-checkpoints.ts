@@ -3,8 +3,8 @@ import type { Timers } from '../base/time.ts'
 import type { Checkpoints } from './checkpoints.ts'
 
 /**
- * Minimum time between two writes. Each checkpoint lists all logs, so frequent writes would slow down the deletion of
- * thousands of logs.
+ * The minimum time between two rewrites of the checkpoint files. Each file lists all logs, so frequent rewrites would
+ * slow down the deletion of thousands of logs.
  */
 const PAUSE_MS = 1000
 

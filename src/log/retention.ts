@@ -9,13 +9,17 @@ import { isDeleted } from './topic-config.ts'
 /** A timestamp that is further in the future than this causes a warning. */
 const CLOCK_SKEW_MS = 60_000
 
-/** Returns whether the log's oldest segment should be removed. `next` is undefined if it is the active segment. */
+/**
+ * Returns whether `segment`, the log's oldest segment, should be removed. `next` is the segment after it, or undefined
+ * if `segment` is the active segment.
+ */
 type IsOld = (segment: Segment, next: Segment | undefined) => boolean
 
 /**
- * Removes the oldest segments of a log: segments below the log start offset and, with cleanup.policy=delete, segments
- * beyond retention.bytes or retention.ms. Segments with records above the high watermark stay. A future log (KIP-113)
- * only follows the log start offset of the current log.
+ * Removes the oldest segments of a log. Segments below the log start offset are always removed. With
+ * cleanup.policy=delete, segments beyond retention.bytes or retention.ms are removed too. Segments with records above
+ * the high watermark stay. A future log (the copy made during a move between log directories, KIP-113) loses only the
+ * segments below its log start offset, which follows that of the current log.
  */
 export class Retention {
   readonly #log: LogState
@@ -33,7 +37,8 @@ export class Retention {
    * Removes the segments that are below the log start offset, beyond retention.bytes or older than retention.ms.
    * Returns the number of bytes removed.
    *
-   * @param maxSegments limit for each of the three reasons
+   * @param maxSegments the maximum number of segments to remove, which applies separately to each of these three
+   *   conditions
    */
   apply(maxSegments: number): number {
     const { logStartOffset, config, dir } = this.#log

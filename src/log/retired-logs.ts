@@ -10,7 +10,8 @@ import type { Log } from './log.ts'
 /** The pause before the next attempt to rename a directory that is in use. */
 const RETRY_MS = 10
 /**
- * Time to wait for a directory that is in use. After that time the broker logs an error, and retries at this interval.
+ * How long the broker waits for a directory that it cannot rename or remove because the directory is in use. After that
+ * time the broker logs an error, and keeps retrying at this interval.
  */
 const PATIENCE_MS = 10_000
 
@@ -25,7 +26,8 @@ export interface RetiredLogsOptions {
 /**
  * Calls `rename`, and retries it for a limited time while it fails because the directory is in use.
  *
- * @throws the error of `rename`, if it has another cause or the directory is still in use at the time limit
+ * @throws the error that `rename` threw, if the rename failed for any other reason or the directory is still in use
+ *   when the time is up
  */
 export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
@@ -39,8 +41,9 @@ export async function whenNotBusy({ timers }: LogEnvironment, rename: () => void
 }
 
 /**
- * Renames the directories of logs that were deleted, replaced or found stray, and removes them after a delay. Windows
- * can neither rename nor remove a directory with an open file, so both steps may have to wait for reads and syncs.
+ * Renames the directories of logs that were deleted, were replaced, or do not belong on this broker, and removes them
+ * after a delay. Windows can neither rename nor remove a directory with an open file, so both steps may have to wait
+ * for reads and syncs to finish.
  */
 export class RetiredLogs {
   readonly #options: RetiredLogsOptions
@@ -74,7 +77,10 @@ export class RetiredLogs {
     return path.join(path.dirname(log.dir), suffixedDirName(log, hex, kind))
   }
 
-  /** Closes a log without a flush and renames its directory, at once if the operating system allows. */
+  /**
+   * Closes a log without flushing it, and renames its directory. If the directory is still in use, the rename is
+   * retried later.
+   */
   retire(log: Log, kind: 'delete' | 'stray'): void {
     const { environment, tasks } = this.#options
     const target = this.pathFor(log, kind)
@@ -97,8 +103,8 @@ export class RetiredLogs {
   }
 
   /**
-   * Removes a directory after `log.segment.delete.delay.ms`. If its log is still open for readers, it is closed at that
-   * time.
+   * Removes a directory after `log.segment.delete.delay.ms`. If the directory's log is still open for readers, the log
+   * is closed just before the removal.
    */
   removeLater(dir: string, log?: Log): void {
     const { tasks, deleteDelayMs } = this.#options

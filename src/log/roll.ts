@@ -60,7 +60,10 @@ function isOld(active: Segment, maxTimestamp: number, config: TopicConfig, nowMs
   return waited > limit - active.rollJitterMs
 }
 
-/** Returns a Segment object with the topic's settings. With `fresh`, any content of existing files is ignored. */
+/**
+ * Returns a Segment object with the topic's settings. If `fresh` is true, the segment ignores the content of any
+ * existing files.
+ */
 export function segmentOf(
   environment: LogEnvironment,
   dir: string,
@@ -98,7 +101,7 @@ export class Roller {
     this.#flusher = flusher
   }
 
-  /** Closes the active segment, begins one at `baseOffset`, and flushes the old one in the background. */
+  /** Closes the active segment, starts a new segment at `baseOffset`, and flushes the old segment in the background. */
   roll(baseOffset: number): void {
     const { segments, producers, gaps, logEndOffset } = this.#log
     const { active } = segments

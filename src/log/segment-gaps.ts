@@ -104,10 +104,10 @@ export class SegmentGaps {
   }
 
   /**
-   * Writes the list of the offset gaps that compaction has left to its file, if the list has unsaved changes. A gap is
-   * dropped from the list if it no longer lies between two segments.
+   * Saves the list of offset gaps caused by compaction, if the list has unsaved changes. A gap is dropped from the list
+   * if it no longer lies between two segments.
    *
-   * @returns true if the file was replaced: the caller must sync the directory
+   * @returns true if the file was replaced, in which case the caller must sync the directory
    */
   async save(segments: Segments): Promise<boolean> {
     if (!this.#isUnsaved) return false

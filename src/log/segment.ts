@@ -283,9 +283,10 @@ export class Segment {
   }
 
   /**
-   * Syncs written bytes.
+   * Syncs the bytes that have been written to the segment file.
    *
-   * @param withIndexes true for a segment that takes no more appends. Until then an unclean start rebuilds its indexes.
+   * @param withIndexes whether to sync the index files too. Pass true once the segment is closed for appends. Before
+   *   that, the indexes need no sync, because recovery rebuilds them after an unclean shutdown.
    */
   async flush(withIndexes: boolean): Promise<void> {
     const bytes = this.writtenBytes
@@ -296,7 +297,10 @@ export class Segment {
     if (truncations === this.truncations) this.flushedBytes = Math.max(this.flushedBytes, bytes)
   }
 
-  /** Returns the first batch's largest timestamp, from which segment.ms counts; -1 if there is none. */
+  /**
+   * Returns the largest timestamp of the first batch, or -1 if there is no such timestamp. The segment's age for
+   * segment.ms is measured from it.
+   */
   firstTimestamp(): number {
     if (this.#firstTimestamp === undefined && this.writtenBytes > 0) {
       this.#firstTimestamp = this.readSync(findBatch(0, this.writtenBytes, () => true))?.batch.maxTimestamp ?? -1
@@ -335,8 +339,8 @@ export class Segment {
   }
 
   /**
-   * Returns a file range, which a socket can send with sendfile, for bytes that are already written. Returns undefined
-   * if such ranges hold too many files open.
+   * Returns a file range, which a socket can send with sendfile, for bytes that are already written. Each range keeps
+   * its file open, so this returns undefined if too many files are already held open that way.
    */
   range(position: number, length: number): FileRange | undefined {
     const lease = this.#files.lease(this.path)
@@ -447,9 +451,9 @@ export class Segment {
   }
 
   /**
-   * Removes the batch that holds `offset` and everything after it; the segment takes appends again. All bytes must be
-   * written. The truncation is synced: if removed records came back after a power failure, a checkpointed high
-   * watermark would make them count as committed.
+   * Removes the batch that holds `offset` and everything after it, and reopens the segment for appends. All appended
+   * bytes must have been written to the file before this call. The truncation is synced, because if removed records
+   * came back after a power failure, a checkpointed high watermark would make them count as committed.
    */
   truncateTo(offset: number, nowMs: number): void {
     const position = this.readSync(this.locate(offset))?.position ?? this.#endOfBatches()
@@ -465,7 +469,7 @@ export class Segment {
       this.writtenBytes = position
       this.flushedBytes = Math.min(this.flushedBytes, position)
     }
-    // The indexes of a closed segment were not validated at the start, so check them before using them to find the new
+    // The indexes of a closed segment were not validated at startup, so check them before using them to find the new
     // log end.
     if (!this.indexesFit) {
       this.offsetIndex.clear()
@@ -587,8 +591,9 @@ export class Segment {
   }
 
   /**
-   * Removes the indexes of an earlier segment with the same base offset and empties its log file, before `create`. The
-   * log file is kept, since its name may be the only record of the offset at which an empty log continues.
+   * Cleans up after an earlier segment with the same base offset, and is called before `create`. It removes that
+   * segment's indexes and empties its log file. The log file is kept, since its name may be the only record of the
+   * offset at which an empty log continues.
    */
   removeLeftovers(): void {
     for (const kind of SEGMENT_SUFFIXES) {

@@ -13,7 +13,8 @@ export class SlicedSnapshot {
   readonly offset: number
   readonly #producers: ReadonlyMap<number, ProducerEntry>
   /**
-   * For each producer that has changed since the snapshot began, its state at that time; undefined for a new producer.
+   * Maps each producer that has changed since the snapshot began to the state it had when the snapshot began. The state
+   * is undefined for a producer that did not exist then.
    */
   readonly #before = new Map<number, Row | undefined>()
   readonly #writer: ProducerSnapshotWriter

@@ -33,10 +33,9 @@ export interface StoredLogsOptions {
 }
 
 /**
- * Loads the logs in the log directories, several at a time, and logs the progress if that takes long. Throws a
- * LogDirError if the content of a directory is not valid.
+ * Loads the logs in the log directories, several at a time, and reports the progress if loading takes long.
  *
- * @throws LogDirError
+ * @throws LogDirError if the content of a directory is not valid
  */
 export async function loadStoredLogs(dirs: readonly LogDir[], options: StoredLogsOptions): Promise<void> {
   const { timers, logger } = options.environment

@@ -23,14 +23,17 @@ const ALL_SHORT_TAILS_BYTES = 4 * 1024 * 1024
  */
 export const TAIL_IDLE_MS = 10_000
 
-/** The time at which a cached chunk of batches was last used is updated at most once in this interval. */
+/** Each cached chunk of batches has a last-used time, which is updated at most once in this interval. */
 const TOUCH_INTERVAL_MS = 1000
 
 /** Batches up to this size are copied into a shared buffer, so that adjacent batches are written and sent together. */
 const ALWAYS_COPY_BYTES = 4 * 1024
 /** Batches of at least this size are never copied. Full batches of the Java client are just below 16 KiB. */
 const NEVER_COPY_BYTES = 12 * 1024
-/** A batch of medium size is copied if the pooled buffer that holds it is more than this many times larger. */
+/**
+ * A batch whose size lies between ALWAYS_COPY_BYTES and NEVER_COPY_BYTES is copied if the pooled buffer that holds it
+ * is more than this many times the size of the batch.
+ */
 const MAX_SLAB_RATIO = 4
 const MIN_ARENA_BYTES = 4 * 1024
 const MAX_ARENA_BYTES = 64 * 1024
@@ -125,8 +128,8 @@ export class TailMemory {
   evictIdle(beforeMs: number): boolean {
     for (let chunk = this.#oldest; chunk !== undefined; ) {
       const { newer } = chunk
-      // Evicting the log's oldest chunk evicts this idle chunk. Any older chunks of that log were idle at least as
-      // long, so this loop has already evicted them.
+      // `evictOldest` removes exactly this chunk. Any older chunks of the same log were idle at least as long, so this
+      // loop has already evicted them.
       if (chunk.touchedMs < beforeMs) chunk.tail.evictOldest()
       chunk = newer
     }
@@ -254,10 +257,10 @@ export class Tail {
   }
 
   /**
-   * Reads whole batches that end below `upTo` from one segment, beginning with the batch that holds `offset` or the
-   * next one. As in Apache Kafka the last batch may be cut off at `maxBytes`, unless it is the first and `minOneBatch`
-   * is set. Returns undefined if the batch is not in memory. The bytes are lent: return them with `giveBack`
-   * (base/slabs.ts).
+   * Reads batches of one segment from memory, starting with the batch that contains `offset`, or with the next batch if
+   * none contains it. Only batches that end below `upTo` are read. As in Apache Kafka, the last batch may be cut off at
+   * `maxBytes`, but the first batch is never cut off if `minOneBatch` is set. Returns undefined if the first batch is
+   * not in memory. The bytes are in pooled buffers, which the caller must release with `giveBack` (base/slabs.ts).
    */
   read(offset: number, maxBytes: number, upTo: number, minOneBatch: boolean): TailSlice | undefined {
     const oldest = this.#chunks[0]

@@ -32,9 +32,11 @@ export class TimeIndex extends IndexFile {
   }
 
   /**
-   * Adds an entry if its timestamp is above the last one's. A segment without timestamps keeps an empty index.
+   * Adds an entry if its timestamp is higher than that of the last entry. A segment without timestamps keeps an empty
+   * index.
    *
-   * @param closing use the reserved slot if necessary
+   * @param closing true if the segment is being closed. The entry may then use the slot that is reserved for this
+   *   purpose.
    */
   maybeAppend({ timestamp, offset }: TimestampOffset, closing = false): void {
     const last = this.last()

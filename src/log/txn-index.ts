@@ -42,8 +42,8 @@ export class TxnIndex {
   }
 
   /**
-   * Returns whether the file has whole entries of a known version, in order and inside the segment. If not, the segment
-   * must be recovered.
+   * Returns whether the file is valid: it holds only complete entries of a known version, and their last offsets
+   * increase and are not below `baseOffset`. If the file is invalid, the segment must be recovered.
    */
   isSane(baseOffset: number): boolean {
     const bytes = this.#disk.exists(this.path) ? this.#disk.readFile(this.path) : Buffer.alloc(0)

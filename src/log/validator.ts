@@ -9,9 +9,9 @@ import { type CheckedRecords, checkPlainBatch, checkRecords } from './record-che
 import type { TopicConfig } from './topic-config.ts'
 
 /**
- * A callback that runs record validation, which can be slow for compressed records. It may throw to postpone the
- * append. In that case it finishes validating in the background, and returns the stored result when the append is
- * retried.
+ * A callback that runs record validation, which can be slow for compressed records. The callback may throw to postpone
+ * the append. Validation then continues in the background, and the callback returns the stored result when the append
+ * is retried.
  */
 export type CheckRunner = (start: () => Steps<CheckedRecords>) => CheckedRecords
 
@@ -19,7 +19,8 @@ export interface ValidationContext {
   config: TopicConfig
   origin: AppendOrigin
   /**
-   * Version of the Produce request, which determines the accepted formats. Undefined if the caller has checked them.
+   * The version of the Produce request, which determines the accepted record formats. It is undefined if the caller has
+   * already checked the format.
    */
   version: number | undefined
   nowMs: number
@@ -41,8 +42,10 @@ const runAtOnce: CheckRunner = (start) => runSteps(start())
  * epoch, sets timestamps, and converts the compression codec or message format if necessary. It modifies `records` in
  * place.
  *
- * @returns the batches to store, whole and in order; none if an old producer sent no whole message
- * @throws ProtocolError, RecordValidationError
+ * @returns the complete batches to store, in order. The list is empty if a Produce request of an old version contained
+ *   no complete message.
+ * @throws ProtocolError if the records are refused. If individual records are invalid, the error is a
+ *   RecordValidationError that lists them.
  */
 export function validateForLeader(records: Buffer, context: ValidationContext): BatchView[] {
   if (context.origin !== 'client') return assignTrusted(records, context)

@@ -37,8 +37,8 @@ export class WriteQueue {
   /**
    * Writes all queued bytes to their files, with one vectored write for each segment.
    *
-   * @param written called with the last offset after each write
-   * @throws DiskError; the queue is unchanged then, and the log must not be used further
+   * @param written called after each write, with the last offset that was written
+   * @throws DiskError if a write fails. The queue is then unchanged, and the log must not be used any more.
    */
   write(written: (lastOffset: number) => void): void {
     const queued = this.#queued

@@ -30,7 +30,10 @@ export const ACL_CODES = {
   PERMISSION: { ANY: 1, DENY: 2, ALLOW: 3, LAST: 3 },
   /** The only name of a resource of type CLUSTER. */
   CLUSTER_NAME: 'kafka-cluster',
-  /** As the resource name of a literal entry this matches all resources, and as a host it matches all hosts. */
+  /**
+   * The wildcard. It matches all resources when it is the resource name of an ACL with the LITERAL pattern type, and
+   * all hosts when it is the host of an ACL.
+   */
   WILDCARD: '*',
 } as const
 

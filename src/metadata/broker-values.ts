@@ -38,11 +38,11 @@ export function tlsKeyOfListener(table: ConfigTable, name: string): string | und
 }
 
 /**
- * Returns what is wrong with config values for running brokers (KIP-226); undefined if they are valid. Unknown keys are
- * valid, as in Apache Kafka: they may belong to a plug-in.
+ * Validates dynamic broker configs (KIP-226). Returns an error message, or undefined if the values are valid. As in
+ * Apache Kafka, unknown keys are accepted, because they may belong to a plug-in.
  *
- * @param current present values of the keys
- * @param forAll true for the default of all brokers
+ * @param current the values that are in effect before the change
+ * @param forAll true if the values are set as the cluster-wide default for all brokers
  */
 export function problemOfBrokerValues(
   table: ConfigTable,
@@ -67,7 +67,7 @@ export function problemOfBrokerValues(
   return problemOfCombination(after)
 }
 
-/** Returns advice for the user if a key cannot be changed at runtime; undefined if it can be changed. */
+/** If a key cannot be changed at runtime, returns advice for the user. Otherwise returns undefined. */
 function whyFixed(name: string, key: ConfigKey | undefined): string | undefined {
   const ofListener = name.startsWith(LISTENER_PREFIX)
   if (key?.needsRestart && name.startsWith('ssl.')) return `set ${LISTENER_PREFIX}<listener>.${name}`

@@ -26,7 +26,10 @@ export class MetadataDelta {
   readonly topics: TopicsDelta
   readonly cluster: ClusterDelta
   readonly security: SecurityDelta
-  /** The resources with changed configs, by `resourceKey`. The new values are in the metadata image from `apply`. */
+  /**
+   * The resources whose configs have changed, identified by `resourceKey`. The new values are in the metadata image
+   * that `apply` returns.
+   */
   readonly configs: ReadonlySet<string>
   /** Maps each feature whose level has changed to its new level. The level 0 means that the feature is now disabled. */
   readonly features: ReadonlyMap<string, number>

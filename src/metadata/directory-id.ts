@@ -16,7 +16,10 @@ export function isReservedDirectory(id: string): boolean {
   return bytes.length === 16 && bytes.subarray(0, 15).every((byte) => byte === 0) && bytes[15]! < 100
 }
 
-/** Returns the directory id of a new replica. A broker with several directories chooses one and reports it later. */
+/**
+ * Returns the id of the log directory for a new replica. If the broker has several usable directories, the result is
+ * `DIRECTORY.UNASSIGNED`. The broker then chooses a directory itself and reports it to the controller later.
+ */
 export function directoryForNewReplica(broker: BrokerImage | undefined): string {
   if (broker === undefined) return DIRECTORY.UNASSIGNED
   if (broker.logDirs.length === 0) return DIRECTORY.MIGRATING

@@ -82,7 +82,10 @@ export class EffectiveConfig {
     this.#static = statics
   }
 
-  /** Returns the values of a topic, typed by its table. Ignores dynamic values that this release cannot parse. */
+  /**
+   * Returns the effective config values of a topic, parsed with the key definitions in `table`. Dynamic values that
+   * this release cannot parse are ignored.
+   */
   topicValues<Table extends ConfigTable>(table: Table, image: MetadataImage, topic: string): ConfigOf<Table> {
     const overrides = this.#overrides(image)
     let known = this.#topicDefaults.get(table)
@@ -97,7 +100,10 @@ export class EffectiveConfig {
     return values as ConfigOf<Table>
   }
 
-  /** Returns the values of this broker. Ignores dynamic values of keys that take effect only at startup. */
+  /**
+   * Returns the effective config values of this broker. A dynamic value is ignored if its key takes effect only at
+   * startup.
+   */
   brokerValues(image: MetadataImage): Readonly<Record<string, unknown>> {
     const overrides = this.#overrides(image)
     if (this.#broker === undefined || !isSame(this.#broker.overrides, overrides)) {
@@ -109,7 +115,8 @@ export class EffectiveConfig {
   }
 
   /**
-   * Returns what is wrong with dynamic configs for a broker id, or for all brokers (''); undefined if they are valid.
+   * Validates dynamic broker configs. Returns an error message, or undefined if they are valid. `broker` is a broker
+   * id, or the empty string for the defaults of all brokers.
    */
   problemOfBrokerValues(image: MetadataImage, broker: string, wanted: ReadonlyMap<string, string>): string | undefined {
     return problemOfBrokerValues(this.#allKeys(), this.#allValues(image), wanted, broker === '')
@@ -189,7 +196,10 @@ export class EffectiveConfig {
     ]
   }
 
-  /** Describes the dynamic defaults of all brokers, which belong to the resource with the empty name. */
+  /**
+   * Describes the dynamic configs that are set as defaults for all brokers. In the protocol, they belong to the broker
+   * resource whose name is empty.
+   */
   describeBrokerDefaults(image: MetadataImage): ConfigEntry[] {
     const set = this.#overrides(image).defaults
     const source = CONFIG_SOURCE.DYNAMIC_DEFAULT_BROKER

@@ -265,7 +265,7 @@ function boundsOf(name: string, broker: Readonly<Record<string, unknown>>): (num
 /**
  * Validates the complete set of a group's configs. Returns an error message, or undefined if the configs are valid.
  *
- * @param broker values of the broker's keys, which have the defaults and limits
+ * @param broker the broker's config values, which supply the defaults and limits for group configs
  */
 export function problemOfGroupConfig(
   overrides: ReadonlyMap<string, string>,

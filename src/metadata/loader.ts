@@ -58,8 +58,8 @@ export class MetadataLoader {
   }
 
   /**
-   * Replaces the metadata image with the content of a snapshot whose last record has this offset. Drops an open
-   * metadata transaction. The published delta removes everything that the snapshot lacks.
+   * Replaces the metadata image with the content of a snapshot whose last record is at `lastOffset`. Any open metadata
+   * transaction is discarded. The published delta removes everything that is not in the snapshot.
    */
   load(content: readonly MetadataRecord[], lastOffset: Offset, epoch: number): void {
     this.#settle()

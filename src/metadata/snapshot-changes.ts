@@ -66,7 +66,10 @@ function* removedSecurity({ security }: MetadataImage, target: MetadataImage): G
 const missing = <Key>(from: ReadonlyMap<Key, unknown>, target: ReadonlyMap<Key, unknown> | undefined): Key[] =>
   [...from.keys()].filter((key) => !target?.has(key))
 
-/** Returns whether the older metadata image already has this topic, or has this partition in the same state. */
+/**
+ * Returns whether a topic or partition record adds nothing to the older metadata image, because that image already has
+ * the topic, or has the partition in the same state.
+ */
 function isKnown(before: TopicsImage, after: TopicsImage, { type, value }: MetadataRecord): boolean {
   if (type === 'TopicRecord') return before.byId.has(value.topicId)
   if (type !== 'PartitionRecord') return false

@@ -44,7 +44,10 @@ export class TopicsDelta {
   readonly #image: TopicsImage
   readonly #changed = new Map<string, ChangingTopic>()
   readonly #deleted = new Map<string, TopicImage>()
-  /** The newly created topics. If a topic was deleted and created again with the same name, this has the new topic. */
+  /**
+   * The newly created topics. If a topic was deleted and created again with the same name, this map holds the new
+   * topic.
+   */
   readonly #created = new Map<string, ChangingTopic>()
 
   constructor(image: TopicsImage) {
@@ -225,8 +228,9 @@ class ChangingTopic implements TopicDelta {
 }
 
 /**
- * Returns the partition after a PartitionChangeRecord. Null lists, LEADER_UNCHANGED and RECOVERY_UNCHANGED keep the old
- * values. Any other leader value starts a new leader epoch, even if it names the same leader.
+ * Applies a PartitionChangeRecord and returns the partition's new state. A field keeps its old value if the record has
+ * null, LEADER_UNCHANGED or RECOVERY_UNCHANGED for it. Any other leader value starts a new leader epoch, even if it
+ * names the same leader.
  */
 export function changedPartition(old: PartitionImage, record: RecordValue<'PartitionChangeRecord'>): PartitionImage {
   const leaderGiven = record.leader !== LEADER_UNCHANGED

@@ -83,12 +83,13 @@ interface Failure {
 /**
  * Passes the requests of one client to `dispatch` and sends the responses in the order of the requests.
  *
- * As in Apache Kafka, a request starts when the previous one has its response. Pipelined requests (Produce, and those
- * that brokers send to the controller for clients) can start while other pipelined requests wait for theirs. States:
+ * As in Apache Kafka, a request normally starts only after the previous one has been answered. The exceptions are
+ * Produce requests and the requests that brokers forward to the controller for clients. These are pipelined: one can
+ * start while other pipelined requests are still waiting for their responses.
  *
- *   open -> draining (requests in flight finish, no other starts) -> ending (the last responses are sent) -> closed
- *
- * Every state can change to `closed`.
+ * A connection goes through the states `open`, `draining`, `ending` and `closed`, in this order. In `draining`, the
+ * requests in flight finish and no new request starts. In `ending`, the last responses are sent. Every state can also
+ * change directly to `closed`.
  */
 export class Connection implements ClientConnection {
   readonly listener: string
@@ -394,7 +395,10 @@ export class Connection implements ClientConnection {
     this.advance()
   }
 
-  /** Handles an exception from `dispatch`. This is always a bug, since `dispatch` responds to invalid requests. */
+  /**
+   * Handles an exception from `dispatch`. Such an exception is always a bug, since `dispatch` handles invalid requests
+   * without throwing.
+   */
   #failure(error: unknown): Failure {
     // A failed assertion must stop the process. It is thrown again in a separate task, where nothing catches it.
     if (error instanceof AssertionFailure) {

@@ -24,8 +24,8 @@ export class FrameError extends Error {
  *
  * A frame that spans several socket reads gets a buffer of its own, and the socket reads the rest directly into that
  * buffer (see `space`). The buffer is allocated only when a quarter of the frame has arrived, so that merely announcing
- * a size costs no memory. A free pooled buffer that fits is used earlier. Frames that arrive in the same socket read
- * share one copy of the received bytes.
+ * a size costs no memory. If the pool has a free buffer that is large enough, the frame gets that buffer without
+ * waiting. Frames that arrive in the same socket read share one copy of the received bytes.
  */
 export class FrameReader {
   #maxBytes: number
@@ -54,7 +54,10 @@ export class FrameReader {
     this.#slabs = slabs
   }
 
-  /** Changes the size limit for later frames. `key` is the configuration key for the error message. */
+  /**
+   * Changes the size limit for later frames. `key` is the config key that sets the limit, and is named in the error
+   * message for an oversized frame.
+   */
   limit(bytes: number, key: string): void {
     this.#maxBytes = bytes
     this.#limitKey = key
@@ -131,8 +134,10 @@ export class FrameReader {
   }
 
   /**
-   * Returns the next frame without its size, or undefined if it is incomplete. The caller must release it.
-   * @throws FrameError like `nextSize`
+   * Returns the next frame without its size prefix, or undefined if the frame is incomplete. The caller must release
+   * the frame's buffer.
+   *
+   * @throws FrameError if the frame's size is negative or above the limit
    */
   take(): Buffer | undefined {
     const size = this.nextSize()

@@ -11,7 +11,10 @@ export interface ListenerSpec {
   /** The name of the listener in upper case, as in Apache Kafka. */
   readonly name: string
   readonly securityProtocol: SecurityProtocol
-  /** The host to listen on. An empty host means all interfaces, and `localhost` both loopback addresses. */
+  /**
+   * The host to listen on. An empty host means all interfaces. `localhost` means both the IPv4 and the IPv6 loopback
+   * address.
+   */
   readonly host: string
   /** The port to listen on. With 0 the operating system chooses a free port. */
   readonly port: number

@@ -3,7 +3,7 @@ import type { Socket } from '../base/network.ts'
 import { giveBack } from '../base/slabs.ts'
 import { SIZE_BYTES } from './frames.ts'
 
-/** Chunks of a frame up to this size are copied into one buffer, which is cheaper than a gathering write. */
+/** If a frame is at most this large, its chunks are copied into one buffer, which is cheaper than a vectored write. */
 const SMALL_FRAME_BYTES = 2048
 /** If the queued frames have at most this many bytes in total, they are copied into one buffer before the write. */
 const SMALL_FLUSH_BYTES = 32768

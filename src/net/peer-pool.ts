@@ -12,7 +12,10 @@ export class PeerPool {
   readonly #connections = new Map<string, Promise<Peer>>()
   #isClosed = false
 
-  /** Creates an empty pool. A timeout that `options` does not set is taken from the request that opens a connection. */
+  /**
+   * Creates an empty pool. If `options` does not set a timeout, each connection uses the timeout of the request for
+   * which it is opened.
+   */
   constructor(connector: Connector, options: ConnectOptions) {
     this.#connector = connector
     this.#options = options

@@ -53,9 +53,14 @@ export interface PeerOptions {
 }
 
 /**
- * Failure of a connection or request. `code` is that of the operating system, or ECLOSED (connection closed), ETIMEDOUT
- * (no response in time), EVERSION (no common API version), EPROTOCOL (invalid response), EOVERLOAD (too many waiting
- * requests), ETLS, or EAUTH (authentication failed, of this client or of the server).
+ * The error for a failed connection or request. `code` is an error code of the operating system, or one of these:
+ * - ECLOSED: the connection was closed.
+ * - ETIMEDOUT: no response arrived in time.
+ * - EVERSION: the two sides have no API version in common.
+ * - EPROTOCOL: a response was invalid.
+ * - EOVERLOAD: too many requests are waiting to be sent.
+ * - ETLS: the TLS connection failed.
+ * - EAUTH: this client or the server could not be authenticated.
  */
 export class PeerError extends NetworkError {
   override name = 'PeerError'
@@ -95,7 +100,11 @@ export class Peer {
   #authenticating = false
   #authenticationTimer: Timer | undefined
 
-  /** Connects, requests the peer's API versions, and authenticates. @throws PeerError with a message for the user */
+  /**
+   * Connects, requests the peer's API versions, and authenticates.
+   *
+   * @throws PeerError if one of these steps fails. Its message is meant for the user.
+   */
   static async connect(options: PeerOptions): Promise<Peer> {
     const { system, address, connectTimeoutMs = 10_000 } = options
     let socket: Socket

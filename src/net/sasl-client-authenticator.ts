@@ -9,8 +9,8 @@ export interface SaslClientAuthenticator {
   readonly mechanism: string
   begin(): SaslClientExchange
   /**
-   * The hint in the error message when the listener turns out not to use SASL. The default hint is about Kafka client
-   * properties.
+   * The advice that is added to the error message if the listener turns out not to use SASL. The default advice is
+   * about Kafka client properties.
    */
   readonly adviceWithoutSasl?: string
 }
@@ -30,7 +30,7 @@ export type SendRequest = <Key extends ApiKey>(
   body: ApiOf<Key>['request']['Input'],
 ) => Promise<ApiOf<Key>['response']['T']>
 
-/** Authenticates this client. Returns the session lifetime in milliseconds, 0 if it does not expire. */
+/** Authenticates this client. Returns the session lifetime in milliseconds, or 0 if the session does not expire. */
 export async function authenticate(send: SendRequest, login: SaslClientAuthenticator): Promise<number> {
   const { mechanism } = login
   const handshake = await send(API_KEY.SASL_HANDSHAKE, { mechanism })

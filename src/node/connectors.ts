@@ -45,7 +45,8 @@ function warnOccasionally({ clock }: System, logger: Logger): (reason: string) =
 
 /**
  * Returns a client's TLS settings and SASL login. They are read from Kafka client properties, like those in the
- * --command-config file of Apache Kafka's tools. Keys that do not concern security are ignored. Throws ConfigError.
+ * --command-config file of Apache Kafka's tools. Keys that do not concern security are ignored. Throws a ConfigError if
+ * the security properties are invalid.
  */
 export async function clientSecurity(
   system: Pick<System, 'random' | 'disk'>,

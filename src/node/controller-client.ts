@@ -13,7 +13,10 @@ import type { NodeResources } from './node-resources.ts'
 const TOPIC_APPEARS_MS = 5000
 const TOPIC_CREATION_MS = 30_000
 const PRODUCER_IDS_MS = 5000
-/** Time limit for AlterPartition, after which the partition proposes its ISR again. Apache Kafka has no such limit. */
+/**
+ * The time limit for an AlterPartition request. When it expires, the partition's leader proposes the ISR change again.
+ * Apache Kafka has no such limit.
+ */
 const ALTER_PARTITION_MS = 30_000
 /** Time limit for a forwarded request, including retries after a change of the controller, as in Apache Kafka. */
 const FORWARDING_MS = 60_000

@@ -42,11 +42,14 @@ const NEW_VOTER =
   'start the other controllers; if their data is lost, start this node again to have its vote counted'
 
 /**
- * One node: a broker, a controller, or both, as `process.roles` says.
+ * One node, which is a broker, a controller, or both, depending on `process.roles`. `start` performs these steps:
  *
- * `start` locks and loads the log directories, binds the controller ports, opens the quorum, binds the client ports,
- * catches up with the metadata log, registers the broker and waits until it is unfenced, loads group coordinators,
- * creates the given topics, and then serves clients.
+ * 1. Lock and load the log directories.
+ * 2. Bind the controller ports and open the metadata quorum.
+ * 3. Bind the client ports and catch up with the metadata log.
+ * 4. Register the broker and wait until it is unfenced.
+ * 5. Load the group coordinators and create the initial topics.
+ * 6. Begin to serve clients.
  */
 export class Node {
   readonly nodeId: number
@@ -79,7 +82,12 @@ export class Node {
   #admin: OpenAdmin | undefined
   #registry: NodeRegistry | undefined
 
-  /** @param onFatal called if the node must stop: an assertion failed, or its disks have failed (a DiskError) */
+  /**
+   * Creates the node without starting it.
+   *
+   * @param onFatal called if the node must stop because an assertion has failed or its disks have failed. In the second
+   *   case the error is a DiskError.
+   */
   constructor(system: System, setup: NodeSetup, logger: Logger, onFatal: (error: Error) => void) {
     this.#system = system
     this.#setup = setup
@@ -126,7 +134,7 @@ export class Node {
     return this.#admin?.address
   }
 
-  /** The node's schema registry. It is undefined if the registry is not enabled, and after the stop. */
+  /** The node's schema registry. It is undefined if the registry is not enabled or the node has stopped. */
   get registry(): NodeRegistry | undefined {
     return this.#registry
   }
@@ -191,8 +199,11 @@ export class Node {
   }
 
   /**
-   * Resolves when the node serves requests. If it fails, it closes everything that it opened.
-   * @param voters controller.quorum.voters of a cluster in one process, whose ports are known only after `bind`
+   * Starts the node, and resolves when the node serves requests. If the start fails, everything that was opened is
+   * closed.
+   *
+   * @param voters the value of controller.quorum.voters for a cluster that runs in one process. It is passed here
+   *   because the voters' ports are known only after `bind`.
    */
   async start(voters?: readonly string[]): Promise<void> {
     try {
@@ -278,7 +289,9 @@ export class Node {
 
   /**
    * Stops the broker role: hands over leadership and stops serving clients. The controller role keeps running.
-   * @param handOver false if all brokers stop together: no broker can take over, and offline partitions are not logged
+   *
+   * @param handOver false if all brokers stop together. No broker can take over in that case, so no warnings are logged
+   *   about partitions that go offline.
    */
   async stopBroker({ handOver = true }: { handOver?: boolean } = {}): Promise<void> {
     if (!handOver) this.#components?.events.close()
@@ -309,9 +322,9 @@ export class Node {
     }
     await this.#controllerServer?.close()
     await this.#quorum?.close()
-    // The log directories close last, because closing unlocks them and the metadata log for other processes. The broker
-    // epoch is stored with the clean shutdown. If the broker never registered in this run, the epoch of the previous
-    // run is stored again.
+    // The log directories are closed last, because closing them releases the locks that keep other processes away from
+    // them and from the metadata log. The broker epoch is stored in the clean shutdown marker. If the broker never
+    // registered in this run, the epoch of the previous run is stored again.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
     await this.#logs?.shutdown(epoch < 0n ? this.#logs.lastBrokerEpoch : epoch)
     this.#separateDir?.release()

@@ -47,8 +47,10 @@ export interface NodeSasl {
 }
 
 /**
- * Reads the SASL settings of the configuration. Throws ConfigError.
- * @param alone there is no other node in the configuration, so credentials for connections to others may be missing
+ * Reads the SASL settings from the node's configuration. Throws a ConfigError if they are invalid.
+ *
+ * @param alone true if the configuration names no other node. The credentials for connecting to other nodes may then be
+ *   missing.
  */
 export function nodeSasl(
   { values, given, ofListeners, jaasFile, validateToken, scramUsers }: NodeSetup['config'],

@@ -129,7 +129,8 @@ export class NodeTls {
     const loaded = this.#loaded.get(name ?? '')
     const certificate = loaded?.stores.identities[0]?.chain[0].raw
     if (loaded === undefined || certificate === undefined) return undefined
-    // A node that only connects to this listener cannot know its ssl.client.auth, and assumes that it is on.
+    // If this node only connects to the listener and does not open it, the node cannot know the listener's
+    // ssl.client.auth setting. It then assumes that client authentication is enabled.
     if (loaded.server !== undefined && loaded.config['ssl.client.auth'] === 'none') return undefined
     return loaded.rules(subjectOf(certificate))
   }
@@ -261,7 +262,11 @@ export class NodeTls {
   }
 }
 
-/** Returns the TLS settings of a client from the properties that Apache Kafka's tools take. @throws ConfigError */
+/**
+ * Returns the TLS settings of a client, read from the client properties that Apache Kafka's tools accept.
+ *
+ * @throws ConfigError if the properties are invalid, or name a key store or trust store that cannot be used
+ */
 export function clientTls(disk: System['disk'], properties: Readonly<Record<string, string>>): TlsClient {
   return orConfigError('', () => {
     const config = tlsSettings(new Map(Object.entries(properties)))

@@ -62,7 +62,8 @@ const clientLines = ({ clientDir }: DataDirs): string[] =>
 function addressLine(kind: Exclude<keyof NodeAddresses, 'id'>, nodes: readonly NodeAddresses[]): string[] {
   const addresses = nodes.flatMap((node) => node[kind] ?? [])
   const label = kind === 'schemaRegistry' ? 'schema registry' : kind
-  // These two lists have no spaces, so that they can be pasted into the configuration of a client.
+  // The lists of bootstrap addresses and schema registry URLs contain no spaces, so that they can be pasted into the
+  // configuration of a client.
   const separator = kind === 'bootstrap' || kind === 'schemaRegistry' ? ',' : ', '
   return addresses.length === 0 ? [] : [`${label}: ${addresses.join(separator)}`]
 }

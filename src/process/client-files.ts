@@ -17,8 +17,8 @@ export interface SecurityFlags {
   /** The values of --sasl, each in the form mechanism=user:password. */
   readonly sasl: readonly string[]
   /**
-   * The directory for the files that clients need. The CA in it is reused at the next start. Default: a temporary
-   * directory.
+   * The directory for the files that clients need. The certificate authority stored in it is reused at the next start.
+   * The default is a temporary directory.
    */
   readonly clientDir: string | undefined
   readonly brokers: number
@@ -31,7 +31,11 @@ interface Login {
   readonly password: string
 }
 
-/** Applies --tls and --sasl to the options of a start, and writes the files that clients need. @throws ConfigError */
+/**
+ * Applies --tls and --sasl to the start options, and writes the files that clients need in order to connect.
+ *
+ * @throws ConfigError if the flags are invalid or conflict with the other options
+ */
 export function withLocalSecurity(options: ProcessOptions, flags: SecurityFlags): ProcessOptions {
   const { tls, clientDir, brokers, hasProcesses } = flags
   const ownListener = hasProcesses ? listenerForProcesses(options) : {}

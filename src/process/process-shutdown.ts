@@ -25,8 +25,9 @@ export class ProcessShutdown {
   #stoppingSinceMs: number | undefined
 
   /**
-   * Installs the signal handlers. Create it before anything that needs to be cleaned up.
-   * @param owned whether the end of standard input stops the process, too
+   * Installs the signal handlers. Create this object before anything that needs to be cleaned up.
+   *
+   * @param owned true if another program owns this process. The process then also stops when its standard input ends.
    */
   constructor({ owned = false }: { readonly owned?: boolean } = {}) {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal())
@@ -44,9 +45,11 @@ export class ProcessShutdown {
   }
 
   /**
-   * Registers `stop`, which a clean stop calls before the process exits.
-   * @param withinMs limit for `stop`, after which the process exits with code 1
-   * @param flushedLogs number of logs that `stop` has flushed: the limit is extended while it grows
+   * Registers the function `stop`, which is called during a clean shutdown, before the process exits.
+   *
+   * @param withinMs the time limit for `stop`. If it is exceeded, the process exits with code 1.
+   * @param flushedLogs returns how many logs `stop` has flushed so far. The time limit is extended while this number
+   *   grows.
    */
   stopWith(
     starting: Promise<unknown>,
@@ -78,7 +81,8 @@ export class ProcessShutdown {
  */
 function onInputEnd(callback: () => void): void {
   const input = process.stdin.once('end', callback).on('error', callback).resume()
-  // Standard input must not keep the process alive after a failed start. A file has no `unref`, and ends anyway.
+  // Standard input must not keep the process alive after a failed start. If it is redirected from a file, the stream
+  // has no `unref` method, but it ends by itself.
   if ('unref' in input) input.unref()
 }
 
@@ -112,9 +116,9 @@ async function stopInOrder(starting: Promise<unknown>, stop: () => Promise<void>
 }
 
 /**
- * Returns whether the process runs under nohup. Either of two signs counts. The environment variable `_`, in which a
- * shell names the program that it has started, may name nohup. Or standard input may be write-only, which is how nohup
- * leaves it.
+ * Returns whether the process runs under nohup. This is assumed if the environment variable `_` names nohup, since a
+ * shell sets that variable to the program it has started. It is also assumed if standard input is write-only, which is
+ * how nohup leaves it.
  */
 function isUnderNohup(): boolean {
   if (basename(process.env._ ?? '') === 'nohup') return true

@@ -73,7 +73,9 @@ interface RunningNode {
 }
 
 /**
- * Starts a node and resolves when it is ready. `end` stops the node; a failure of the node ends the process.
+ * Starts a node and resolves when it is ready. The node is registered with `end`, which stops it when the process shuts
+ * down. If the node fails, the process exits.
+ *
  * @param secondPort in the Docker image, an extra port on which the default listener also accepts connections
  */
 export async function runNode(

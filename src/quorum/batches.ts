@@ -44,8 +44,10 @@ export function encodeControls(records: readonly ControlRecord[], place: BatchPl
 }
 
 /**
- * Returns the batches of a snapshot or of a part of the log, after checking them.
- * @throws ProtocolError CORRUPT_MESSAGE; DecodeError for a record that this release cannot read and must not skip
+ * Validates and decodes the batches of a snapshot or of a part of the log.
+ *
+ * @throws ProtocolError CORRUPT_MESSAGE if a batch is damaged
+ * @throws DecodeError if this release cannot read a record and must not skip it
  */
 export function* decodeBatches(bytes: Buffer): Generator<MetadataBatch, void, undefined> {
   for (const batch of batches(bytes)) {

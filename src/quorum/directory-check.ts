@@ -11,10 +11,11 @@ import { ensureBatchSupported, ensureSupported } from './supported-levels.ts'
 const SEGMENT = /^\d{20}\.log$/
 
 /**
- * Throws if the metadata in a directory has feature levels that this release does not support. Changes nothing. Ignores
- * damage, which the start of the quorum reports.
- * @param dir metadata.log.dir
- * @throws QuorumError
+ * Checks that this release supports the feature levels of the metadata in a directory. It changes nothing on disk.
+ * Damaged files are ignored here, because they are reported when the quorum is opened.
+ *
+ * @param dir the metadata directory (metadata.log.dir)
+ * @throws QuorumError if a feature level is not supported
  */
 export function ensureDirSupported(disk: Disk, dir: string): void {
   const logDir = metadataLogDir(dir)

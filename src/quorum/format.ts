@@ -42,9 +42,10 @@ export function formatBootstrap(
 }
 
 /**
- * Writes the initial voters into the snapshot with offset 0 and epoch 0, below `dir`. Returns the file's path.
+ * Writes the initial voters into the snapshot with offset 0 and epoch 0, in the metadata directory `dir`. Returns the
+ * path of the snapshot file.
  *
- * @param records of a checkpoint that this one replaces
+ * @param records the metadata records to carry over if the new snapshot replaces an existing one
  */
 export function formatVoters(
   disk: Disk,
@@ -62,10 +63,11 @@ export function formatVoters(
 
 /**
  * Returns the records with which the first controller of a cluster begins the metadata log. Up to Kafka 4.3,
- * kafka-storage writes them into bootstrap.checkpoint, and later releases into the snapshot with offset 0 and epoch 0
- * (KIP-1170). The result is empty if neither file has records, as after a crash during formatting.
+ * kafka-storage writes them into bootstrap.checkpoint. Later releases write them into the snapshot with offset 0 and
+ * epoch 0 (KIP-1170). The result is empty if neither file has records, for example after a crash during formatting.
  *
- * @throws DecodeError, ProtocolError
+ * @throws DecodeError if a record cannot be decoded
+ * @throws ProtocolError if a batch is damaged
  */
 export function readBootstrap(disk: Disk, dir: string): MetadataRecord[] {
   for (const file of [bootstrapFile(dir), formatCheckpoint(dir)]) {

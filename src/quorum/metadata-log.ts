@@ -48,8 +48,13 @@ export class MetadataLog implements LogView {
   readonly #environment: LogEnvironment
 
   /**
-   * Opens the metadata log and its snapshots, and checks the latest snapshot for damage. Throws MissingSnapshotError,
-   * QuorumError, DecodeError, DiskError, or ProtocolError with CORRUPT_MESSAGE.
+   * Opens the metadata log and its snapshots, and checks the latest snapshot for damage.
+   *
+   * @throws MissingSnapshotError if no snapshot covers the records before the log's start
+   * @throws QuorumError if the latest snapshot is damaged
+   * @throws DecodeError if a record cannot be decoded
+   * @throws ProtocolError CORRUPT_MESSAGE if a batch is damaged
+   * @throws DiskError if a disk operation fails
    */
   constructor({ environment, dir, config }: MetadataLogOptions) {
     this.#environment = environment
@@ -204,7 +209,7 @@ export class MetadataLog implements LogView {
     this.#voters.truncateTo(offset)
   }
 
-  /** Resets the log to start and end at the end of a downloaded snapshot, and removes older snapshots. */
+  /** Empties the log and restarts it at the end offset of a downloaded snapshot. Older snapshots are removed. */
   resetTo(id: SnapshotId): void {
     this.#truncations++
     this.log.truncateFullyAndStartAt(id.offset)

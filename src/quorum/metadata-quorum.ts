@@ -103,7 +103,8 @@ export class MetadataQuorum {
    * Loads the metadata log and its snapshots, synchronously. An empty directory is formatted first if the voters are
    * configured, or if this node is the whole quorum. Other nodes are contacted only after `start`.
    *
-   * @throws QuorumError, DiskError
+   * @throws QuorumError if the metadata is damaged or does not fit the configured quorum
+   * @throws DiskError if a disk operation fails
    */
   static open(options: QuorumOptions): MetadataQuorum {
     let log: MetadataLog | undefined
@@ -191,8 +192,8 @@ export class MetadataQuorum {
   }
 
   /**
-   * Starts elections. If this node is the only voter, it leads and has called the `onClaim` listeners when this method
-   * returns.
+   * Starts elections. If this node is the only voter, it becomes the leader and calls the `onClaim` listeners before
+   * this method returns.
    */
   start(): void {
     this.#driver.start()
@@ -326,7 +327,10 @@ export class MetadataQuorum {
     await this.#driver.run((raft) => raft.resign(raft.leadership.epoch))
   }
 
-  /** Resigns before a shutdown. Resolves when another node leads, when no other node can, or after a time limit. */
+  /**
+   * Gives up the leadership of the quorum before a shutdown. Resolves when another node has become the leader, when no
+   * other node is able to take over, or when a time limit expires.
+   */
   shutdown(): Promise<void> {
     return this.#driver.shutdown()
   }

@@ -38,9 +38,11 @@ export class QuorumStateStore {
   }
 
   /**
-   * Stores the state. Under kraft.version 0 the file lists the voters, and has no directory id for the vote.
+   * Stores the election state. Under kraft.version 0, the file lists the voters and omits the directory id of the
+   * candidate that this node voted for.
    *
-   * @param wait true to sync before it returns; false to leave it to `settle`, if no other node depends on the state
+   * @param wait if true, the file is written and synced before this method returns. If false, that is deferred until
+   *   `settle` is called, which is safe only if no other node depends on the state.
    */
   write(state: ElectionState, quorum: { kraftVersion: 0 | 1; voterIds: readonly number[] }, wait: boolean): void {
     const { epoch: leaderEpoch, leaderId, votedKey } = state

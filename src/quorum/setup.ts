@@ -82,7 +82,11 @@ interface Found {
   readonly bootstrapServers: readonly HostPort[]
 }
 
-/** Throws if the node cannot be part of the quorum, before it contacts other nodes. @throws QuorumError */
+/**
+ * Checks that this node can be part of the quorum. The check runs before the node contacts other nodes.
+ *
+ * @throws QuorumError if the node cannot take part. The message gives the reason.
+ */
 export function validateNode(node: Node, found: Found): void {
   const problem =
     roleProblem(node) ??

@@ -18,8 +18,9 @@ interface GeneratorOptions {
 }
 
 /**
- * Takes a snapshot of the metadata image after enough committed bytes or enough time. It writes one batch in each turn
- * of the event loop, so that a large image does not block the node. That is safe because the image is immutable.
+ * Takes a snapshot of the metadata image once enough bytes have been committed or enough time has passed since the last
+ * snapshot. It writes one batch in each turn of the event loop, so that a large image does not block the node. That is
+ * safe because the image is immutable.
  */
 export class SnapshotGenerator {
   readonly #options: GeneratorOptions

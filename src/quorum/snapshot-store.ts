@@ -133,7 +133,8 @@ export class SnapshotStore {
    * Carries out one step of downloading a snapshot from the leader: 'begin', 'write', 'drop' or 'install'. The step
    * 'install' checks the file and puts it in place.
    *
-   * @throws ProtocolError CORRUPT_MESSAGE if the snapshot is damaged, after removing it; DecodeError
+   * @throws ProtocolError CORRUPT_MESSAGE if the snapshot is damaged. The downloaded file is then removed.
+   * @throws DecodeError if the snapshot has a record that this release cannot read
    */
   take(step: SnapshotStep): void {
     if (step.step === 'begin') {

@@ -5,9 +5,11 @@ import { problemOfLevel } from '../metadata/features.ts'
 import { QuorumError } from './quorum-error.ts'
 
 /**
- * Throws if the metadata has feature levels that this release does not support, and therefore could not read or keep in
- * full. Call it with whole batches, before they are written or replayed.
- * @throws QuorumError with feature and level; ProtocolError CORRUPT_MESSAGE
+ * Checks that this release supports the feature levels that these metadata batches set. With an unsupported level, it
+ * could not read or preserve all of the metadata. Call it with complete batches, before they are written or replayed.
+ *
+ * @throws QuorumError if a level is not supported. The message names the feature and the level.
+ * @throws ProtocolError CORRUPT_MESSAGE if a batch is damaged
  */
 export function ensureSupported(bytes: Buffer): void {
   for (const batch of batches(bytes)) ensureBatchSupported(batch)

@@ -41,8 +41,8 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts a new connection against the quota of its address. Returns 0 within the quota, and otherwise the delay after
-   * which the connection must be closed.
+   * Counts a new connection against the quota of its IP address. Returns 0 if the address is within its quota.
+   * Otherwise it returns the delay in ms after which the connection must be closed.
    */
   refusalMs(listener: string, host: string): number {
     const limits = this.#addressLimits.indexOf(this.#options.image().security.quotas)

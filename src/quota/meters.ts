@@ -29,7 +29,10 @@ export class RateMeter {
     return (this.#rate.sum(nowMs) * 1000) / this.#rate.paddedSpanMs(nowMs)
   }
 
-  /** Returns how long a client must pause until the measured rate is down to `limit` per second; 0 within the limit. */
+  /**
+   * Returns how long a client must pause until its measured rate has dropped to `limit` per second. Returns 0 if the
+   * rate is already within the limit.
+   */
   excessMs(limit: number, nowMs: number): number {
     return Math.max(0, Math.round((this.#rate.sum(nowMs) * 1000) / limit - this.#rate.paddedSpanMs(nowMs)))
   }

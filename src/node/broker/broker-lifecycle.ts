@@ -26,8 +26,9 @@ const FIRST_SHUTDOWN_INTERVAL_MS = 50
 const LAST_SHUTDOWN_INTERVAL_MS = 500
 
 /**
- * The states of a broker, numbered as in Kafka's BrokerState. It is STARTING while it registers and catches up, RUNNING
- * once it is unfenced, and then goes to PENDING_CONTROLLED_SHUTDOWN. SHUTTING_DOWN can follow any state.
+ * The states of a broker, numbered as in Kafka's BrokerState. A broker is STARTING while it registers and catches up
+ * with the metadata, and RUNNING once it is unfenced. It enters PENDING_CONTROLLED_SHUTDOWN when a controlled shutdown
+ * begins. SHUTTING_DOWN can follow any state.
  */
 const BROKER_STATE = {
   NOT_RUNNING: 0,
@@ -154,9 +155,11 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Does a controlled shutdown: the controller moves leadership to other brokers. Resolves when it allows the broker to
-   * stop, or after `timeoutMs`. The broker must serve requests until then.
-   * @param atOnce no other broker can take over, so the controller is to fence this one with the first heartbeat
+   * Performs a controlled shutdown, in which the controller moves partition leadership to other brokers. Resolves when
+   * the controller allows the broker to stop, or after `timeoutMs`. The broker must serve requests until then.
+   *
+   * @param atOnce true if no other broker can take over. The first heartbeat then asks the controller to fence this
+   *   broker.
    */
   async controlledShutdown(timeoutMs: number, { atOnce = false } = {}): Promise<void> {
     if (this.#epoch < 0n || this.#state === BROKER_STATE.SHUTTING_DOWN) return

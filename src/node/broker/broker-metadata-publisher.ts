@@ -78,9 +78,9 @@ export class BrokerMetadataPublisher {
   }
 
   /**
-   * Stops applying metadata, and must be called before the logs are closed. Waiting deletions are still applied,
-   * because at its next start the broker would take the logs of a deleted topic for stray logs, and keep them. All
-   * other waiting changes are applied at the next start.
+   * Stops applying metadata, and must be called before the logs are closed. Pending deletions are still applied.
+   * Otherwise, at its next start, the broker would mistake the logs of a deleted topic for stray logs and keep them.
+   * All other pending changes are applied at the next start.
    */
   close(): void {
     this.#isClosed = true

@@ -137,8 +137,8 @@ export class BrokerPart {
     const { quorum, logs, setup } = this.#resources
     const { publisher, lifecycle, server } = this
     const { loader } = quorum
-    // The broker waits until its metadata is up to date and has its new registration. With older metadata it could
-    // believe that it leads partitions that other brokers lead now.
+    // The broker waits until its metadata is up to date and contains the broker's new registration. With older
+    // metadata, the broker could believe that it leads partitions that other brokers lead now.
     await Promise.all([server.open(), caughtUp])
     await lifecycle.register(server.listeners)
     logs.resolveDuplicates((log, dirId) =>
@@ -197,7 +197,10 @@ export class BrokerPart {
     return this.#client.channel('admin').send(key, request, { timeoutMs })
   }
 
-  /** Opens a connection to the inter-broker listener of another broker, as this node. The caller closes it. */
+  /**
+   * Opens a connection to the inter-broker listener of another broker, using this node's credentials. The caller must
+   * close the connection.
+   */
   connectTo(brokerId: number): Promise<Peer> {
     const { connectors, listeners, quorum } = this.#resources
     const address = brokerAddress(quorum.loader.image, brokerId, listeners.interBroker)
@@ -235,8 +238,10 @@ export class BrokerPart {
   }
 
   /**
-   * Hands over leadership, has the broker fenced, and stops serving clients. The logs stay open.
-   * @param handOver false if all brokers stop together
+   * Hands over partition leadership, asks the controller to fence this broker, and stops serving clients. The logs stay
+   * open.
+   *
+   * @param handOver false if all brokers stop together, so that no broker can take over from this one
    */
   async stop({ handOver }: { readonly handOver: boolean }): Promise<void> {
     const { server, lifecycle, replicas } = this
@@ -317,7 +322,8 @@ export class BrokerPart {
     const { wallMs } = this.#recordTime
     return new ReplicaManager({
       brokerId: nodeId,
-      // A test's clock changes only the timestamps of records. Timeouts between brokers keep the real time.
+      // If a test adjusts the clock, that affects only the wall-clock time, which is used for record timestamps.
+      // Timeouts between brokers still use the real monotonic clock.
       system: { ...system, clock: { wallMs, monotonicMs: () => clock.monotonicMs() } },
       config: values,
       logs,
@@ -360,7 +366,10 @@ export class BrokerPart {
     })
   }
 
-  /** The clock and timers for records, transactions and record locks. A test may set this clock forward. */
+  /**
+   * The clock and timers that are used for record timestamps, transactions and the record locks of share groups. A test
+   * may set this clock forward.
+   */
   get #recordTime(): { readonly clock: Clock; readonly timers: Timers; wallMs(): number } {
     const { system, setup } = this.#resources
     const time = setup.hooks?.time

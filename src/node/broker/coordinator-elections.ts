@@ -5,8 +5,9 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
 
 /**
- * Starts a coordinator when this broker becomes the leader of a partition of its internal topic, and stops it when the
- * leadership is lost. Also tells the group coordinator about created and deleted topics.
+ * Starts a coordinator when this broker becomes the leader of a partition of that coordinator's internal topic, and
+ * stops the coordinator when the leadership is lost. It also tells the group coordinator about created and deleted
+ * topics.
  */
 export class CoordinatorElections {
   readonly #groups: GroupCoordinator

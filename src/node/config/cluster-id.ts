@@ -14,7 +14,10 @@ export function clusterIdByConfig(config: BrokerConfig): string | undefined {
   return uuidOf([...others].sort().join(','))
 }
 
-/** Derives a UUID (version 8 of RFC 9562) from a name, in Kafka's text form. As in Kafka, it never starts with `-`. */
+/**
+ * Derives a UUID (version 8 of RFC 9562) from a name, and returns it in Kafka's Base64 form. As in Kafka, the result
+ * never starts with `-`.
+ */
 function uuidOf(name: string): string {
   for (let attempt = 0; ; attempt++) {
     const bytes = createHash('sha256').update(`odradek cluster ${attempt} ${name}`).digest().subarray(0, 16)

@@ -6,16 +6,22 @@ import { ConfigError } from './config-sources.ts'
 /** Size limit of a file that the configuration refers to. A bundle of all public CAs has 0.3 MB. */
 const MAX_REFERRED_BYTES = 8 * 1024 * 1024
 
-/** One line of an `.env` file. A quoted value may span lines, and a comment after a value begins with a blank. */
+/**
+ * Matches one variable assignment in an `.env` file. A quoted value may span lines. A `#` after a value starts a
+ * comment only if a space or tab precedes it.
+ */
 const VARIABLE =
   /^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*(?:"((?:\\[\s\S]|[^"\\])*)"|'([^']*)'|(.*?))(?:[ \t]+#.*|[ \t]*)$/gm
 
-/** Reads a file in Java's properties format, as UTF-8 if it is valid, else as Latin-1. Throws ConfigError. */
+/**
+ * Reads a file in Java's properties format. The file is decoded as UTF-8 if it is valid UTF-8, and otherwise as
+ * Latin-1. Throws a ConfigError if the file cannot be read or parsed.
+ */
 export const readPropertiesFile = (path: string): Record<string, string> => readConfig(path, propertiesIn)
 
 /**
  * Reads the configuration file of a node: either `server.properties`, or an `.env` file with the variables of the
- * apache/kafka image. Throws ConfigError.
+ * apache/kafka image. Throws a ConfigError if the file cannot be read or parsed.
  */
 export const readNodeConfig = (path: string): Record<'file' | 'environment', Record<string, string>> =>
   readConfig(path, (text) =>

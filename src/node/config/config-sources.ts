@@ -45,9 +45,9 @@ const NOT_SETTINGS = new Set([
 ])
 
 /**
- * Returns the configuration key of an environment variable, as the apache/kafka and bitnami images name them, or
- * undefined for any other variable. `KAFKA_LOG_DIRS` and `KAFKA_CFG_LOG_DIRS` are `log.dirs`; `__` is `_`, `___` is
- * `-`.
+ * Returns the config key that an environment variable sets under the naming rules of the apache/kafka and bitnami
+ * images, or undefined if the variable sets no key. For example, both `KAFKA_LOG_DIRS` and `KAFKA_CFG_LOG_DIRS` set
+ * `log.dirs`. In a variable's name, `__` stands for `_`, and `___` stands for `-`.
  */
 export function keyOfVariable(name: string): string | undefined {
   if (!name.startsWith('KAFKA_') || NOT_SETTINGS.has(name)) return undefined
@@ -57,8 +57,8 @@ export function keyOfVariable(name: string): string | undefined {
 }
 
 /**
- * Merges the settings of all sources, key by key. Flags take precedence over environment variables, and those over the
- * file.
+ * Merges the settings of all sources, key by key. Flags override environment variables, and environment variables
+ * override the file.
  */
 export function mergeSources({ flags, environment, file }: ConfigSources): Map<string, RawSetting> {
   const merged = new Map<string, RawSetting>()
@@ -80,7 +80,8 @@ export interface TopicToCreate {
 
 /**
  * Parses a topic description of the form `name:partitions[:replication factor[:cleanup policy]]`. `--topic` takes one
- * such description, and KAFKA_CREATE_TOPICS takes a comma-separated list of them. Throws a ConfigError.
+ * such description, and KAFKA_CREATE_TOPICS takes a comma-separated list of them. Throws a ConfigError if the
+ * description is malformed.
  */
 export function parseTopicSpec(spec: string): TopicToCreate {
   const [name = '', partitions = '1', replicationFactor = '-1', cleanupPolicy] = spec.trim().split(':')

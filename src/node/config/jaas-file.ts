@@ -7,15 +7,15 @@ const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^\s=]+)=(?:"([^"]*)"|'([^']*)'|(\S*?)[
 
 /**
  * Reads the JAAS file that is named in a string of JVM options. Returns undefined if no file is named. An unusable file
- * does not throw here, because the configuration may turn out not to need it.
+ * does not cause an error here, because the configuration may turn out not to need it.
  *
- * @param javaOptions the variable KAFKA_OPTS
+ * @param javaOptions the value of the environment variable KAFKA_OPTS
  */
 export function jaasFileIn(javaOptions = ''): JaasFile | undefined {
   const options = [...javaOptions.matchAll(SYSTEM_PROPERTY)]
   const properties = new Map(options.map(([, name, double, single, bare]) => [name!, double ?? single ?? bare!]))
-  // Strip two prefixes that Java accepts before the path: `file:` of a URL, and an extra `=`, which makes the file
-  // replace the JVM's own JAAS files.
+  // Strip two prefixes that Java accepts before the path. One is the URL scheme `file:`. The other is an extra `=`,
+  // which tells Java to use this file instead of the JVM's own JAAS files.
   const path = properties.get(JAAS_PROPERTY)?.replace(/^=?(file:(\/\/(?=\/))?)?/, '')
   if (!path) return undefined
   const name = `the JAAS file ${path}`

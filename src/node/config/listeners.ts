@@ -9,18 +9,27 @@ export interface NodeListeners {
   readonly controllers: readonly ListenerSpec[]
   /** Name of the listener for connections between brokers. */
   readonly interBroker: string
-  /** Name of the listener for connections to controllers; undefined if a cluster of one node has none. */
+  /**
+   * The name of the listener for connections to controllers. It is undefined in a single-node cluster that has no
+   * controller listener.
+   */
   readonly controller: string | undefined
 }
 
 export const isBroker = (config: BrokerConfig): boolean => config['process.roles'].includes('broker')
 export const isController = (config: BrokerConfig): boolean => config['process.roles'].includes('controller')
 
-/** Returns the ids in controller.quorum.voters; empty if the voters are in the metadata log (KIP-853). */
+/**
+ * Returns the node ids in controller.quorum.voters. The list is empty if the voters are stored in the metadata log
+ * instead (KIP-853).
+ */
 const staticVoterIds = (config: BrokerConfig): number[] =>
   config['controller.quorum.voters'].map((voter) => Number.parseInt(voter, 10))
 
-/** Reads `listeners` and checks them against `process.roles`, as Apache Kafka does. Throws ConfigError. */
+/**
+ * Parses the `listeners` setting and checks the listeners against `process.roles`, as Apache Kafka does. Throws a
+ * ConfigError if they are invalid or do not fit the node's roles.
+ */
 export function nodeListeners(config: BrokerConfig): NodeListeners {
   const controllerNames = (config['controller.listener.names'] ?? '')
     .split(',')
@@ -82,7 +91,11 @@ function problemWithoutController(
   return undefined
 }
 
-/** Returns inter.broker.listener.name, or else the first listener with security.inter.broker.protocol (KIP-103). */
+/**
+ * Returns the name of the inter-broker listener. This is inter.broker.listener.name if it is set. Otherwise it is the
+ * first listener whose security protocol equals security.inter.broker.protocol (KIP-103), or the first listener if none
+ * matches.
+ */
 function interBrokerName(config: BrokerConfig, clients: readonly ListenerSpec[]): string {
   const wanted = config['inter.broker.listener.name']?.toUpperCase()
   const found =

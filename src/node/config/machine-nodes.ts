@@ -26,7 +26,7 @@ export interface MachineNodes {
 
 /**
  * Derives the configurations of all nodes that `start --processes` runs on this machine from the configuration of the
- * first node (ADR 12). Throws ConfigError.
+ * first node (ADR 12). Throws a ConfigError if that configuration is invalid or cannot be used for several nodes.
  */
 export function machineNodes(options: StartOptions, count: number): MachineNodes {
   const configured = setUp(options)

@@ -52,7 +52,10 @@ export interface NodeSetup {
    */
   readonly dump?: Dump | undefined
   readonly clusterId: string | undefined
-  /** The cluster id of a new node if `clusterId` is not set. If both are undefined, the node takes a random id. */
+  /**
+   * The cluster id to assign to a new node if `clusterId` is not set. If both are undefined, the node generates a
+   * random id.
+   */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
   /** Whether the data directory is temporary and is removed at the end. */
@@ -78,7 +81,10 @@ export const DEFAULT_PORT = 9092
 /** The name of the listener that the options --port and --host define. */
 const FLAG_LISTENER = 'PLAINTEXT'
 
-/** Combines command line, environment and properties file into the setup of one node. Throws ConfigError. */
+/**
+ * Combines the command line, the environment and the properties file into the setup of one node. Throws a ConfigError
+ * if a setting is invalid.
+ */
 export function setUp(options: StartOptions): NodeSetup {
   const environment = options.environment ?? {}
   const flags: Record<string, string> = { ...options.flags }
@@ -150,7 +156,10 @@ function listenerFlag({ host = 'localhost', port = DEFAULT_PORT }: StartOptions)
   return `${FLAG_LISTENER}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** Refuses to replace a listener with authentication by a PLAINTEXT listener. Throws ConfigError. */
+/**
+ * Throws a ConfigError if a command-line option would replace the configured listeners with a PLAINTEXT listener
+ * although one of them uses TLS or SASL.
+ */
 function checkReplacedListeners(option: string, { values }: ResolvedConfig): void {
   const map = values['listener.security.protocol.map']
   const protocols = values.listeners.map((listener) => securityProtocolOf(map, listener.split(':')[0]!))

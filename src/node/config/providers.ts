@@ -21,7 +21,11 @@ export const providersConfig = configTable({
 type Settings = ReadonlyMap<string, string>
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Returns the value for a reference. @throws Error that says why the value is missing, without quoting any value */
+/**
+ * A config provider. It returns the value that a reference points to.
+ *
+ * @throws Error if the value is missing. The message gives the reason, but never quotes a value.
+ */
 type Provider = (
   reference: { readonly path: string; readonly key: string },
   context: { parameter(name: string): string | undefined; readonly environment: Environment },
@@ -62,8 +66,8 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
  * Returns the resolved value of each setting that refers to a config provider. A reference that cannot be resolved is
  * an error. Apache Kafka instead keeps the reference as literal text, which could then be used as a password.
  *
- * @param environment variables that take precedence over those of the process
- * @throws ConfigError
+ * @param environment variables that take precedence over the environment variables of this process
+ * @throws ConfigError if a reference cannot be resolved
  */
 export function providedValues(settings: Settings, environment: Environment = {}): Map<string, string> {
   const names = providerNames(settings)

@@ -25,10 +25,11 @@ const FOR_ONE_LISTENER =
   /^(sasl\.|(odradek\.)?ssl\.|principal\.builder\.|connections\.max\.reauth\.ms$|max\.connection\.creation\.rate$)/
 
 /**
- * Returns a warning for each unknown key, with the nearest known one, and one warning for all keys without effect.
+ * Returns warnings about the settings. Each unknown key gets its own warning, which suggests the most similar known
+ * key. All keys that have no effect are listed in a single warning.
  *
  * @param table the keys that have an effect
- * @param environment the environment variables, to name the variable of an unknown key
+ * @param environment the environment variables, so that a warning can name the variable that set an unknown key
  */
 export function settingWarnings(
   table: ConfigTable,
@@ -82,7 +83,9 @@ export const overridesWithoutEffect = (table: ConfigTable, overrides: ReadonlyMa
   })
 
 /**
- * Returns the warning for an unknown key; undefined if it may belong to a plug-in or another program.
+ * Returns the warning for an unknown key. Returns undefined if the key does not look like a typo and may belong to a
+ * plug-in or another program.
+ *
  * @param variable the environment variable that sets the key
  */
 function unknownKey(

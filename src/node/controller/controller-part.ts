@@ -119,7 +119,8 @@ function watchBrokers({ system, setup, listeners, quorum }: NodeResources, role:
   const watch = new BrokerWatch({
     system,
     nodeId: values['node.id'],
-    // A node that is only a controller has no inter-broker listener, so the name comes from its configuration.
+    // A node that is only a controller has no inter-broker listener of its own, so it takes that listener's name from
+    // inter.broker.listener.name.
     listener: listeners.interBroker || values['inter.broker.listener.name']?.toUpperCase(),
     onRefused: (broker, askedMs) => {
       // Ask the controller to fence the broker. Errors are ignored, because the controller reports its own failures. If

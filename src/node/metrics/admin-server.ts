@@ -76,7 +76,7 @@ async function metricsTable({ config, clock, components, status }: AdminOptions)
     const { contentType, text } = await renderMetrics(open ? nodeMetrics(open, options) : [])
     return { type: contentType, body: text }
   }
-  // Requests are answered one after the other, so that only one of them holds all samples in memory.
+  // Requests for metrics are answered one at a time, so that only one full set of samples is in memory at any moment.
   const requests = new OrderedTasks<'metrics'>()
   const metrics = () => requests.run('metrics', render)
   return {

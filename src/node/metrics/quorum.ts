@@ -7,7 +7,9 @@ const BROKER = 'kafka_server_brokermetadatametrics'
 export interface QuorumTimes {
   /** Recent measurements of how long an append to the metadata log took to be committed, in ms. */
   readonly commits: RecentValues
-  /** Recent measurements of how long an election took, which is the time for which this node knew no leader, in ms. */
+  /**
+   * The durations of recent elections, in ms. An election's duration is the time during which this node knew no leader.
+   */
   readonly elections: RecentValues
 }
 

@@ -60,7 +60,8 @@ export class RequestMetrics {
     const nowMs = this.#clock.monotonicMs()
     let counts = this.#counts.get(apiKey)
     if (counts === undefined) {
-      // Unknown API keys are not counted: a client could send any number, and each would become a series.
+      // Unknown API keys are not counted, because a client could send arbitrary keys, and each would create a new time
+      // series.
       const api = apiByKey(apiKey as ApiKey)
       if (api === undefined) return
       counts = newCounts(api.name)

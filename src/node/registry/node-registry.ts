@@ -26,17 +26,17 @@ export interface NodeRegistry {
   readonly url: string
   readonly lookup: SchemaLookup
   /**
-   * The routes of the REST API without authentication. The web console, which runs in the same process, calls them
-   * directly.
+   * The routes of the REST API, without an authentication check. The web console, which runs in the same process, calls
+   * them directly.
    */
   readonly table: RouteTable
   readonly valueCheck: ValueCheck | undefined
   /**
    * Registers the schemas that were passed in the node's start options.
    *
-   * @param isComplete whether all brokers are there, so that the topic can be created with its replicas. Otherwise the
-   *   first change creates the topic.
-   * @throws ConfigError
+   * @param isComplete true if all brokers of the cluster are running, so that `_schemas` can be created now with all
+   *   its replicas. Otherwise the topic is created by the first write to the registry.
+   * @throws ConfigError if the registry refuses a schema
    */
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
   /** Adds the schemas of a dump with their ids. Rejects with a RegistryError if an id or a version is taken. */
@@ -51,7 +51,11 @@ export interface NodeRegistry {
   close(): Promise<void>
 }
 
-/** Opens the registry's HTTP port at once, but refuses requests until the node serves clients. @throws NetworkError */
+/**
+ * Opens the registry's HTTP port at once, but refuses requests until the node serves clients.
+ *
+ * @throws NetworkError if the port cannot be bound
+ */
 export async function openRegistry(options: NodeRegistryOptions): Promise<NodeRegistry> {
   const { system, live, logger, tls, serves } = options
   const topic = new NodeSchemasTopic(options)

@@ -53,10 +53,10 @@ function namesIn(dir: string): string[] {
 }
 
 /**
- * Waits for directories that a node on another machine may still use. Such a directory counts as free once its lock
- * file has not changed for some seconds.
+ * Waits until the data directories are free, since a node on another machine may still be using them. Such a directory
+ * counts as free once its lock file has not changed for some seconds.
  *
- * @throws LogDirError for a directory that several nodes share
+ * @throws LogDirError if a directory holds the subdirectories of several nodes
  */
 export async function awaitDataDirs(dirs: readonly string[], logger: Logger): Promise<void> {
   dirs.forEach(refuseShared)
@@ -74,8 +74,8 @@ export const metadataDirOf = ({ config, dataDirs }: Pick<NodeSetup, 'config' | '
   resolve(config.values['metadata.log.dir'] ?? dataDirs[0]!)
 
 /**
- * A metadata.log.dir outside of log.dirs. It holds no partitions and is not part of the broker's registration, but it
- * is locked and has a meta.properties of its own, as log directories have.
+ * A metadata.log.dir that is not one of log.dirs. It holds no partitions and is not part of the broker's registration.
+ * Like a log directory, it is locked and has its own meta.properties.
  */
 export class SeparateMetadataDir {
   readonly #system: Pick<System, 'clock' | 'disk' | 'random'>
@@ -93,9 +93,10 @@ export class SeparateMetadataDir {
   }
 
   /**
-   * Returns the id of the directory. A new directory gets its id and meta.properties here.
+   * Returns the id of the directory. If the directory is new, this assigns the id and writes meta.properties.
+   *
    * @param onFailure called if meta.properties cannot be synced
-   * @throws LogDirError for the directory of another node or cluster
+   * @throws LogDirError if the directory belongs to another node or cluster
    */
   identify(nodeId: number, clusterId: string, onFailure: (error: Error) => void): string {
     const { path, meta } = this.#dir

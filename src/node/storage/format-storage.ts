@@ -48,7 +48,7 @@ export interface Storage {
 
 export const newUuid = ({ random }: Pick<System, 'random'>): string => randomUuid(random)
 
-/** Returns the log directories of a node, and at the end the metadata directory if it is a separate one. */
+/** Returns the log directories of a node, followed by the metadata directory if that is not one of them. */
 export function storageDirs(config: BrokerConfig): string[] {
   const dirs = config['log.dirs'] ?? [config['log.dir']]
   return [...new Set([...dirs, metadataDir(config)].map(String))]
@@ -71,8 +71,8 @@ export function storageInfo({ disk }: Pick<System, 'disk'>, config: BrokerConfig
 /**
  * Formats directories as `kafka-storage format` does, and returns those that it has formatted. Each directory gets a
  * meta.properties file. The function also writes bootstrap.checkpoint, which holds the initial metadata records of the
- * cluster. If there are initial voters, a checkpoint that lists them is written to the metadata directory. Throws
- * ConfigError.
+ * cluster. If there are initial voters, a checkpoint that lists them is written to the metadata directory. Throws a
+ * ConfigError if the options are invalid or conflict with a directory that is already formatted.
  */
 export function formatStorage(system: Pick<System, 'clock' | 'disk' | 'random'>, options: FormatOptions): string[] {
   const { config, clusterId, ignoreFormatted } = options

@@ -44,7 +44,7 @@ export interface ChaosCommand {
 
 /**
  * Performs one chaos run for each random seed, prints the reports, and sets the exit code. Throws a ChaosError if a run
- * cannot judge the application.
+ * cannot determine whether the application behaved correctly.
  */
 export async function runChaos(chaos: ChaosCommand): Promise<void> {
   collectGarbageEarly()

@@ -18,7 +18,8 @@ const CHECK_MS = 200
 
 /**
  * Makes this process collect its garbage early. Each killed node leaves all its buffers behind, and V8 by itself frees
- * them late. This affects the whole process, so the library must not call it.
+ * them late. This affects the whole process, so it must not be called when Odradek is used as a library inside another
+ * program.
  */
 export function collectGarbageEarly(): void {
   // Stop V8 from growing the young generation of its heap, which holds newly allocated objects.

@@ -11,7 +11,10 @@ interface LivingProcess {
 /** A child process together with all processes that it has started, such as the shell and the script of `npm run`. */
 export interface ProcessTree {
   readonly isAlive: boolean
-  /** Sends a signal to all processes. Windows has no SIGTERM, so there both signals kill the processes. */
+  /**
+   * Sends a signal to all processes in the tree. Windows has no SIGTERM, so on Windows both signals kill the processes
+   * immediately.
+   */
   signal(name: 'SIGTERM' | 'SIGKILL'): void
 }
 

@@ -51,10 +51,8 @@ export function defaultDataDir(own: string, files: ContainerFiles): { dataDir: s
 }
 
 /**
- * Throws if a directory holds the data of a broker that ran with ZooKeeper. The topics of such a broker are defined in
- * ZooKeeper, so a KRaft node would treat all the partitions as belonging to no topic.
- *
- * @throws ConfigError
+ * Throws a ConfigError if a directory holds the data of a broker that ran with ZooKeeper. The topics of such a broker
+ * are defined in ZooKeeper, so a KRaft node would treat all the partitions as belonging to no topic.
  */
 export function refuseZooKeeperData(dirs: readonly string[], files: ContainerFiles): void {
   const dir = dirs.find((candidate) => isOfZooKeeper(candidate, files))

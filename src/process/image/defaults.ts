@@ -37,7 +37,11 @@ function thisContainer(): Container | undefined {
   return volume === undefined ? undefined : { volume, isStartedByScript: isStartedByScript(), files: containerFiles }
 }
 
-/** Adds the defaults of the image for all settings that no flag, variable or file has set. @throws ConfigError */
+/**
+ * Adds the Docker image's defaults for all settings that no flag, variable or file has set.
+ *
+ * @throws ConfigError if a setting is invalid or a mounted configuration file cannot be read
+ */
 export function withContainerDefaults<T extends StartOptions>(
   given: T,
   isCluster: boolean,

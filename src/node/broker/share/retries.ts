@@ -1,8 +1,8 @@
 import type { Timers } from '../../../base/time.ts'
 
 /**
- * The pauses between attempts. Together they last about 16 s, which is longer than a broker's session timeout and the
- * election of a new leader.
+ * The pauses between attempts. They add up to about 16 s, which is long enough for the session of a failed broker to
+ * expire and for a new leader to be elected.
  */
 const PAUSES_MS = [10, 30, 100, 200, 300, 500, 1000, 1000, 1000, 2000, 2000, 2000, 3000, 3000]
 

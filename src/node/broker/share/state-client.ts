@@ -28,7 +28,10 @@ const API_KEYS = {
   summarize: API_KEY.READ_SHARE_GROUP_STATE_SUMMARY,
 } as const
 
-/** The request timeout. It is twice share.coordinator.write.timeout.ms, within which a coordinator always answers. */
+/**
+ * The request timeout. It is twice the default of share.coordinator.write.timeout.ms, which limits how long a
+ * coordinator takes to answer.
+ */
 const TIMEOUT_MS = 10_000
 /**
  * The maximum number of requests in flight to one broker. Further operations are queued, and later sent in one request
