@@ -36,10 +36,11 @@ const WARM_UP_REQUESTS = 30_000
 const GIGABIT_BYTES = 125 * MB
 
 /**
- * Measures the latency of a producer at a constant rate, and the broker's memory, in five situations: the broker is
- * otherwise idle; a consumer reads old records at full speed from the page cache; it reads them from the disk; it reads
- * at 1 Gbit/s; the records are being compacted. The first three alternate, and their percentiles cover all rounds. Then
- * compares with Apache Kafka how well compaction keeps up with a busy producer.
+ * Measures the latency of a producer that sends at a constant rate, and the broker's memory, in five situations: (1)
+ * the broker is otherwise idle, (2) a consumer reads old records from the page cache at full speed, (3) a consumer
+ * reads them from the disk, (4) a consumer reads them at 1 Gbit/s, and (5) the broker compacts them. The first three
+ * situations alternate for several rounds, and their percentiles cover all rounds. Finally, the benchmark compares how
+ * well compaction keeps up with a busy producer in Odradek and in Apache Kafka.
  */
 export async function background({ megabytes, perSecond, rounds }: Settings): Promise<object> {
   const measure = async (broker: StartedBroker, dir: string) => {
@@ -130,7 +131,10 @@ class Phases {
   }
 }
 
-/** Writes the segments of a log to the disk and removes them from memory. Returns false without GNU dd. */
+/**
+ * Writes the segments of a log to the disk and evicts them from the page cache. Returns false if that fails, for
+ * example because GNU dd is not installed.
+ */
 function evictFromPageCache(dir: string): boolean {
   const evict = (name: string) =>
     spawnSync('dd', [`of=${join(dir, name)}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0'])

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /**
- * Starts the child processes of a measurement. The broker, the load generator and the reader each run in a separate
+ * Starts the child processes of a measurement. The broker, the load generator and the consumer each run in a separate
  * process, so that the CPU time of each can be measured.
  */
 
@@ -142,7 +142,10 @@ function answerOf<Result>(child: ChildProcess): Promise<Result> {
   })
 }
 
-/** Returns the CPU time of a process so far, in seconds; null without /proc or for an unknown process. */
+/**
+ * Returns the CPU time that a process has used so far, in seconds. Returns null if the system has no /proc or the
+ * process is unknown.
+ */
 export const cpuSeconds = (pid: number | null, { mainThread = false } = {}): number | null =>
   secondsIn(procFile(pid, mainThread ? `task/${pid}/stat` : 'stat'))
 

@@ -12,9 +12,10 @@ export function hostAndPort(address: string): { host: string; port: number } {
 }
 
 /**
- * A minimal connection, which writes bytes and passes complete frames (without their size) to a callback. It is used
- * for brokers and for the servers of raw.ts, so that all measurements include the same cost of the client. To keep that
- * cost small, all frames are read into one buffer, so a frame is valid only until the next frame arrives.
+ * A minimal connection that writes bytes and passes each complete frame, without its size prefix, to a callback. It is
+ * used both for brokers and for the baseline servers in raw.ts, so that all measurements include the same client
+ * overhead. To keep that overhead small, all frames are read into one buffer. A frame is therefore valid only until the
+ * next frame arrives.
  */
 export class Connection {
   readonly #socket: Socket

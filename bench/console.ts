@@ -69,9 +69,10 @@ type Works = Readonly<Record<string, (endMs: number) => Promise<unknown>>>
 type Latencies = Map<string, number[]>
 
 /**
- * Measures the console of a broker with a million JSON records, a million Avro records, 2,000 more topics and 2,000
- * groups. It reports the time until the data of each page has arrived, the rates of searches without a match, and a
- * producer's p99 latency while pages load and while searches run. With a commit, it compares only the searches.
+ * Measures the web console of a broker that has a million JSON records, a million Avro records, 2,000 more topics and
+ * 2,000 groups. It reports how long the data of each page takes to arrive, how many records per second a search scans
+ * when nothing matches, and a producer's p99 latency during page loads and searches. If `settings.commit` is set, it
+ * measures only the searches, and compares this build with that commit.
  */
 export function consoleBench(settings: Settings): Promise<object> {
   if (settings.commit !== null) return againstCommit(settings, settings.commit)
@@ -95,7 +96,10 @@ export function consoleBench(settings: Settings): Promise<object> {
   }, ARGS)
 }
 
-/** Compares a producer's latency during searches with that on another commit. The two brokers are measured alternately. */
+/**
+ * Compares this build with the build of another commit, by measuring a producer's latency while searches run. The two
+ * brokers are measured alternately.
+ */
 async function againstCommit(settings: Settings, commit: string): Promise<object> {
   const built = buildCommit(commit)
   const compare = async (own: StartedBroker, other: StartedBroker) => {
@@ -216,7 +220,8 @@ async function besideProducer(
     perSecond,
     check: { apiKey: 0, version: PRODUCE_VERSION },
   })
-  // The load generator loses a message that arrives before it has started, so this waits for its first write.
+  // Wait until the load generator has written its first record, because it would lose a control message that arrived
+  // before it had started.
   while ((await endOffset()) === before) await sleep(100)
   await sleep(2000)
   for (let done = 0; done < rounds; done++) {
@@ -232,7 +237,10 @@ async function besideProducer(
 const p99In = (latencies: Latencies, name: string): number =>
   percentilesOf({ latenciesMs: latencies.get(name)!, lateMs: 0 }).p99
 
-/** Returns the p99 latency during each kind of work, and its ratio to the p99 of the idle console. */
+/**
+ * Returns the producer's p99 latency during each kind of load on the console, and the ratio of that latency to the p99
+ * latency while the console is idle.
+ */
 function p99Of(latencies: Latencies): object {
   const p99 = (name: string) => p99In(latencies, name)
   const row = (name: string) => ({ p99Ms: round(p99(name), 2), ratio: round(p99(name) / p99('idle'), 2) })

@@ -22,8 +22,8 @@ const MAX = { growth: 15, megabytes: 200, perKcat: 1 }
 const LOOK_AT_MEMORY_MS = 10
 
 /**
- * Dumps a topic of a tenth of the given size and a topic of the whole size, reads the same topics with `kcat -C` into a
- * file, and loads each dump into a new broker. It exits with 1 if a limit in `MAX` is exceeded.
+ * Dumps two topics, one of `megabytes` MB and one a tenth as large. Also reads both topics into a file with `kcat -C`,
+ * and loads each dump into a new broker. Exits with 1 if a limit in `MAX` is exceeded.
  */
 export async function dump({ megabytes, rounds }: Settings): Promise<object> {
   const small = await measure(megabytes / 10, rounds)

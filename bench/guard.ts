@@ -49,7 +49,10 @@ async function produce(broker: Target, settings: Settings, partitions: number, b
   return runProduce(broker, settings, produceRequest(TOPIC, partitions, batch))
 }
 
-/** Measures Produce with compressed JSON. The megabytes of a round are counted after compression. */
+/**
+ * Measures Produce requests that carry compressed JSON records. The amount of data that a round sends is counted in
+ * compressed bytes.
+ */
 function produceJson(broker: Target, settings: Settings, codec: Codec): Promise<Row> {
   const values = valuesOf('JSON').slice(0, 100)
   const batch = buildBatch({ codec, records: values.map((value) => ({ timestamp: Date.now(), key: null, value })) })

@@ -22,7 +22,10 @@ const CONFIG = {
   'log.segment.delete.delay.ms': '1000',
 }
 
-/** Measures the size of a compacted log under a busy producer, on this broker and then on Apache Kafka. */
+/**
+ * Measures how large a compacted log grows while a producer writes to it heavily, first on Odradek and then on Apache
+ * Kafka.
+ */
 export function keepingUp(): Promise<object> {
   return withBoth({ count: 1, config: CONFIG }, async ([ours, theirs]) => {
     const odradek = await measure(ours!)

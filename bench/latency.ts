@@ -10,8 +10,8 @@ import { batchOf, createTopic, PRODUCE_VERSION, produceRequest } from './workloa
 const ANSWER_BYTES = 60
 
 /**
- * Measures the latency of Produce with acks=1 and one record, at a constant rate, compared with an echo server at the
- * same rate.
+ * Measures the latency of Produce requests that have one record and acks=1, and are sent at a constant rate. The
+ * baseline is the latency of an echo server at the same rate.
  */
 export async function latency(settings: Settings): Promise<object> {
   const { rounds, perSecond, seconds, bootstrap } = settings

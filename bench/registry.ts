@@ -42,7 +42,10 @@ async function perSecond(count: number, step: (at: number) => Promise<void>): Pr
   return round((count / (performance.now() - from)) * 1000, 0)
 }
 
-/** Measures the schema registry's start and look-ups at three sizes, and how much the registry delays a producer. */
+/**
+ * Measures the schema registry's start time and look-up speed with three different numbers of stored schemas. Also
+ * measures how much the registry delays a producer.
+ */
 export async function registry({ rounds }: Settings): Promise<object> {
   const result: Record<string, unknown> = {}
   const without = []

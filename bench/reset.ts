@@ -9,8 +9,8 @@ const RECORDS = 10_000
 const FILES = 200
 
 /**
- * Measures how long a test broker takes to start and to reset, as a separate process and inside the test process. Also
- * compares many test files that share one broker with files that each start their own.
+ * Measures how long a test broker takes to start and to reset, both as a separate process and inside the test process.
+ * Also compares two ways to run many test files: with one shared broker, and with a new broker for each file.
  */
 export async function reset({ rounds }: Settings): Promise<object> {
   const resets: number[] = []

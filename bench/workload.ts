@@ -11,7 +11,9 @@ const PARTITION_MAX_BYTES = 64 * 1024 * 1024
 const TIMEOUT_MS = 30_000
 const RECORD_BYTES = 1024
 
-/** @param replicas the replication factor, or the broker ids of each partition with the leader first */
+/**
+ * @param replicas the replication factor, or for each partition the broker ids of its replicas, with the leader first
+ */
 export async function createTopic(
   address: string,
   name: string,
@@ -67,7 +69,10 @@ export function batchOf(bytes: number, recordBytes = RECORD_BYTES): Buffer {
   return buildBatch({ records })
 }
 
-/** Encodes a Produce request with acks=1 and one batch per partition, from the partition `first` on. */
+/**
+ * Encodes a Produce request with acks=1 that has one batch for each of `partitions` consecutive partitions, starting at
+ * partition `first`.
+ */
 export function produceRequest(topic: string, partitions: number, batch: Buffer, first = 0): Buffer {
   const partitionData = Array.from({ length: partitions }, (_, at) => ({ index: first + at, records: batch }))
   return Buffer.concat(

@@ -12,8 +12,8 @@ const NATIVE_FROM_BYTES = 400
  */
 const SHORTEN_FROM_BYTES = 32 * 1024
 /**
- * The native checksum package is loaded only after this many bytes. For fewer bytes, computing the checksums in
- * JavaScript takes less time than loading the package.
+ * The native checksum package is loaded only after the process has checksummed this many bytes. For fewer bytes,
+ * computing the checksums in JavaScript takes less time than loading the package.
  */
 const LOAD_NATIVE_AFTER_BYTES = 64 * 1024
 
@@ -66,8 +66,9 @@ function crc32cFolder(): Crc32cFolder | null {
 }
 
 /**
- * Returns the CRC-32C (Castagnoli) of `buffer[start, end)` as an unsigned 32-bit number: the checksum of v2 batches and
- * producer snapshots. `sofar` is the checksum of the preceding bytes, for data in several buffers.
+ * Returns the CRC-32C (Castagnoli) of `buffer[start, end)` as an unsigned 32-bit number. Record batches of format v2
+ * and producer snapshots use this checksum. If the data is spread over several buffers, pass the checksum of the
+ * preceding bytes as `sofar`.
  */
 export function crc32c(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)
@@ -85,8 +86,8 @@ export function crc32cOf(buffers: readonly Buffer[], sofar = 0): number {
 }
 
 /**
- * Returns the CRC-32 (IEEE, as in gzip) of `buffer[start, end)`, unsigned: the checksum of legacy messages (magic 0 and
- * 1).
+ * Returns the CRC-32 (IEEE, as in gzip) of `buffer[start, end)` as an unsigned 32-bit number. Legacy messages (magic 0
+ * and 1) use this checksum.
  */
 export function crc32(buffer: Buffer, start = 0, end = buffer.length, sofar = 0): number {
   const bytes = start === 0 && end === buffer.length ? buffer : buffer.subarray(start, end)

@@ -62,7 +62,7 @@ export class CoordinatorRecords<Types extends CoordinatorRecordTypes> {
   /**
    * Decodes a record from its key and value. Returns undefined for an unknown record type, which readers skip.
    *
-   * @throws DecodeError, also if the value's version is unknown
+   * @throws DecodeError if the key or the value is malformed, or if the value's version is unknown
    */
   decode(key: Buffer, value: Buffer | null): CoordinatorRecordOf<Types> | undefined {
     const keyReader = new Reader(key)

@@ -1,8 +1,8 @@
 import type { API_KEY } from './api/index.ts'
 
 /**
- * The API versions, features and defaults of each release of Apache Kafka. Up to 3.2 the data describes brokers with
- * ZooKeeper, and from 3.3 on brokers with KRaft.
+ * The API versions, features and defaults of each release of Apache Kafka. For releases up to 3.2, the data describes
+ * brokers that use ZooKeeper. For 3.3 and later, it describes brokers that use KRaft.
  */
 
 export const KAFKA_RELEASES = [

@@ -59,7 +59,10 @@ export const LOGIN_ERROR = {
   OTHER: 'CONNECTION_CLOSED',
 } as const
 
-/** A series of requests of one client that failed in the same way, without a successful request of that kind since. */
+/**
+ * A series of requests from one client that all failed in the same way. No request of the same kind has succeeded since
+ * the series began.
+ */
 export interface Refusal {
   readonly api: string
   readonly error: string
@@ -131,7 +134,10 @@ export interface GroupEvidence {
   readonly activeMs: number
   /** Time of the last join or rebalance. */
   readonly changedMs: number
-  /** The rebalances caused by a member that missed a timeout, or that left and rejoined on the same connection. */
+  /**
+   * The rebalances that happened because a member missed a timeout, or because a member left the group and rejoined it
+   * on the same connection.
+   */
   readonly dropouts: readonly { readonly atMs: number; readonly reason: string }[]
   /** The number of distinct minutes in which the group has rebalanced. */
   readonly rebalanceMinutes: number

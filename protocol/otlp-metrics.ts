@@ -30,9 +30,10 @@ const ANY_VALUE = { string: 1 }
 const CUMULATIVE = 2
 
 /**
- * Yields the data points of the metrics whose name `isWanted`. Histograms and summaries, which no Kafka client sends,
- * are skipped, and so are attributes that are not text.
- * @throws DecodeError
+ * Yields the data points of each metric for whose name `isWanted` returns true. Histograms and summaries are skipped,
+ * because no Kafka client sends them. Attributes whose values are not text are skipped too.
+ *
+ * @throws DecodeError if `metricsData` is not valid Protobuf
  */
 export function* dataPoints(metricsData: Buffer, isWanted: (name: string) => boolean): Generator<DataPoint> {
   for (const resourceMetrics of messagesIn(metricsData, METRICS_DATA.resourceMetrics)) {

@@ -1,7 +1,7 @@
 /**
  * A long computation without I/O, written as a generator so that its caller can do other work between the steps. Each
- * step yields the number of bytes that it has read or decompressed. Leaving a `for` loop over the steps, or calling
- * `return`, frees their memory.
+ * step yields the number of bytes that it has read or decompressed. To abandon the computation and free its memory,
+ * leave the `for` loop over the generator or call its `return` method.
  */
 export type Steps<Result> = Generator<number, Result, void>
 

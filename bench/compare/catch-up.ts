@@ -11,7 +11,7 @@ const LEADER = 1
 const FOLLOWER = 2
 const POLL_MS = 20
 const TIMEOUT_MS = 120_000
-/** Time for the follower to learn that it has lost its replicas, and to begin with the removal of their files. */
+/** How long to wait for the follower to learn that its replicas were taken away, and to start removing their files. */
 const REMOVAL_MS = 500
 
 /**

@@ -25,7 +25,10 @@ export const jitSecondsOf = (contender: Contender): number => sum(contender, jit
 
 export const memoryOf = (contender: Contender): Figures => ({ MiB: sum(contender, residentMiB) })
 
-/** Runs `work`, which transfers `bytes`, and returns its rate in MB/s and the CPU seconds per GB of all nodes. */
+/**
+ * Runs `work`, which transfers `bytes` bytes. Returns the transfer rate in MB/s, and the CPU seconds that all nodes
+ * together used for each GB.
+ */
 export async function rated(
   contender: Contender,
   bytes: number,

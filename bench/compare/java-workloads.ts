@@ -92,12 +92,15 @@ export async function startFromEarliest(address: string, groupId: string): Promi
   connection.close()
 }
 
-/** Returns a workload of one Java producer at a steady rate. By default a record waits for up to 5 ms in the client. */
+/**
+ * Returns a workload in which one Java producer sends at a steady rate. By default, a record waits in the client for up
+ * to 5 ms.
+ */
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // This empty function makes all rounds share one topic, as for every workload that defines `prepare`. The rounds
-  // write too little to need a topic each.
+  // If a workload defines `prepare`, all its rounds share one topic. This empty function exists only for that effect:
+  // the rounds write too little to need a topic each.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

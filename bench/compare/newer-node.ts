@@ -5,7 +5,10 @@ import { ROOT } from '../../test/node/broker-process.ts'
 /** The version of Node that the Docker image has. */
 const MAJOR = 24
 
-/** Installs Node from conda-forge, or from npm where micromamba is missing, and prints the path of the executable. */
+/**
+ * This script installs Node and prints the path of the executable. It uses conda-forge, or npm if micromamba is
+ * missing.
+ */
 const INSTALL = `source "$0"
   if has_conda; then
     conda node-${MAJOR} nodejs=${MAJOR} >&2 && echo "$tools/node-${MAJOR}/bin/node"
@@ -15,7 +18,10 @@ const INSTALL = `source "$0"
     echo "$folder/node_modules/$package/bin/node"
   fi`
 
-/** If this Node is older than Node 24, runs the same command with Node 24, and ends the process with its exit code. */
+/**
+ * If this process runs on a version older than Node 24, runs the same command again on Node 24 and then exits with that
+ * command's exit code.
+ */
 export function moveToNewerNode(): void {
   if (Number.parseInt(process.versions.node, 10) >= MAJOR) return
   const node = execFileSync('bash', ['-ec', INSTALL, join(ROOT, 'compat/lib/checks.sh')], {

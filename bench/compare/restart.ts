@@ -13,9 +13,9 @@ const topicsOf = (partitions: number): string[] =>
   Array.from({ length: partitions / TOPIC_PARTITIONS }, (_, at) => `idle-${at}`)
 
 /**
- * Returns a row of the comparison table that measures the restart of a node with this many empty partitions. These rows
- * share their nodes, so they must run in ascending order of `partitions`. `maxRounds` limits the number of restarts
- * where Apache Kafka takes long to start.
+ * Returns a row of the comparison table that measures the restart of a node with `partitions` empty partitions. All
+ * restart rows use the same nodes, so they must run in ascending order of `partitions`. `maxRounds` limits the number
+ * of restarts, for rows in which Apache Kafka takes a long time to start.
  */
 export const restartRow = (name: string, partitions: number, maxRounds = Number.POSITIVE_INFINITY): Row => ({
   name,

@@ -103,8 +103,8 @@ export class Testbed {
   }
 
   /**
-   * Stops a pair of brokers and the Java clients after a failed measurement, because its load may still be running. The
-   * next measurement starts them again.
+   * Stops a pair of brokers and the Java clients after a measurement has failed, because the clients of that
+   * measurement may still be sending requests. The next measurement starts the brokers and clients again.
    */
   async discard(pair: PairName | undefined): Promise<void> {
     await this.#java?.end()

@@ -1,4 +1,5 @@
-// Workloads of standard tools such as kcat. Each tool starts anew for a measurement, with its default settings.
+// These workloads run standard tools such as kcat. Each measurement starts a new process of the tool, with the tool's
+// default settings.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'

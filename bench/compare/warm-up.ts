@@ -8,7 +8,10 @@ const IMPROVEMENT = 0.03
  */
 const IDLE_JIT_SHARE = 0.02
 const LOW_JIT_SHARE = 0.1
-/** After this many rounds in a row without an improvement, a broker is warm even if its JVM still compiles. */
+/**
+ * After this many rounds in a row without an improvement, a broker counts as warmed up, even if its JIT compiler is
+ * still busy.
+ */
 const STEADY_ROUNDS = 3
 
 /**
@@ -29,7 +32,10 @@ export async function withJitShare(contender: Contender, measure: () => Promise<
   return { figures, jitShare: (jitSecondsOf(contender) - jit) / (cpuSecondsOf(contender) - cpu) || 0 }
 }
 
-/** Repeats a round until the broker has stopped improving, however long that takes. Returns the rounds. */
+/**
+ * Calls `round` repeatedly until the broker's results have stopped improving, however long that takes. Returns the
+ * results of all rounds.
+ */
 export async function warmUp(round: () => Promise<WarmUpRound>): Promise<WarmUpRound[]> {
   const rounds: WarmUpRound[] = []
   for (let steadyRounds = 0; ; ) {

@@ -47,8 +47,8 @@ export interface Workload {
   readonly share: number
   /**
    * Runs once on each broker, for example to write the records that the rounds read. If a workload has this function,
-   * all its rounds use the same topic. Otherwise each round gets a new topic, which is deleted afterwards, so that its
-   * pages need not be written to the disk.
+   * all its rounds use the same topic. Otherwise each round gets a new topic. That topic is deleted after the round, so
+   * that the kernel does not have to write its data to the disk.
    */
   prepare?(run: Run): Promise<unknown>
   measure(run: Run): Promise<Figures>
@@ -148,7 +148,10 @@ const requestRecords = (partitions: number): number => partitions * Math.floor(J
 export const filledRecords = ({ bytes }: Run, partitions: number): number =>
   Math.ceil(bytes / RECORD_BYTES / requestRecords(partitions)) * requestRecords(partitions)
 
-/** Fills the run's topic with at least `bytes`, in batches like a Java producer's. Returns the number of records. */
+/**
+ * Writes at least `bytes` bytes to the run's topic, in batches like those of a Java producer. Returns the number of
+ * records written.
+ */
 export async function fill(run: Run, partitions: number): Promise<number> {
   const { contender, topic } = run
   const records = filledRecords(run, partitions)

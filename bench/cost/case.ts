@@ -14,7 +14,10 @@ export interface CostCase {
   /** Sets up the broker before the expensive input is sent. Stalls of the broker during this step are not measured. */
   prepare?(broker: StartedBroker): Promise<unknown>
   readonly load: Load
-  /** If true, the broker is restarted after the load, and the stalls of its first two seconds count too. */
+  /**
+   * If true, the broker is restarted after the load, and its stalls in the first two seconds after the restart are also
+   * measured.
+   */
   readonly restarts?: boolean
 }
 

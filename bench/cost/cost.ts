@@ -18,7 +18,10 @@ interface Result extends Stall {
   readonly peakMiB: number | null
 }
 
-/** Sends expensive input to brokers with a small heap, while another client measures how long it has to wait. */
+/**
+ * Sends expensive input to brokers that have a small heap. Meanwhile, a second client measures how long it has to wait
+ * for its own responses.
+ */
 export async function cost({ workloads }: Settings): Promise<object> {
   process.env.NODE_OPTIONS = `--max-old-space-size=${HEAP_MB}`
   const rows: Record<string, string> = {}

@@ -5,9 +5,9 @@ import { cpuSeconds } from '../child.ts'
 import { Connection } from '../connection.ts'
 
 /**
- * This file measures how long the broker keeps a client waiting. It sends ApiVersions every few milliseconds, until the
- * parent thread sends it a message. It runs in a thread of its own, so that the time to build a load does not count as
- * a stall of the broker.
+ * This client measures how long the broker keeps it waiting. It sends ApiVersions every few milliseconds, until the
+ * parent thread tells it to stop. It runs in its own thread, so that the time that the parent spends building expensive
+ * requests does not count as a stall of the broker.
  */
 
 export interface Stall {

@@ -1,5 +1,5 @@
-// Tests that Apache Kafka and Odradek compact the same records in the same way. Each starts with its own data
-// directory. After half of the records have been written, each continues with the other's directory.
+// Tests that Apache Kafka and Odradek compact the same records in the same way. Each broker starts with its own data
+// directory. After half of the records have been written, the two brokers swap directories and continue.
 import assert from 'node:assert/strict'
 import { eventually, run, scenario } from '../lib/runner.js'
 import { java, SharedNode } from './node.js'

@@ -1,4 +1,4 @@
-// Measures the rates that kcat gets as a producer and as a consumer with a quota, from Apache Kafka and from Odradek.
+// Measures how fast kcat can produce and consume under a quota, on Apache Kafka and on Odradek.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'

@@ -3,7 +3,10 @@ import assert from 'node:assert/strict'
 import { run, scenario } from '../lib/runner.js'
 import { SharedNode } from './node.js'
 
-/** Starts the programs one after the other, and checks that each finds the data that the previous one has left. */
+/**
+ * Runs the brokers named in `programs` (Odradek or Apache Kafka) one after the other on the same data directories.
+ * Checks that each broker finds the data that the previous one has left.
+ */
 async function takeTurns(programs, { note }) {
   const node = await SharedNode.create()
   try {

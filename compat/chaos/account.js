@@ -1,5 +1,5 @@
-// Computes which records `odradek chaos` must report as lost, doubled and so on. It compares the event log that the
-// sample application (the "shop") has written with the content of the topics after the run.
+// Computes which records `odradek chaos` must report as lost, duplicated or otherwise mishandled. To do so, it compares
+// the event log of the sample application (the "shop") with the content of the topics after the run.
 import assert from 'node:assert/strict'
 
 /**
@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
  * The report must list the keys in `certain`, and may list those in `possible`. The two differ only where the sample
  * application cannot know what the broker has received or delivered.
  *
- * @param account the text that the shop has written, with an event and a key in each line
+ * @param account the event log of the sample application, with an event and a key on each line
  * @param topics the committed records of the topics `orders` and `invoices`
  */
 function expectedKeys(account, { orders, invoices }) {

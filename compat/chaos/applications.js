@@ -1,5 +1,6 @@
-// The applications that run under `odradek chaos`. Each is a shop that writes orders with unique keys, and most also
-// write an invoice for each order. A shop appends what it does to the file that the variable ACCOUNT names.
+// The sample applications that run under `odradek chaos`. Each application is a shop that writes orders with unique
+// keys, and most of them also write an invoice for each order. Each application logs its actions to the file that the
+// environment variable ACCOUNT names.
 import { fileURLToPath } from 'node:url'
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url))

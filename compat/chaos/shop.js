@@ -34,7 +34,10 @@ async function placeOrders() {
   }
 }
 
-/** Commits each batch of orders before it writes their invoices. Resolves with the consumer when it runs. */
+/**
+ * Starts a consumer that commits the offsets of each batch of orders before it writes their invoices. Resolves with the
+ * consumer once it is running.
+ */
 async function billAfterCommit() {
   const producer = await connectedProducer('billing', { idempotent: true })
   const group = { groupId: 'billing', sessionTimeout: 6000, heartbeatInterval: 500, maxWaitTimeInMs: 200 }

@@ -6,7 +6,10 @@ import { eventually, scenario } from '../lib/runner.js'
 import { BINARY } from './program.js'
 import { ORDERS, order } from './shop.js'
 
-/** Declares the scenarios, given a browser tab, the sample shop, the console's URL and the bootstrap address. */
+/**
+ * Declares the console scenarios that work with any Kafka cluster. They use a browser tab, the sample shop application,
+ * the console's URL and the cluster's bootstrap address.
+ */
 export function anyKafka({ tab, shop, url, bootstrap }) {
   const { page, button, rows, sees } = tab
   const open = (path, query) => tab.open(url, path, query)

@@ -1,4 +1,7 @@
-/** The pages of the console, each as name, path and a query that selects data of the sample shop. */
+/**
+ * The pages of the console. Each entry has a name, a path and an optional query that selects data written by the sample
+ * shop application.
+ */
 export const PAGES = [
   ['overview', ''],
   ['topics', 'topics'],

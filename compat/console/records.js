@@ -36,7 +36,10 @@ const parcel = (schemaId, id) =>
     ...[...long(id % 3), ...long(id * 1000), ...long(Date.UTC(2026, 0, 31, 18, 30))],
   ])
 
-/** Declares the scenarios. If SCREENSHOTS names a folder, each view that axe-core examines is also saved there. */
+/**
+ * Declares the scenarios for the console's record and schema views. If the environment variable SCREENSHOTS names a
+ * folder, a screenshot of each view that is checked for accessibility is saved there.
+ */
 export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
   const { page, button, rows, sees } = tab
   const open = (path, query) => tab.open(url, path, query)
@@ -55,7 +58,10 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
       .split('\n')
       .map((line) => JSON.parse(line))
 
-  /** Checks the current view with axe-core in both themes, and checks that it fits the width of a phone. */
+  /**
+   * Checks the accessibility of the current view with axe-core, in both the light and the dark theme. Also checks that
+   * the view fits the width of a phone.
+   */
   async function examine(name) {
     const save = (look) =>
       process.env.SCREENSHOTS && page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}-${look}.png`) })
@@ -72,7 +78,10 @@ export function recordScenarios({ tab, shop, url, bootstrap, registryUrl }) {
   }
 
   let prepared
-  /** Writes twelve Avro parcels and one record with an unknown schema, and five dead letters as Spring writes them. */
+  /**
+   * Writes twelve Avro records and one record with an unknown schema to the topic `parcels`. Also writes five records
+   * with Spring Kafka's dead-letter headers to the topic `failed-parcels`.
+   */
   const prepare = () => {
     prepared ??= (async () => {
       const id = await register(registryUrl, 'parcels-value', schemaOf(FIELDS))

@@ -16,7 +16,7 @@ const SETTLE_MS = 2000
 const FAILOVER_MS = 10_000
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
 const LONG_NAME = 'com.example.warehouse.fulfilment.shipment_status_changed.europe_central.v2.retry.dead_letters'
-/** The pages that the scenarios visit, and the further pages and tabs of which only pictures are taken. */
+/** The views to take screenshots of: the pages that the scenarios visit, and some further pages and tabs. */
 const VIEWS = [
   ...PAGES,
   ['topic-groups', 'topic', { name: 'orders', tab: 'groups' }],

@@ -1,4 +1,5 @@
-// A cluster that has loaded a dump must look the same to clients as the source of the dump. Incident.java fills the source.
+// Tests that a cluster that has loaded a dump looks the same to clients as the cluster that was dumped. Incident.java
+// writes the test data to the cluster that is dumped.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
@@ -13,8 +14,8 @@ import { eventually, run, scenario } from '../lib/runner.js'
 const TOPICS = ['compacted', 'truncated', 'transactional']
 const PARTITIONS = [0, 1, 2, 3, 4]
 /**
- * The total number of records in the three test topics. For each partition number, 21 records remain after compaction,
- * 263 remain after truncation, and 15 belong to committed transactions.
+ * The total number of records in the three test topics. Each partition has 21 records in the compacted topic, 263 in
+ * the truncated topic, and 15 committed records in the transactional topic.
  */
 const RECORDS = PARTITIONS.length * (21 + 263 + 15)
 const CONFIG = { 'log.cleaner.backoff.ms': 200, 'group.consumer.assignment.interval.ms': 0 }
@@ -32,7 +33,10 @@ process.on('exit', () => rmSync(dir, { recursive: true, force: true }))
 const kcat = async (servers, ...args) =>
   (await promisify(execFile)('kcat', ['-b', servers, ...args], { encoding: 'latin1', maxBuffer: 2 ** 26 })).stdout
 
-/** Returns all committed records as kcat prints them, and the first and the end offset of each partition. */
+/**
+ * Returns all committed records as kcat prints them, together with the start offset and the end offset of each
+ * partition.
+ */
 async function recordsAt(servers) {
   const end = '<end of record>'
   const format = `%t %p %o %T %k [%h] %S %s${end}`

@@ -1,6 +1,6 @@
 // Runs the test program of each client library. The program has two commands, which both take the list of brokers:
-//   transform   copies the topic `input` to `output` in upper case, in transactions with the offsets of its group, and
-//               prints a line for each transaction that it has committed. If it exits, it is started again.
+//   transform   copies the topic `input` to `output` in upper case. Each transaction also commits the group's offsets.
+//               The program prints a line for each committed transaction. If it exits, it is started again.
 //   read        prints each committed record of `output`: partition, offset of the input and value, separated by tabs
 import { appendFileSync } from 'node:fs'
 import { delimiter } from 'node:path'

@@ -90,7 +90,10 @@ async function transformAndKill(client, size, { note }) {
   if (!process.env.KEEP) nodes.remove()
 }
 
-/** Kills processes, each time after a transaction was committed, and starts them again. Returns the number of kills. */
+/**
+ * Repeatedly waits for a transaction to be committed, kills one process or all of them, and starts them again. Returns
+ * a text that says how often the client and the brokers were killed.
+ */
 async function killAround(transformer, nodes, random) {
   const started = performance.now()
   const all = [transformer, ...nodes.all]

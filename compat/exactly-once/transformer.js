@@ -16,7 +16,10 @@ function fail(error) {
   process.exit(1)
 }
 
-/** Starts a consumer that ends the process if it or `eachBatch` fails, or if it joins its group a second time. */
+/**
+ * Starts a consumer. The process exits if the consumer crashes, if `eachBatch` fails, or if the consumer joins its
+ * group a second time.
+ */
 async function consume(groupId, topic, eachBatch) {
   const consumer = kafka.consumer({ groupId, sessionTimeout: 1000, heartbeatInterval: 200, maxWaitTimeInMs: 100 })
   const { CRASH, GROUP_JOIN } = consumer.events
@@ -41,9 +44,9 @@ async function transform() {
     transactionTimeout: 3000,
   })
   await producer.connect()
-  // The transaction begins before the consumer starts, because beginning it waits for any transaction of an earlier
-  // process to end. Until then the committed offsets may still change, and kafkajs cannot ask the broker for stable
-  // offsets (KIP-447).
+  // The transaction begins before the consumer starts, because `producer.transaction()` waits until any transaction of
+  // an earlier process has ended. Until then, the committed offsets may still change, and kafkajs cannot ask the broker
+  // for stable offsets (KIP-447).
   let transaction = await producer.transaction()
   await consume('transformers', 'input', async ({ batch: { topic, partition, messages } }) => {
     const transformed = messages.map(({ offset, value }) => {

@@ -22,8 +22,8 @@ const CONFIG = {
   ...SOAK_TIMES,
   'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
   'group.initial.rebalance.delay.ms': '0',
-  // The interval is long enough for a busy machine: librdkafka abandons a heartbeat that takes longer than the
-  // interval.
+  // The heartbeat interval must be long enough for a busy machine, because librdkafka abandons a heartbeat request that
+  // takes longer than the interval.
   'group.consumer.heartbeat.interval.ms': '1500',
   'group.consumer.min.heartbeat.interval.ms': '1500',
   'offsets.topic.num.partitions': '1',

@@ -145,8 +145,8 @@ class Queue {
     }
     await eventually(`${value} returns`, hasReturned, STEP_MS)
     await this.drained()
-    // The delivery count 3 may be seen twice. The third delivery is stored only if the client has closed its share
-    // session with the former leader, so the new leader may count it again.
+    // Two deliveries may both have the delivery count 3. The former leader persists that count only if the client has
+    // closed its share session. Otherwise the new leader loads the count 2, and numbers the next delivery 3 again.
     for (const workers of this.groups) {
       const counts = workers.deliveries(value).map(({ count }) => count)
       assert.match(counts.join(), /^1,2,3,[34](,[345])*$/, `delivery counts of ${workers.groupId}`)

@@ -1,5 +1,5 @@
-// Sets up kafkajs without logs, with short waits, and with plug-ins for snappy, lz4 and zstd, which it does not
-// include.
+// Sets up kafkajs with logging off and with short waits. Also registers plug-ins for snappy, lz4 and zstd, because
+// kafkajs does not include these codecs.
 import { randomBytes } from 'node:crypto'
 import { createRequire } from 'node:module'
 import { compress, decompress } from '@mongodb-js/zstd'
@@ -68,8 +68,9 @@ export async function produce({ bootstrap, topic, messages, codec = 'none', acks
 }
 
 /**
- * Reads `count` messages. With `settleMs` it then waits until none arrives for that long, to detect duplicates. `seek`
- * is a list of { partition, offset }. `onReady` is called once, when the member has its assignment.
+ * Reads `count` messages. If `settleMs` is set, it then keeps reading until no message has arrived for that long, to
+ * detect duplicates. `seek` is a list of { partition, offset }. `onReady` is called once, when the consumer has its
+ * assignment.
  */
 export async function consume({
   bootstrap,
@@ -125,8 +126,8 @@ export async function consume({
 }
 
 /**
- * Writes `messages` for the suite compat/cross. Each is { key, value, headers } with strings or null, as `readAll`
- * returns it.
+ * Writes `messages` for the suite compat/cross. Each message has the form that `readAll` returns: { key, value, headers
+ * }, with the data given as strings or null.
  */
 export async function writeAll({ bootstrap, topic, messages, codec }) {
   await produce({ bootstrap, topic, messages, codec })

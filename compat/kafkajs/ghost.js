@@ -1,4 +1,4 @@
-// A group member that prints `joined` when it has a partition, and runs until it is killed.
+// A group member that prints `joined` when it has a partition, and runs until it is killed. Usage:
 //   node ghost.js BOOTSTRAP GROUP TOPIC
 import { connect } from './client.js'
 

@@ -36,7 +36,10 @@ export function startKcat(bootstrap, args, { input } = {}) {
   return running
 }
 
-/** Runs kcat and returns its output as text. Throws an error with its stderr if it exits with another code than 0. */
+/**
+ * Runs kcat and returns its output as text. If kcat exits with a non-zero code, throws an error that contains kcat's
+ * stderr.
+ */
 export async function kcat(bootstrap, args, options) {
   const { code, signal, stdout, stderr } = await startKcat(bootstrap, args, options).result
   if (code !== 0) throw new Error(`kcat ${args.join(' ')} exited with ${code ?? signal}: ${stderr}`)
@@ -59,8 +62,8 @@ const KEY_END = '\x1f'
 const MESSAGE_END = '\x1e'
 
 /**
- * Writes `messages` for the suite compat/cross. Each is { key, value, headers } with strings or null, as `readAll`
- * returns it.
+ * Writes `messages` for the suite compat/cross. Each message has the form that `readAll` returns: { key, value, headers
+ * }, with the data given as strings or null.
  */
 export async function writeAll({ bootstrap, topic, messages, codec }) {
   // One kcat process gives all its messages the same headers. Consecutive messages with equal headers are therefore

@@ -304,7 +304,8 @@ for (const strategy of ['range', 'roundrobin', 'cooperative-sticky']) {
         await step()
         await eventually(reports(members), sharedEvenly(members, partitions), 20_000)
         await send()
-        // On exit kcat loses messages that it has received but not printed: all must be read before a member leaves.
+        // When kcat exits, it loses the messages that it has received but not yet printed. The test therefore waits
+        // until all messages have been printed before it stops a member.
         await allRead()
       }
       await leave(0)

@@ -18,7 +18,8 @@ const LOG_LINES_KEPT = 40
  * Starts the broker. `config` holds broker properties, and `scramUsers` holds SCRAM credentials in the format of
  * `storage format --add-scram`. The result has `bootstrap` ('host:port'), `dataDir` (or null), `external`,
  * `recentLog()`, `restart({ signal })` and `stop()`. A restart uses SIGTERM or SIGKILL, and keeps the port and the
- * data. `stop` rejects if `odradek doctor` finds a problem then, or found one before a restart.
+ * data. `stop()` runs `odradek doctor` first, and rejects if that check, or the same check before an earlier restart,
+ * has found a problem.
  */
 export async function startBroker({ config = {}, scramUsers = [] } = {}) {
   return process.env.BOOTSTRAP_SERVERS ? externalBroker(process.env) : ownBroker(config, scramUsers)

@@ -1,6 +1,6 @@
 // The scenarios that kafkajs and @platformatic/kafka have in common. Each suite passes a `client` with these members:
 //
-//   codecs, missing              the codecs to test; for a codec that cannot be loaded, the reason
+//   codecs, missing              `codecs` lists the codecs to test; `missing` says why a codec cannot be loaded
 //   createTopic(bootstrap, topic, partitions, config)
 //   endOffset(bootstrap, topic)  returns the end offset of partition 0
 //   offsetAt(bootstrap, topic, timestamp)
@@ -8,7 +8,7 @@
 //   producer(bootstrap, { idempotent, retries, autoCreate })
 //                                `send({ topic, messages, codec, acks })` resolves with the base offsets; `close()`
 //   read({ bootstrap, topic, count, settleMs, groupId, fromEnd, onReady, seek })
-//                                returns records whose offset and timestamp are numbers; the rest is Buffers or null
+//                                returns records with a numeric offset and timestamp, and with data as Buffers or null
 //   member(bootstrap, groupId, topic, sink, options)   returns a group member with `assigned()` and `leave()`
 //   errorNames(error)
 //   checkStableGroup({ bootstrap, groupId, members }), checkEmptyGroup({ bootstrap, groupId })
@@ -26,7 +26,10 @@ const times = (count, make) => Array.from({ length: count }, (_, i) => make(i))
 export const values = (received) => received.map(({ value }) => value?.toString() ?? null)
 export const numbered = (count, prefix = 'm') => times(count, (i) => ({ value: `${prefix}${i}`, partition: 0 }))
 
-/** Returns a function that checks that each partition has one owner, and that all members own the same number. */
+/**
+ * Returns a function that checks that each partition has one owner, and that all members own the same number of
+ * partitions.
+ */
 export const sharedEvenly = (members, partitions) => () => {
   const all = members.flatMap((each) => each.assigned())
   return (

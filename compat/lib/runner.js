@@ -1,9 +1,10 @@
-// Runs scenarios one after another, each with a time limit, and prints TAP. Exits with 1 if any fails.
+// Runs scenarios one after another, each with a time limit, and prints the results in the Test Anything Protocol (TAP).
+// Exits with 1 if any scenario fails. Usage:
 //
 //   scenario('name', async ({ broker, topic, note }) => { ... }, { deadlineMs })
 //   await run('suite', { brokerConfig })
 //
-// Arguments on the command line select scenarios whose name contains one of them.
+// If there are command-line arguments, a scenario runs only if its name contains one of the arguments.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { startBroker } from './broker.js'
@@ -13,7 +14,10 @@ const scenarios = []
 const runId = randomBytes(3).toString('hex')
 let uniqueNames = 0
 
-/** Thrown by a scenario that cannot run in this environment. The reason is printed, and counted as skipped. */
+/**
+ * A scenario throws this error if it cannot run in this environment. The runner prints the reason, and counts the
+ * scenario as skipped.
+ */
 export class Skip extends Error {}
 
 export function scenario(name, body, options = {}) {
@@ -25,7 +29,10 @@ export function unique(prefix) {
   return `${prefix}-${runId}-${++uniqueNames}`
 }
 
-/** Resolves with the first truthy result of `probe`. After `deadlineMs` it fails with the description `what`. */
+/**
+ * Calls `probe` repeatedly, and resolves with its first truthy result. If there is none within `deadlineMs`, rejects
+ * with an error that includes `what`, a description of the awaited condition.
+ */
 export async function eventually(what, probe, deadlineMs = 30_000) {
   const end = Date.now() + deadlineMs
   let last

@@ -1,4 +1,5 @@
-// Starts a broker, runs a command with its address, and stops it. For scenarios that are not written in JavaScript.
+// Starts a broker, runs a command against it, and then stops the broker. This script is for scenarios that are not
+// written in JavaScript. Usage:
 //   node with-broker.js [-c KEY=VALUE]... COMMAND [ARGUMENT]...
 // The command finds BOOTSTRAP_SERVERS, RESTART_COMMAND and DATA_DIR in its environment, as broker.js describes them. If
 // BOOTSTRAP_SERVERS is set already, that broker is used.

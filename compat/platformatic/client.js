@@ -83,8 +83,9 @@ export async function produce({
 }
 
 /**
- * Reads `count` messages in a new group, or in `options.groupId`. With `settleMs` it then waits until none arrives for
- * that long. `stream` has options for the client's consume(). Without deserializers keys and values are Buffers.
+ * Reads `count` messages as a member of a new group, or of the group `options.groupId`. If `settleMs` is set, it then
+ * keeps reading until no message has arrived for that long. `stream` holds options for the client's consume(). Keys and
+ * values are Buffers unless deserializers are given.
  */
 export async function consume({
   bootstrap,
@@ -128,8 +129,8 @@ export async function consume({
 }
 
 /**
- * Writes `messages` for the suite compat/cross. Each is { key, value, headers } with strings or null, as `readAll`
- * returns it.
+ * Writes `messages` for the suite compat/cross. Each message has the form that `readAll` returns: { key, value, headers
+ * }, with the data given as strings or null.
  */
 export async function writeAll({ bootstrap, topic, messages, codec }) {
   await produce({ bootstrap, topic, messages, codec })

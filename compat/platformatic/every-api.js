@@ -1,5 +1,5 @@
-// Calls all APIs of the client that the scenarios do not use. Their results do not matter: test/golden/record.js
-// records the requests and responses.
+// Calls each @platformatic/kafka method that the scenarios do not use, so that test/golden/record.js can record the
+// requests and responses. The results of the calls do not matter. Usage:
 //   node every-api.js HOST:PORT
 import { connectAdmin, connectConsumer, connectProducer, produce } from './client.js'
 

@@ -1,5 +1,5 @@
-// A group member for the suite `groups`; see ../groups/members.js. It exits with 1 when it has lost its group, because
-// version 1.35.0 of this client never looks for a new coordinator.
+// This program is a group member for the suite `groups`; see ../groups/members.js. It exits with 1 when it has lost
+// contact with its group coordinator, because version 1.35.0 of @platformatic/kafka never looks for a new coordinator.
 import { Consumer, stringDeserializers } from '@platformatic/kafka'
 
 /** The member exits after this long without a heartbeat, well before the session timeout reassigns its partitions. */

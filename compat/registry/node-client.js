@@ -1,4 +1,5 @@
-// The two clients for Node, as programs that scenarios.js describes. Both send their records with kafkajs.
+// Runs one of the two schema registry clients for Node, with the commands that scenarios.js describes. Both clients
+// send their records with kafkajs. Usage:
 //   node node-client.js kafkajs|confluent write PREFIX
 //   node node-client.js kafkajs|confluent read TOPIC...
 import { readFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 // Each client is a program that gets BOOTSTRAP_SERVERS and SCHEMA_REGISTRY_URL, reads plan.json, and prints JSON:
-//   write PREFIX   For each format it registers schemas/customer and the versions 1 and 2 of schemas/order, which refer
-//                  to it, and writes an order with each version to the topic PREFIX-TYPE. Then it tries version 3,
-//                  which is incompatible. Prints the HTTP status of that attempt, by topic.
+//   write PREFIX   For each schema format, registers schemas/customer and versions 1 and 2 of schemas/order. Both
+//                  versions refer to the customer schema. Writes one order with each version to the topic PREFIX-TYPE.
+//                  Then tries to register the incompatible version 3, and prints the HTTP status for each topic.
 //   read TOPIC...  Prints the decoded orders, by topic.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -25,7 +25,8 @@ function compile(name, text, imports) {
 }
 
 /**
- * Compares the registry with protoc for one file. `imports` has the texts of the imported files that are not built in.
+ * Checks that the schema registry interprets one .proto file in the same way as protoc. `imports` holds the text of
+ * each imported file that is not built in.
  */
 export function checkFile(name, text, imports = {}) {
   const references = Object.keys(imports).map((path) => ({ name: path, subject: path, version: 1 }))

@@ -27,7 +27,10 @@ const ONLY_ODRADEK_LOADS = [
 ]
 /** Stores for which the two programs present different certificates. */
 const OTHER_CERTIFICATES = ['with-trust-store-pem', 'former-issuer-p12', 'two-keys-p12']
-/** True if this Node refuses certificates with short keys. From Node 24.5 on, OpenSSL has a higher security level. */
+/**
+ * True if the running version of Node refuses certificates with short keys. Node 24.5 and later do, because their
+ * OpenSSL has a higher security level.
+ */
 const REFUSES_SHORT_KEYS = process.versions.node.localeCompare('24.5', 'en', { numeric: true }) >= 0
 /** Clients that Apache Kafka serves and Odradek refuses. */
 const ONLY_APACHE_SERVES = [
@@ -51,8 +54,8 @@ const dir = mkdtempSync(join(tmpdir(), 'odradek-stores-'))
 process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
 
 /**
- * Runs a Java program that creates the stores that need keytool. Returns the names of the stores that Apache Kafka
- * cannot load.
+ * Some stores can only be created with keytool, and this function runs a Java program to create them. Returns the names
+ * of the stores that Apache Kafka cannot load.
  */
 function runJava({ stores, commands }) {
   const loads = Object.entries(stores).map(([name, settings]) => [
@@ -110,7 +113,10 @@ function nameJaasFile() {
   process.env.JAVA_TOOL_OPTIONS = `${process.env.KAFKA_OPTS} -XX:TieredStopAtLevel=1`
 }
 
-/** Returns the certificates that a listener sends, in PEM and in their order. Empty unless the handshake succeeds. */
+/**
+ * Returns the certificates that a listener sends, in PEM format and in the order in which they are sent. The result is
+ * empty if the handshake fails.
+ */
 function presentedAt(port, name) {
   // Some builds of OpenSSL do not offer Ed448 unless they are asked to.
   const signatures = name.includes('-ed448-') ? ['-sigalgs', 'ed448'] : []

@@ -31,7 +31,10 @@ const sortedAcls = (text) =>
 const sortedOptions = (line) =>
   line.replace(/(?<=one of these options: ).*/, (list) => list.split(', ').sort().join(', '))
 
-/** Of several formatted directories, Apache Kafka names the first in a hash map, whose size depends on the Java version. */
+/**
+ * If several directories are already formatted, Apache Kafka's message names only one of them. Which one depends on the
+ * order of a hash map, and so on the Java version. The name is therefore left out of the comparison.
+ */
 const withoutFormattedDirectory = (line) =>
   line.replace(/(?<=^Log directory )\S+(?= is already formatted)/, 'DIRECTORY')
 

@@ -1,4 +1,5 @@
-// Runs each script of command-lines.js with Apache Kafka's tools, then with ours, and compares the results line by line.
+// Runs each script of command-lines.js first with Apache Kafka's tools and then with Odradek's, and compares the
+// results line by line.
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// Runs the command-line tools of Odradek and of Apache Kafka. Each runner takes the words of a command line and its
-// standard input, and resolves to { code, stdout, stderr }.
+// Provides functions that run the command-line tools of Odradek and of Apache Kafka. Each function takes the words of a
+// command line and the text for standard input, and resolves to { code, stdout, stderr }.
 import { execFile, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
@@ -30,7 +30,10 @@ export const ours = (words, input) =>
     child.stdin.on('error', () => {}).end(input)
   })
 
-/** Starts the one JVM in which all of Apache Kafka's tools run. It ends with this process, when its input closes. */
+/**
+ * Starts a single JVM in which all of Apache Kafka's tools run. The JVM exits when its standard input closes, which
+ * happens when this process ends.
+ */
 export function startApacheTools() {
   const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dorg.slf4j.simpleLogger.defaultLogLevel=off']
   const jvm = spawn('java', [...options, '-cp', here('target/jars/*'), here('ApacheTools.java')], {

@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { array, boolean, int8, int16, int32, string } from '../schema/types.ts'
 
 /**
- * IncrementalAlterConfigs sets, deletes, appends to or subtracts from single configuration values (KIP-339). v1 is
- * flexible.
+ * IncrementalAlterConfigs changes individual configuration keys. It can set or delete a value, and add items to or
+ * remove items from a list value (KIP-339). v1 is flexible.
  */
 
 export const IncrementalAlterConfigsRequest = message(

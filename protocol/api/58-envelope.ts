@@ -2,7 +2,8 @@ import { message } from '../schema/message.ts'
 import { bytes, int16 } from '../schema/types.ts'
 
 /**
- * Envelope wraps a client's request that a broker forwards to the controller, with the client's principal (KIP-590).
+ * With Envelope, a broker forwards a client's request to the controller, together with the client's principal
+ * (KIP-590).
  */
 
 export const EnvelopeRequest = message(

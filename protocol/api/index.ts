@@ -119,9 +119,9 @@ import {
 import { UnregisterControllerRequest, UnregisterControllerResponse } from './94-unregister-controller.ts'
 
 /**
- * This file lists the APIs for clients, brokers and controllers, with the keys 0 to 94. Keys 4 to 7 are left out,
- * because Kafka 4.0 removed them. Every released version of each API is defined, and the handlers in src/api determine
- * which versions are served.
+ * This file lists the APIs that clients, brokers and controllers use. Their API keys range from 0 to 94. Keys 4 to 7
+ * are left out, because Kafka 4.0 removed them. Every released version of each API is defined, and the handlers in
+ * src/api determine which versions are served.
  */
 
 /** Kinds of listener on which Apache Kafka serves an API. */

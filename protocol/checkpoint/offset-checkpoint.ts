@@ -8,14 +8,17 @@ export interface OffsetCheckpointEntry {
 }
 
 /**
- * Returns the text of recovery-point-offset-checkpoint, log-start-offset-checkpoint, replication-offset-checkpoint and
- * cleaner-offset-checkpoint, which share one format.
+ * Returns the text of an offset checkpoint file. Four files have this format: recovery-point-offset-checkpoint,
+ * log-start-offset-checkpoint, replication-offset-checkpoint and cleaner-offset-checkpoint.
  */
 export function encodeOffsetCheckpoint(entries: Iterable<OffsetCheckpointEntry>): string {
   return encodeCheckpoint(Array.from(entries, ({ topic, partition, offset }) => `${topic} ${partition} ${offset}`))
 }
 
-/** Returns the entries of an offset checkpoint file, which may be in any order. @throws DecodeError */
+/**
+ * Parses an offset checkpoint file, and returns its entries. The file may list them in any order. Throws a DecodeError
+ * if the text is malformed.
+ */
 export function decodeOffsetCheckpoint(text: string): OffsetCheckpointEntry[] {
   return decodeCheckpoint(text, 'offset checkpoint', 3).map(([topic, partition, offset]) => ({
     topic: topic!,

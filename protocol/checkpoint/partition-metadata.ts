@@ -4,7 +4,10 @@ import { parseInt32 } from './numbers.ts'
 
 const VERSION = 0
 
-/** Returns the text of a partition's partition.metadata, which holds its topic id (KIP-516). No newline at the end. */
+/**
+ * Returns the text of a partition.metadata file, which holds the partition's topic id (KIP-516). The text does not end
+ * with a newline.
+ */
 export function encodePartitionMetadata(topicId: string): string {
   return `version: ${VERSION}\ntopic_id: ${topicId}`
 }

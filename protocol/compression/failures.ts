@@ -1,6 +1,9 @@
 import { ErrorCode, ProtocolError } from '../errors.ts'
 
-/** Limit for data that is decompressed into one buffer, so that a small batch cannot exhaust the memory. */
+/**
+ * The maximum size of data that is decompressed into one buffer. It keeps a small compressed batch from exhausting the
+ * memory.
+ */
 export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024
 
 /**

@@ -7,7 +7,10 @@ import { loadPackage } from './packages.ts'
 /** The header that Java writes (RFC 1952): no time, no extra flags, operating system unknown. */
 const HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
 const TRAILER_BYTES = 8
-/** Node's zlib is three times as fast as pako, but cannot stream synchronously. It is used for data up to this size. */
+/**
+ * Node's zlib is used if the decompressed data has at most this size, and pako is used otherwise. zlib is three times
+ * as fast as pako, but cannot stream synchronously.
+ */
 const MAX_BYTES_AT_ONCE = 16 * 1024 * 1024
 const MAX_EXPANSION = 1032
 const MIN_CHUNK_BYTES = 64
@@ -63,7 +66,10 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
   else yield* inflateInPieces(data, strict)
 }
 
-/** Decompresses with Node's zlib in one call. Returns undefined if the result would be too large for that. */
+/**
+ * Decompresses with Node's zlib in one call. Returns undefined if the size that the gzip trailer declares exceeds
+ * MAX_BYTES_AT_ONCE, or if the output does not fit in the buffer that was allocated for the declared size.
+ */
 function inflateAtOnce(data: Buffer): Buffer | undefined {
   if (data.length < HEADER.length + TRAILER_BYTES) throw undecodable('gzip', 'truncated member')
   // The last 4 bytes of gzip data declare the decompressed size of its last stream. That is only a hint, but it usually

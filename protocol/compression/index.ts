@@ -44,7 +44,7 @@ export interface Encoder {
 /**
  * Returns an encoder with Apache Kafka's framing. The zstd encoder writes a separate frame for each call of `encode`.
  *
- * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE for zstd below magic 2
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the codec is zstd and `magic` is less than 2
  */
 export function createEncoder(codec: Codec, { level, magic = 2 }: CompressOptions = {}): Encoder {
   switch (codec) {
@@ -66,7 +66,8 @@ export function createEncoder(codec: Codec, { level, magic = 2 }: CompressOption
 
 /**
  * Compresses the records of a batch. Codec.NONE returns `data` itself.
- * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE: the codec's package is missing, or zstd below magic 2
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the codec's npm package is missing, or if the codec is zstd and
+ *   `magic` is less than 2
  */
 export function compress(codec: Codec, data: Buffer, options?: CompressOptions): Buffer {
   const parts = createEncoder(codec, options).encode(data, true)
@@ -78,8 +79,10 @@ export function compress(codec: Codec, data: Buffer, options?: CompressOptions):
  * A yielded buffer may be empty, and is valid only until the next buffer is requested.
  *
  * @param codec the codec id in the attributes of the batch, which may be invalid
- * @throws ProtocolError UNKNOWN_SERVER_ERROR: codec ids 5 to 7, or malformed data; UNSUPPORTED_COMPRESSION_TYPE: the
- *   codec's package is missing, or zstd below magic 2; MESSAGE_TOO_LARGE: a snappy block above MAX_DECOMPRESSED_BYTES
+ * @throws ProtocolError UNKNOWN_SERVER_ERROR if the codec id is 5, 6 or 7, or if the data is malformed
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the codec's npm package is missing, or if the codec is zstd and
+ *   `magic` is less than 2
+ * @throws ProtocolError MESSAGE_TOO_LARGE if a snappy block decompresses to more than MAX_DECOMPRESSED_BYTES
  */
 export function decompressInPieces(
   codec: number,
@@ -115,7 +118,8 @@ function piecesOf(
 
 /**
  * Decompresses the records of a batch into one buffer.
- * @throws ProtocolError MESSAGE_TOO_LARGE for more than `maxBytes`; errors of `decompressInPieces`
+ * @throws ProtocolError MESSAGE_TOO_LARGE if the output exceeds `maxBytes`
+ * @throws any error that `decompressInPieces` throws
  */
 export function decompress(codec: number, data: Buffer, options: DecompressOptions = {}): Buffer {
   const { maxBytes = MAX_DECOMPRESSED_BYTES } = options
@@ -137,7 +141,7 @@ let scratch: Scratch | undefined
  * Java client cannot read is refused. Returns undefined if the output exceeds 8 MiB, or if the codec splits it into
  * very many buffers.
  *
- * @throws as `decompressInPieces`
+ * @throws any error that `decompressInPieces` throws
  */
 export function decompressToScratch(codec: number, data: Buffer): Buffer | undefined {
   scratch ??= new Scratch()

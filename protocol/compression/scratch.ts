@@ -4,7 +4,10 @@ import { compileWasm, createWasmMemory, instantiateWasm } from './webassembly.ts
 const SCRATCH_BYTES = 8 * 1024 * 1024
 /** The largest block of an LZ4 frame. */
 const MAX_BLOCK_BYTES = 4 * 1024 * 1024
-/** Spare bytes after the input and the output, because the decoders read and write a little beyond their limits. */
+/**
+ * The number of spare bytes after the input area and after the output area. They are needed because the WebAssembly
+ * decoders read and write a little beyond the end of each area.
+ */
 const SLACK_BYTES = 64
 /**
  * The address in the WebAssembly memory to which a compressed block is copied for decoding. The decompressed bytes are
@@ -45,7 +48,10 @@ export class Scratch {
     this.#used = 0
   }
 
-  /** Appends decompressed bytes, or returns false if they do not fit. The output of `decode` is not copied again. */
+  /**
+   * Appends decompressed bytes to this buffer, or returns false if they do not fit. Bytes that `decode` has returned
+   * are already in place, so they are not copied.
+   */
   add(piece: Buffer): boolean {
     if (this.#used + piece.length > SCRATCH_BYTES) return false
     if (piece.buffer !== this.#memory.buffer) this.#memory.set(piece, this.#used)

@@ -8,7 +8,9 @@ const rotateLeft = (value: number, bits: number) => (value << bits) | (value >>>
 const round = (lane: number, input: number) =>
   Math.imul(rotateLeft((lane + Math.imul(input, PRIME_2)) | 0, 13), PRIME_1)
 
-/** Returns the 32-bit xxHash of `buffer[start, end)` as an unsigned number: the checksum in LZ4 frames. */
+/**
+ * Returns the 32-bit xxHash of `buffer[start, end)` as an unsigned number. LZ4 frames use this hash as their checksum.
+ */
 export function xxhash32(buffer: Buffer, start = 0, end = buffer.length, seed = 0): number {
   const length = end - start
   let at = start

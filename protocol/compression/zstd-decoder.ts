@@ -6,8 +6,8 @@ import { canDecodeNatively, nativePieces } from './zstd-native.ts'
 
 /**
  * This file decompresses zstd with a WebAssembly build of libzstd, which works on every version of Node. It handles the
- * cases that the native decoder (zstd-native.ts) leaves out: large frames, concatenated frames, and reporting errors in
- * invalid data.
+ * input that the native decoder (zstd-native.ts) does not: large frames and concatenated frames. It also reports the
+ * errors in invalid data.
  */
 
 /** The C functions of libzstd. Their pointer arguments are addresses in `memory`. */
@@ -28,8 +28,8 @@ let compiled: object | undefined
 let idle: Decoder | undefined
 
 /**
- * Compiles the WebAssembly from the base64 string in the package's source. The package's own loader is asynchronous,
- * and creates only one shared instance.
+ * Compiles libzstd's WebAssembly module from the base64 string in the npm package's source code. The package's own
+ * loader is not used, because it is asynchronous and creates only one shared instance.
  */
 function compile(): object {
   const source = readPackageFile(resolvePackage(`${PACKAGE}/stream`)).toString('latin1')

@@ -37,7 +37,8 @@ export function compressZstd(data: Buffer, level: number): Buffer {
 }
 
 /**
- * Initializes the zstd package synchronously, through its `instantiateWasm` hook. By default it starts asynchronously.
+ * Initializes the zstd package synchronously, through its `instantiateWasm` hook. Without that hook, the package would
+ * initialize itself asynchronously.
  */
 function start(): Zstd {
   try {

@@ -24,7 +24,10 @@ interface ZlibStream {
  * The value of the flush mode `ZSTD_e_continue`. It tells Node that more input may follow, so the stream stays open.
  */
 const CONTINUE = 0
-/** A frame that holds the text "ok", with which the private properties are tested before their first use. */
+/**
+ * A zstd frame that holds the text "ok". This file relies on private properties of Node's zlib streams, and decodes
+ * this frame before their first use to check that they work.
+ */
 const SAMPLE_FRAME = '28b52ffd20021100006f6b'
 
 let isUsable: boolean | undefined
@@ -53,8 +56,9 @@ function decodesSample(): boolean {
 }
 
 /**
- * Decompresses one frame. Each yielded buffer overwrites the previous buffer. Returns undefined at the end of the frame.
- * If libzstd refuses the frame, it returns the number of bytes that it has yielded.
+ * Decompresses one frame. Each yielded buffer overwrites the previous buffer. The generator's return value is undefined
+ * if the whole frame was decoded. If libzstd refuses the frame, the return value is the number of bytes that were
+ * yielded before the error.
  */
 export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer, number | undefined, void> {
   const stream = idleStream ?? (zlib.createZstdDecompress() as unknown as ZlibStream).on('error', () => {})

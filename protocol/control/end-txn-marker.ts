@@ -2,8 +2,8 @@ import { message } from '../schema/message.ts'
 import { int32 } from '../schema/types.ts'
 
 /**
- * Value of the marker that commits or aborts a producer's transaction in a partition (KIP-98), without the int16
- * version before it.
+ * The value of the marker that commits or aborts a producer's transaction in a partition (KIP-98). In the record, an
+ * int16 version precedes these fields.
  */
 
 export const EndTxnMarker = message(

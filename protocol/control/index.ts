@@ -11,8 +11,9 @@ import { SnapshotHeaderRecord } from './snapshot-header-record.ts'
 import { VotersRecord } from './voters-record.ts'
 
 /**
- * Encodes and decodes the values of control records. Each value begins with an int16 version. In the metadata log, that
- * is the message's first field, `version`. In a transaction marker, the version precedes the message.
+ * This file encodes and decodes the values of control records. Each value begins with an int16 version. In a control
+ * record of the metadata log, the version is the first field of the message. In a transaction marker, the version
+ * precedes the message.
  */
 
 const MESSAGES = {
@@ -47,7 +48,10 @@ export function encodeControlValue<Type extends ControlType>(type: Type, value: 
   return writer.finishContiguous()
 }
 
-/** Decodes a control record. Returns undefined for an unknown type, which readers skip. @throws DecodeError */
+/**
+ * Decodes a control record. Returns undefined for an unknown type, which readers skip. Throws a DecodeError if the
+ * value is malformed.
+ */
 export function decodeControlRecord(type: number, value: Buffer): ControlRecord | undefined {
   if (!Object.hasOwn(MESSAGES, type)) return undefined
   const message: AnyMessage = MESSAGES[type as ControlType]

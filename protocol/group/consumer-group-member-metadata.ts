@@ -28,8 +28,9 @@ export const ConsumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
-    // This field's default must not be null, because a tagged field that equals its default is not written. Apache
-    // Kafka needs the explicit null: if the tag is absent, it takes the member for a classic member.
+    // A null in this field must be written explicitly, because Apache Kafka treats the member as a classic member if
+    // the tag is absent. A tagged field that equals its default is not written, so null must not be this field's
+    // default.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),

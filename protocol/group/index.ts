@@ -138,7 +138,7 @@ export const encodeGroupRecord = (record: GroupRecordInput): KeyAndValue => RECO
 /**
  * Decodes a record of `__consumer_offsets`. Returns undefined for an unknown record type.
  *
- * @throws DecodeError
+ * @throws DecodeError if the key or the value is malformed, or if the value's version is unknown
  */
 export const decodeGroupRecord = (key: Buffer, value: Buffer | null): GroupRecord | undefined =>
   RECORDS.decode(key, value)

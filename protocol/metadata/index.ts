@@ -111,9 +111,6 @@ export function metadataRecordType(bytes: Buffer): MetadataRecordType | undefine
 /**
  * Decodes a record of the metadata log. Throws a DecodeError if the record is malformed, or if its frame version, type
  * or version is unknown. Unknown records cannot be skipped, because the node would then have wrong metadata.
- *
- * @throws DecodeError, also for an unknown frame version, type or version: a node that skipped a record would have a
- *   wrong metadata image
  */
 export function decodeMetadataRecord(bytes: Buffer): MetadataRecord {
   const reader = new Reader(bytes)

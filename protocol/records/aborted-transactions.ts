@@ -6,7 +6,8 @@ interface Aborted {
 }
 
 /**
- * Finds the batches that a read_committed consumer skips, from the aborted transactions of a Fetch response (KIP-98).
+ * Uses the list of aborted transactions in a Fetch response to determine which batches a read_committed consumer must
+ * skip (KIP-98).
  */
 export class AbortedTransactions {
   /** The aborted transactions that begin after the last batch seen so far, sorted by first offset. */

@@ -94,7 +94,10 @@ export function producerFields({ producerId, producerEpoch, baseSequence, isTran
   return { producerId, producerEpoch, baseSequence, isTransactional, isControl }
 }
 
-/** Returns a v2 batch with the same records in another codec. The result has base offset 0 and CreateTime. */
+/**
+ * Returns a v2 batch that has the same records, compressed with another codec. The result has the base offset 0 and the
+ * timestamp type CreateTime.
+ */
 export function* recompress(batch: BatchView, options: CompressorOptions): Steps<Buffer> {
   const records = new Compressor(options)
   const input = new PieceInput(decompressInPieces(batch.codec, batch.recordBytes))

@@ -102,7 +102,10 @@ export class BatchView {
     return this.buffer[this.start + BatchField.MAGIC] as Magic
   }
 
-  /** The first offset. A compressed legacy message gives its last offset, since the first is in the compressed data. */
+  /**
+   * The first offset of the batch. For a compressed legacy message this getter returns the last offset instead, because
+   * the first offset is stored only inside the compressed data.
+   */
   get baseOffset(): number {
     return readInt64(this.buffer, this.start)
   }
@@ -165,7 +168,10 @@ export class BatchView {
     return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.LAST_OFFSET_DELTA) : 0
   }
 
-  /** Base of the records' timestamp deltas, in ms: the first record's timestamp, or the delete horizon. */
+  /**
+   * The timestamp in ms to which the records' timestamp deltas are added. It is the delete horizon if the batch has
+   * one, and otherwise the first record's timestamp.
+   */
   get baseTimestamp(): number {
     return this.magic === 2 ? readInt64(this.buffer, this.start + BatchField.BASE_TIMESTAMP) : this.maxTimestamp
   }
@@ -233,8 +239,8 @@ export class BatchView {
   }
 
   /**
-   * Sets timestamp type and maximum timestamp of a v2 batch, and updates the checksum. Writes nothing if both are
-   * unchanged.
+   * Sets the timestamp type and the maximum timestamp of a v2 batch, and updates the checksum. Writes nothing if both
+   * are unchanged.
    */
   setTimestamps(type: TimestampType, maxTimestamp: Int64): void {
     if (this.timestampType === type && this.maxTimestamp === maxTimestamp) return
@@ -273,7 +279,9 @@ export function writeBatchCrc(buffer: Buffer, start: number, end: number): void 
 }
 
 /**
- * Returns the total size that the entry at `at` declares. The buffer must hold its first 17 bytes.
+ * Returns the total size that the batch or legacy message at position `at` declares in its header. The buffer must hold
+ * at least the first 17 bytes of that header.
+ *
  * @throws ProtocolError CORRUPT_MESSAGE for an invalid size or magic
  */
 export function claimedBatchSize(buffer: Buffer, at: number): number {

@@ -48,7 +48,10 @@ export interface BatchHeader {
   baseSequence?: number
   isTransactional?: boolean
   isControl?: boolean
-  /** When tombstones may be removed, in milliseconds. It is stored as the base timestamp (KIP-534). */
+  /**
+   * The time from which compaction may remove tombstones, in milliseconds. It is stored as the base timestamp
+   * (KIP-534).
+   */
   deleteHorizonMs?: number | undefined
   /**
    * The batch's last offset delta, by default that of its last record. Compaction keeps this value even if it removes
@@ -63,7 +66,8 @@ export interface BatchInput extends BatchHeader {
 
 /**
  * Builds a v2 batch.
- * @throws ProtocolError UNKNOWN_SERVER_ERROR for a timestamp below -1, as in Apache Kafka; errors of `compress`
+ * @throws ProtocolError UNKNOWN_SERVER_ERROR for a timestamp below -1, as in Apache Kafka
+ * @throws any error that `compress` throws
  */
 export function buildBatch(input: BatchInput): Buffer {
   const { records } = input

@@ -27,7 +27,9 @@ export function controlKey(type: ControlType): Buffer {
 }
 
 /**
- * Returns the type of a control record; it may be unknown, since later releases may add types.
+ * Returns the type of a control record. The result may be a type that this code does not know, because later Kafka
+ * releases may add types.
+ *
  * @throws ProtocolError INVALID_RECORD if the key is missing or too short, or has a negative version
  */
 export function parseControlKey(key: Buffer | null): number {
@@ -46,7 +48,10 @@ export interface ControlBatchInput {
   records: readonly { type: ControlType; value: Buffer }[]
 }
 
-/** Builds a control batch of the metadata log: leader change, snapshot header and footer, voters and so on. */
+/**
+ * Builds a control batch for the metadata log. Such a batch holds, for example, a leader change, a snapshot header or
+ * footer, or the set of voters.
+ */
 export function buildControlBatch({ timestamp, records, ...header }: ControlBatchInput): Buffer {
   return buildBatch({
     ...header,

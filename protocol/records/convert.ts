@@ -20,8 +20,8 @@ export interface DownConvertOptions {
   /** The fetch offset. Records before this offset are left out if their batch is uncompressed. */
   firstOffset?: number
   /**
-   * The size that was already declared for the records. A shorter result is padded to this size with a truncated batch,
-   * which the client ignores.
+   * The minimum size of the result. A shorter result is padded to this size with a truncated batch, which the client
+   * ignores.
    */
   fillToBytes?: number
 }
@@ -32,8 +32,9 @@ export interface DownConvertOptions {
  * one is not changed. The conversion stops at a zstd batch, which these clients cannot read.
  *
  * @param entries buffers of complete entries; a truncated last one is skipped
- * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the first batch to be converted is zstd; MESSAGE_TOO_LARGE
- *   for a batch that is too large to convert; errors of reading
+ * @throws ProtocolError UNSUPPORTED_COMPRESSION_TYPE if the first batch to be converted is compressed with zstd
+ * @throws ProtocolError MESSAGE_TOO_LARGE if a batch is too large to convert
+ * @throws any error that occurs while the records of a batch are decompressed or decoded
  */
 export function downConvert(entries: readonly Buffer[], magic: LegacyMagic, options: DownConvertOptions = {}): Buffer {
   const parts: Buffer[] = []

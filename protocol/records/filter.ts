@@ -19,9 +19,11 @@ export interface FilterOptions {
 }
 
 /**
- * Returns a v2 batch with the records for which `keep` returns true; undefined if there are none. The records keep
- * their offsets and timestamps, and a v2 batch keeps its range of offsets, its leader epoch and its producer.
- * @throws as `walkRecords`
+ * Returns a v2 batch with the records for which `keep` returns true, or undefined if there are no such records. The
+ * records keep their offsets and timestamps. If the input is a v2 batch, the result also keeps its offset range, leader
+ * epoch and producer.
+ *
+ * @throws any error that `walkRecords` throws
  */
 export function* filterRecords(
   batch: BatchView,

@@ -1,6 +1,6 @@
 /**
- * Reads and writes big-endian integers. These functions replace the methods of Buffer, which Node 20 does not inline,
- * because the header of each batch is read many times.
+ * These functions read and write big-endian integers. They are used instead of the methods of Buffer, which Node 20
+ * does not inline. Speed matters here, because the header of each batch is read many times.
  */
 
 /** An int64 without rounding: a number where that is exact, otherwise a bigint. */

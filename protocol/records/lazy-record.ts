@@ -13,9 +13,11 @@ export interface LazyRecord extends Omit<DecodedRecord, 'headers'> {
 const NO_BYTES = Buffer.alloc(0)
 
 /**
- * Decodes the records of a v2 batch one at a time. The time for a record does not depend on its size.
+ * Decodes the records of a v2 batch one at a time. The time that it takes to decode a record does not depend on the
+ * record's size.
+ *
  * @param body the records, decompressed
- * @throws ProtocolError INVALID_RECORD
+ * @throws ProtocolError INVALID_RECORD if a record is malformed
  */
 export function* lazyRecords(batch: BatchView, body: Buffer): Generator<LazyRecord, void, undefined> {
   const { baseOffset, baseTimestamp, maxTimestamp, recordCount } = batch
@@ -37,7 +39,10 @@ export function* lazyRecords(batch: BatchView, body: Buffer): Generator<LazyReco
   }
 }
 
-/** Yields the headers of a record, with their keys still as bytes. @throws ProtocolError INVALID_RECORD */
+/**
+ * Yields the headers of a record, with their keys still as bytes. Throws a ProtocolError with INVALID_RECORD if a
+ * header is malformed.
+ */
 export function* headersOf(record: LazyRecord): Generator<{ key: Buffer; value: Buffer | null }, void, undefined> {
   const cursor = new Cursor(record.headerBytes, 0, record.headerBytes.length)
   for (let index = 0; index < record.headerCount; index++) {

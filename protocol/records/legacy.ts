@@ -30,8 +30,10 @@ export type LegacyMagic = 0 | 1
  * Decodes a legacy message (magic 0 or 1). If it is a compressed wrapper, returns the messages inside it and verifies
  * their checksums. The caller must verify the checksum of the outer message.
  *
- * @throws ProtocolError INVALID_RECORD: a wrapper that is empty, nested or of mixed magic, invalid lengths or offsets;
- *   CORRUPT_MESSAGE: a wrapped message with an invalid size or a wrong checksum; errors of `decompress`
+ * @throws ProtocolError INVALID_RECORD if a length or an offset is invalid, if the wrapper is empty, or if it contains
+ *   another wrapper or a message with a different magic
+ * @throws ProtocolError CORRUPT_MESSAGE if a message inside the wrapper has an invalid size or a wrong checksum
+ * @throws any error that `decompress` throws
  */
 export function readMessages(
   entry: BatchView,

@@ -35,8 +35,8 @@ export function inflateRecords(batch: BatchView, { maxBytes }: ReadOptions = {})
 /**
  * Decodes the records of a v2 batch one at a time. With LogAppendTime each has the batch's timestamp.
  * @param body the result of `inflateRecords`, if the caller already has it
- * @throws ProtocolError INVALID_RECORD if a record is malformed or the number of records is wrong; errors of
- *   `decompress`
+ * @throws ProtocolError INVALID_RECORD if a record is malformed or the number of records is wrong
+ * @throws any error that `decompress` throws
  */
 export function* readRecords(
   batch: BatchView,
@@ -98,7 +98,7 @@ export interface RecordScan {
  * faster than `walkRecords`, because it has no callback to run for each record.
  *
  * @param body the records, decompressed
- * @throws ProtocolError INVALID_RECORD
+ * @throws ProtocolError INVALID_RECORD if the records are malformed
  */
 export function scanRecords(batch: BatchView, body?: Buffer): RecordScan {
   const { baseTimestamp, recordCount } = batch

@@ -16,11 +16,12 @@ const MAX_VARINT_BYTES = 5
 const MAX_BYTES_BEFORE_KEY = 26
 
 /**
- * Visits the records of a batch of any format and codec in order. Decompresses in pieces, and creates no object for a
- * record or header, so that the memory does not depend on the size of the records.
+ * Visits the records of a batch in order, whatever its format and codec. It decompresses the batch piece by piece and
+ * creates no object for a record or a header, so its memory use does not depend on the size of the records.
  *
  * @returns whether all records were visited
- * @throws ProtocolError INVALID_RECORD or CORRUPT_MESSAGE for malformed records; errors of `decompressInPieces`
+ * @throws ProtocolError INVALID_RECORD or CORRUPT_MESSAGE for malformed records
+ * @throws any error that `decompressInPieces` throws
  */
 export function walkRecords(
   batch: BatchView,

@@ -8,8 +8,9 @@ import type { Decoder, Encoder, Layout } from './message.ts'
 import { EMPTY_BYTES } from './types.ts'
 
 /**
- * Generates codecs as JavaScript source: for each version of a message, one function per struct and array. This is the
- * only file that evaluates generated source; `source.ts` restricts what the source may contain.
+ * This file generates encoders and decoders as JavaScript source code. For each version of a message, it generates one
+ * function per struct and per array. No other file evaluates generated code, and `source.ts` restricts what that code
+ * may contain.
  */
 
 let allowed: boolean | undefined

@@ -12,7 +12,7 @@ const STEP_ELEMENTS = 2048
  * between two elements of a top-level array. The number of array elements nested in each such element is limited by the
  * reader's `pieceElements`.
  *
- * @throws DecodeError
+ * @throws DecodeError if the message is malformed or exceeds the reader's limits
  */
 export function* decodeInSteps(layout: Layout, reader: Reader): Steps<unknown> {
   const { struct, version, flexible } = layout

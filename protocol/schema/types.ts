@@ -3,8 +3,8 @@ import { ZERO_UUID } from '../wire/uuid.ts'
 import type { BytesInput } from '../wire/writer.ts'
 
 /**
- * Field types for message definitions: `int32`, `string.nullable()`, `array({ ... }).since(3)`. A field is immutable;
- * each modifier returns a changed copy.
+ * This file defines the field types for message definitions, such as `int32`, `string.nullable()` and `array({ ...
+ * }).since(3)`. A field is immutable, so each modifier returns a changed copy.
  */
 
 type Scalar =
@@ -220,7 +220,10 @@ const hasLength = (type: Type): boolean =>
 
 export const isPresent = (spec: FieldSpec, version: number): boolean => spec.since <= version && version <= spec.until
 
-/** Returns the minimum size of a value in a version, to check an array's length against the remaining bytes. */
+/**
+ * Returns the minimum encoded size of a value of this type in the given version. Decoders use it to check that an
+ * array's declared length can fit in the remaining bytes.
+ */
 export function minBytes(type: Type, version: number, flexible: boolean): number {
   if (hasLength(type) && flexible) return 1
   if (type.kind === 'array') return 4
@@ -271,6 +274,7 @@ function emptyOf(type: Type): unknown {
 }
 
 /**
- * Returns the byte that marks a null struct. It differs in a tagged field, where Apache Kafka reads an unsigned varint.
+ * Returns the byte that marks a null struct. It is normally -1, but it is 0 in a tagged field, because Apache Kafka
+ * reads the marker there as an unsigned varint.
  */
 export const nullMarker = (spec: FieldSpec): number => (spec.tag === undefined ? -1 : 0)

@@ -24,7 +24,7 @@ export const encodeShareRecord = (record: ShareRecordInput): KeyAndValue => RECO
 /**
  * Decodes a record of `__share_group_state`. Returns undefined for an unknown record type.
  *
- * @throws DecodeError
+ * @throws DecodeError if the key or the value is malformed, or if the value's version is unknown
  */
 export const decodeShareRecord = (key: Buffer, value: Buffer | null): ShareRecord | undefined =>
   RECORDS.decode(key, value)

@@ -28,12 +28,13 @@ export const MAX_SHARE_PARTITIONS = 50_000
 export const TOO_MANY_SHARE_PARTITIONS = `The broker serves ${MAX_SHARE_PARTITIONS} share partitions, which is its limit.`
 
 /**
- * Limits on how many offset ranges, each with its own delivery state, partition leaders and share coordinators keep.
+ * Partition leaders and share coordinators track the delivery state of records by offset range. These limits say how
+ * many such ranges they may keep.
  */
 export const STATE_RANGES = {
   /**
-   * The most offset ranges with their own delivery state that one share partition may have. Not many more would fit in
-   * a record of `__share_group_state`.
+   * The most offset ranges with their own delivery state that one share partition may have. The limit is close to the
+   * number of ranges that fit in one record of `__share_group_state`.
    */
   ofPartition: 50_000,
   /**

@@ -15,7 +15,10 @@ export const isDone = (state: number): boolean =>
  */
 export const ACKNOWLEDGE_TYPE = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
 
-/** Start offset of a share partition that has not been read yet. `share.auto.offset.reset` decides where it begins. */
+/**
+ * The placeholder for the start offset of a share partition that has not been read yet. At the first read,
+ * `share.auto.offset.reset` determines the real start offset.
+ */
 export const NO_START_OFFSET = -1
 
 /** A share partition: a partition as one share group reads it. */

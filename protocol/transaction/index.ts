@@ -20,7 +20,7 @@ export const encodeTransactionRecord = (record: TransactionRecordInput): KeyAndV
 /**
  * Decodes a record of `__transaction_state`. Returns undefined for an unknown record type.
  *
- * @throws DecodeError
+ * @throws DecodeError if the key or the value is malformed, or if the value's version is unknown
  */
 export const decodeTransactionRecord = (key: Buffer, value: Buffer | null): TransactionRecord | undefined =>
   RECORDS.decode(key, value)

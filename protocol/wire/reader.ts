@@ -27,8 +27,8 @@ export const tooManyInOnePiece = ({ pieceElements }: ElementLimits): DecodeError
   new DecodeError(`more than ${pieceElements} elements in arrays that are handled in one piece`)
 
 /**
- * Reads Kafka's primitive types (protocol guide, "Protocol Primitive Types") from a range of a buffer.
- * Every read is checked against the bytes that remain and throws DecodeError; byte values are slices, not copies.
+ * Reads Kafka's primitive types (protocol guide, "Protocol Primitive Types") from a range of a buffer. A read throws a
+ * DecodeError if too few bytes remain. Byte arrays are returned as slices of the buffer, not as copies.
  */
 export class Reader {
   readonly buffer: Buffer
@@ -93,8 +93,8 @@ export class Reader {
   }
 
   /**
-   * Reads an int64 that is below 2^53 in real use (offset, timestamp, duration) as a number. A client may send a larger
-   * value. That value is rounded, but still compares correctly with every real value.
+   * Reads an int64 as a number. This is for offsets, timestamps and durations, which in practice stay below 2^53. If a
+   * client sends a larger value, the value is rounded, but it still compares correctly with every realistic value.
    */
   int53(): number {
     return this.int32() * TWO_POW_32 + this.uint32()
@@ -293,8 +293,8 @@ export class Reader {
   }
 
   /**
-   * Reads a compact string of at most 32767 bytes. A compact length could be greater, but decoded strings are later
-   * written to records whose lengths are int16.
+   * Reads a compact string of at most 32767 bytes. The compact encoding allows longer strings, but decoded strings are
+   * later written to records that store a string's length as an int16.
    */
   #compactText(length: number): string {
     if (length > MAX_STRING_BYTES) throw new DecodeError(`string of ${length} bytes, the limit is ${MAX_STRING_BYTES}`)

@@ -1,5 +1,6 @@
 /**
- * Kafka's UUIDs: 16 bytes on the wire, 22 characters of URL-safe base64 without padding in text (KIP-516).
+ * This file handles Kafka's UUIDs. A UUID takes 16 bytes on the wire. As text, it is 22 characters of URL-safe base64
+ * without padding (KIP-516).
  */
 
 /** As a topic id, this UUID means that there is no id. As a directory id, it means MIGRATING (KIP-858). */

@@ -176,7 +176,10 @@ export class Writer {
     else this.string(value)
   }
 
-  /** Writes a compact string. As in Apache Kafka it is limited to 32767 bytes, although its length could be greater. */
+  /**
+   * Writes a compact string. As in Apache Kafka, the string is limited to 32767 bytes, although the compact encoding
+   * allows longer strings.
+   */
   compactString(value: string): void {
     const size = stringSize(value)
     this.uvarint(size + 1)
@@ -228,7 +231,10 @@ export class Writer {
     this.#push(Buffer.isBuffer(value) ? value : Buffer.from(value.buffer, value.byteOffset, value.length))
   }
 
-  /** Writes a tagged field: tag, size, and the bytes of `content`, which must not be used afterwards (KIP-482). */
+  /**
+   * Writes a tagged field (KIP-482), which consists of the tag, the size and the bytes of `content`. The writer
+   * `content` must not be used afterwards.
+   */
   tagged(tag: number, content: Writer): void {
     this.uvarint(tag)
     this.uvarint(content.byteLength)

@@ -2,8 +2,9 @@
  * Produce: v0-13
  *
  * Behavior
- * - Each partition succeeds or fails separately; the replica manager validates and appends.
- * - acks=0 has no response; an error with acks=0 closes the connection, because the client has no other sign of it.
+ * - Each partition succeeds or fails separately. The replica manager validates and appends the batches.
+ * - A request with acks=0 gets no response. If it fails, the broker closes the connection, because the client has no
+ *   other way to notice the error.
  * - Requires WRITE on each topic, and on the transactional id if a batch belongs to a transaction.
  * - Never creates a topic. Only the client id `__admin_client` may write to internal topics.
  * - Before the first batch of a transaction, the leader asks the transaction's coordinator whether the partition
@@ -11,7 +12,7 @@
  *
  * Version notes
  * - v0-2 carry message sets of magic 0 or 1, which are stored as magic 2. Apache Kafka 4 advertises these versions for
- *   librdkafka (KAFKA-18659) and refuses them.
+ *   librdkafka (KAFKA-18659), but refuses requests that use them.
  * - v7 allows zstd (KIP-110). v8 reports the invalid records (KIP-467).
  * - v10 returns the current leader (KIP-951). v13 identifies topics by id (KIP-516).
  * - v11 may get TRANSACTION_ABORTABLE. From v12 on the leader adds partitions to the transaction (KIP-890).
@@ -84,7 +85,7 @@ interface CheckedTopics {
   readonly refused: readonly ProduceResult[]
 }
 
-/** Resolves topic ids, and separates the partitions to append to from those that the client may not write to. */
+/** Resolves topic ids, and splits the partitions into those that the client may write to and those that it may not. */
 function checkTopics(
   services: Services,
   topicData: ProduceRequest['topicData'],

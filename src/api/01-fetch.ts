@@ -4,7 +4,7 @@
  * Behavior
  * - Returns whole batches as stored, without copying them. Waits up to max_wait_ms for min_bytes.
  * - Requires READ on each topic, or CLUSTER_ACTION if the request is from a follower.
- * - A consumer above its quota gets no records, and a throttle time (KIP-13). Followers have no such quota.
+ * - A consumer above its quota gets a throttle time instead of records (KIP-13). Followers have no such quota.
  * - v7 added fetch sessions: the client sends only the partitions that changed (KIP-227).
  *
  * Version notes
@@ -95,7 +95,7 @@ function rangesFor({ faults, requests }: Services, { connection }: RequestContex
   return faults === undefined && requests === undefined ? connection.acceptsRange?.bind(connection) : undefined
 }
 
-/** Charges the fetched records to the client's quota. If that is exceeded, drops the records and returns false. */
+/** Charges the fetched records to the client's quota. If the quota is exceeded, drops them and returns false. */
 function admit(usage: RequestUsage, results: readonly FetchPartitionResult[]): boolean {
   const records = results.flatMap((result) => result.records)
   if (usage.admitFetch(records)) return true

@@ -2,8 +2,9 @@
  * ListOffsets: v0-11
  *
  * Behavior
- * - Returns the first offset at or after a timestamp, or for a special value: -1 latest, -2 earliest, -3 largest
- *   timestamp, -4 earliest local, -5 latest tiered, -6 earliest pending upload.
+ * - Returns the first offset at or after a timestamp. Negative timestamps request special offsets: -1 the latest
+ *   offset, -2 the earliest, -3 the offset with the largest timestamp, -4 the earliest in local storage, -5 the latest
+ *   in tiered storage, and -6 the earliest that is still to be uploaded.
  * - Requires DESCRIBE on each topic.
  * - A partition that appears twice fails with INVALID_REQUEST.
  *

@@ -6,8 +6,8 @@
  * - Requires DESCRIBE on each topic; a request for all topics returns only those the client may describe. Creating a
  *   topic requires CREATE on the cluster or on the topic.
  * - Creates a missing topic that the request names, if `auto.create.topics.enable` and the request allow it, and
- *   returns its leader in the same response. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION until the topic exists;
- *   some clients do not retry.
+ *   returns its leader in the same response. Apache Kafka returns UNKNOWN_TOPIC_OR_PARTITION until the topic exists,
+ *   and some clients do not retry after that error.
  *
  * Version notes
  * - v0 requests all topics with an empty list, v1 and later with null. v4 can disable auto-creation. v8-10 include
@@ -134,7 +134,7 @@ function describe(services: Services, topic: TopicImage, context: RequestContext
   }
 }
 
-/** Returns the metadata of a partition. It has an error and no leader if the client cannot reach the leader. */
+/** Returns a partition's metadata. If the client cannot reach the leader, the result has an error and leader id -1. */
 function describePartition(
   services: Services,
   partition: PartitionImage,

@@ -3,8 +3,8 @@
  *
  * Behavior
  * - Requires READ on the group and on each topic.
- * - Rejects a partition individually, for example if it is unknown or its metadata is too long. Writes the others in
- *   one record batch and responds when it is committed.
+ * - Rejects a partition individually, for example if it is unknown or its metadata is too long. Writes the offsets of
+ *   the other partitions in one record batch, and responds when that batch is committed.
  *
  * Version notes
  * - v0 stored offsets in ZooKeeper, so it gets UNSUPPORTED_VERSION for every partition. v2-4 carry a retention time.

@@ -4,7 +4,8 @@
  * Behavior
  * - Requires DESCRIBE on the group and on each topic; a request for all topics returns only those the client may
  *   describe.
- * - A partition without a committed offset returns -1 and no error. Null topics request all offsets of the group.
+ * - A partition without a committed offset returns -1 and no error. If the list of topics is null, all offsets of the
+ *   group are returned.
  *
  * Version notes
  * - v0 read offsets from ZooKeeper, so it gets UNSUPPORTED_VERSION.

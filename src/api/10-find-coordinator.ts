@@ -12,8 +12,8 @@
  * - Returns INVALID_REQUEST for an unknown key type and for a malformed share partition key.
  *
  * Version notes
- * - v1 adds the key type. v4 accepts several keys (KIP-699). v6 adds the key type for share partitions (KIP-932).
- *   Without an error the message is "NONE" in v1-3 and empty in v4 and later, as in Apache Kafka 4.
+ * - v1 adds the key type. v4 accepts several keys (KIP-699). v6 adds the key type for share partitions (KIP-932). If
+ *   there is no error, the error message is "NONE" in v1-3 and empty in v4 and later, as in Apache Kafka 4.
  */
 
 import { FindCoordinatorRequest, FindCoordinatorResponse } from '../../protocol/api/10-find-coordinator.ts'

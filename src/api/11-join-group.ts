@@ -7,7 +7,7 @@
  * Version notes
  * - v1 adds the rebalance timeout. From v4 on, a new member first gets its id and must join again with it (KIP-394).
  * - v5 adds static members (KIP-345). v7 returns the protocol type. v8 adds the reason for joining (KIP-800).
- * - v9 can tell a static leader to skip the assignment (KIP-814).
+ * - v9 can tell a group leader that is a static member to skip the assignment (KIP-814).
  */
 import { JoinGroupRequest, JoinGroupResponse } from '../../protocol/api/11-join-group.ts'
 import { demand } from './authorize.ts'

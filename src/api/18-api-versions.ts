@@ -9,9 +9,11 @@
  * - If `odradek.as.version` names a release of Apache Kafka, the response lists only what that release supports.
  * - For an unknown version the dispatcher responds with UNSUPPORTED_VERSION in the v0 format, with the range of this
  *   API only, so that the client can retry. The body of such a request cannot be decoded.
- * - v3 and later carry the client's software name and version; a malformed one is INVALID_REQUEST.
- * - v5 may carry the cluster id and the node id that the client expects. A broker with other ids responds with
- *   REBOOTSTRAP_REQUIRED, and a controller does not compare them. One id without the other is INVALID_REQUEST.
+ * - v3 and later carry the client's software name and version. If either is malformed, the response has
+ *   INVALID_REQUEST.
+ * - v5 may carry the cluster id and the node id that the client expects. A broker responds with REBOOTSTRAP_REQUIRED if
+ *   its own ids differ. A controller does not compare the ids. A request that has only one of the two ids gets
+ *   INVALID_REQUEST.
  *
  * Version notes
  * - v3 has a flexible request, but its response header is v0 (KIP-511). v4 includes features with minimum level 0

@@ -2,8 +2,8 @@
  * CreateTopics: v0-7
  *
  * Behavior
- * - Requires CREATE on the cluster or on each topic. The response includes a topic's configuration only with
- *   DESCRIBE_CONFIGS on it.
+ * - Requires CREATE on the cluster or on each topic. The response includes a topic's configuration only if the client
+ *   has DESCRIBE_CONFIGS on that topic.
  * - The controller creates each topic separately, and responds when the replicas on its own node are ready, so that
  *   clients of a single broker can produce at once.
  *

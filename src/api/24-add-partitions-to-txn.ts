@@ -2,9 +2,10 @@
  * AddPartitionsToTxn: v0-5
  *
  * Behavior
- * - v0-3, from clients: require WRITE on the transactional id and on each topic. Clients cannot add internal topics.
- * - v4 and later, from partition leaders: require CLUSTER_ACTION. One request has several transactions, each of which
- *   adds its partitions or only verifies that they are in the open transaction.
+ * - Clients send v0-3. These versions require WRITE on the transactional id and on each topic. Clients cannot add
+ *   internal topics.
+ * - Partition leaders send v4 and later. These versions require CLUSTER_ACTION. One request has several transactions,
+ *   each of which adds its partitions or only verifies that they are in the open transaction.
  * - Adds all partitions or none: if one is refused, the others get OPERATION_NOT_ATTEMPTED.
  *
  * Version notes

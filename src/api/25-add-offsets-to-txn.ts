@@ -8,7 +8,8 @@
  *
  * Version notes
  * - v2 returns PRODUCER_FENCED; earlier versions return INVALID_PRODUCER_EPOCH.
- * - Clients with transactions v2 do not send it: the group coordinator adds the partition (KIP-890).
+ * - Clients that use transaction version 2 do not send this request, because the group coordinator adds the partition
+ *   for them (KIP-890).
  */
 import { AddOffsetsToTxnRequest, AddOffsetsToTxnResponse } from '../../protocol/api/25-add-offsets-to-txn.ts'
 import { demand } from './authorize.ts'

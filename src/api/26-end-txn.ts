@@ -2,12 +2,13 @@
  * EndTxn: v0-5
  *
  * Behavior
- * - Commits or aborts the open transaction. Responds when the decision is stored; the markers follow.
+ * - Commits or aborts the open transaction. Responds as soon as the decision is stored. The transaction markers are
+ *   written afterwards.
  * - Requires WRITE on the transactional id.
  *
  * Version notes
  * - v2 returns PRODUCER_FENCED; earlier versions return INVALID_PRODUCER_EPOCH.
- * - v5 bumps the epoch and returns producer id and epoch of the next transaction (KIP-890).
+ * - v5 bumps the epoch and returns the producer id and epoch for the next transaction (KIP-890).
  */
 import { EndTxnRequest, EndTxnResponse } from '../../protocol/api/26-end-txn.ts'
 import { demand } from './authorize.ts'

@@ -3,7 +3,8 @@
  *
  * Behavior
  * - Requires WRITE on the transactional id, and READ on the group and on each topic.
- * - Commits offsets in a transaction: consumers get them when it is committed (KIP-98).
+ * - Commits offsets as part of a transaction. Consumers see the offsets only after the transaction has been committed
+ *   (KIP-98).
  * - Before the first commit, the group coordinator asks the transaction's coordinator whether the partition of
  *   `__consumer_offsets` belongs to the transaction (KIP-890).
  *

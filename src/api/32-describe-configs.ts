@@ -3,9 +3,9 @@
  *
  * Behavior
  * - Requires DESCRIBE_CONFIGS on each topic or group, or on the cluster for other resources.
- * - Returns keys with the source of their values for topics, groups, client metrics subscriptions, this broker (by its
- *   id, or '' for the defaults of all brokers) and its loggers. Null or an empty list of keys means all keys. Returns
- *   INVALID_REQUEST for another broker.
+ * - Returns configuration keys, each with its value and the source of that value. The resource may be a topic, a group,
+ *   a client metrics subscription, this broker or this broker's loggers. The broker name '' selects the defaults of all
+ *   brokers. Null or an empty list of keys means all keys. A request that names another broker gets INVALID_REQUEST.
  * - Unlike Apache Kafka, this broker also answers the special keys in protocol/observations.ts, with diagnostic data
  *   about its clients, groups and partitions.
  *

@@ -2,8 +2,8 @@
  * AlterConfigs: v0-2
  *
  * Behavior
- * - Replaces the whole configuration of a topic, a broker or, with the name '', all brokers: keys missing from the
- *   request are reset. Each resource succeeds or fails separately.
+ * - Replaces the whole configuration of a resource, such as a topic or a broker. Keys that are missing from the request
+ *   are reset. The broker name '' selects the defaults of all brokers. Each resource succeeds or fails separately.
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
  * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
  *

@@ -2,10 +2,11 @@
  * AlterReplicaLogDirs: v0-2
  *
  * Behavior
- * - Moves replicas of this broker to other log directories of it (KIP-113). Responds when the moves have begun;
+ * - Moves replicas between the log directories of this broker (KIP-113). Responds when the moves have begun;
  *   DescribeLogDirs shows a future replica until a move is complete. Each replica succeeds or fails separately.
  * - Returns NONE if the replica is in the directory already. Naming another directory cancels a running move.
- * - Directories are absolute paths: LOG_DIR_NOT_FOUND for an unknown one, KAFKA_STORAGE_ERROR for an offline one.
+ * - Directories are given as absolute paths. An unknown directory gets LOG_DIR_NOT_FOUND, and an offline directory gets
+ *   KAFKA_STORAGE_ERROR.
  * - Returns REPLICA_NOT_AVAILABLE if the broker does not have the replica. It remembers the directory and creates the
  *   replica there if it is assigned to this broker later.
  *

@@ -2,8 +2,8 @@
  * SaslAuthenticate: v0-2
  *
  * Behavior
- * - As for SaslHandshake (17), this handler gets requests on listeners without SASL, or after authentication. It
- *   returns ILLEGAL_SASL_STATE.
+ * - Clients authenticate before any handler runs. This handler therefore gets a request only on a listener without
+ *   SASL, or from a client that is already authenticated. It returns ILLEGAL_SASL_STATE.
  *
  * Version notes
  * - v1 adds the session lifetime (KIP-368). v2 uses the flexible encoding.

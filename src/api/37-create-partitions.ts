@@ -3,8 +3,8 @@
  *
  * Behavior
  * - Requires ALTER on each topic.
- * - The controller extends each topic separately (KIP-195), and responds when the replicas on its own node are ready, as
- *   for CreateTopics.
+ * - The controller adds the partitions to each topic separately (KIP-195), and responds when the replicas on its own
+ *   node are ready, as for CreateTopics.
  *
  * Version notes
  * - v3 may get THROTTLING_QUOTA_EXCEEDED (KIP-599).

@@ -6,7 +6,8 @@
  * - Deletes groups without members, and their offsets.
  *
  * Version notes
- * - v3 has an error message for each group. Apache Kafka sets it only if a topology plugin fails, so it is null here.
+ * - v3 has an error message for each group. Apache Kafka sets it only if its plug-in for storing Kafka Streams topology
+ *   descriptions fails. This broker has no such plug-in, so the message is always null.
  */
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../protocol/api/42-delete-groups.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

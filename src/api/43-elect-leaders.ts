@@ -2,7 +2,8 @@
  * ElectLeaders: v0-2
  *
  * Behavior
- * - The controller elects the preferred replica (KIP-183) or, as an unclean election, any live one (KIP-460).
+ * - The controller elects the preferred replica (KIP-183). In an unclean election, it may elect any live replica
+ *   (KIP-460).
  *
  * Version notes
  * - v0 elects only preferred replicas, and has no top-level error code, so errors are set on each partition.

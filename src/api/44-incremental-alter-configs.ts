@@ -2,9 +2,10 @@
  * IncrementalAlterConfigs: v0-1
  *
  * Behavior
- * - Sets, deletes, appends to or subtracts from single keys of a topic, a group, a client metrics subscription, a
- *   broker or, with the name '', all brokers. Each resource succeeds or fails separately. A request for one broker must
- *   be sent to that broker.
+ * - Changes individual configuration keys: it sets or deletes a value, or adds items to or removes items from a list
+ *   value. The resource may be a topic, a group, a client metrics subscription or a broker. The broker name '' selects
+ *   the defaults of all brokers. Each resource succeeds or fails separately. A request for one broker must be sent to
+ *   that broker.
  * - Requires ALTER_CONFIGS on each topic or group, or on the cluster for other resources.
  * - The broker rejects invalid resources itself (alter-configs.ts), and forwards the others to the controller.
  * - The broker changes its own log levels (resource type 8, KIP-412); they last until it stops.

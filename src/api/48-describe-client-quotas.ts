@@ -4,8 +4,8 @@
  * Behavior
  * - Returns the quotas of the entities that match every component of the request's filter (KIP-546). With `strict`, an
  *   entity matches only if it has no entity types besides those in the filter.
- * - Returns INVALID_REQUEST for an empty or repeated entity type, a match value that does not fit the match type, and
- *   ip combined with other types; UNSUPPORTED_VERSION for an unknown entity type.
+ * - Returns INVALID_REQUEST if an entity type is empty or repeated, if a match value does not fit its match type, or if
+ *   the entity type `ip` is combined with other types. Returns UNSUPPORTED_VERSION for an unknown entity type.
  *
  * Version notes
  * - v1 uses the flexible encoding.

@@ -2,8 +2,8 @@
  * AlterClientQuotas: v0-1
  *
  * Behavior
- * - The controller sets and removes quotas of users, client ids and ip addresses, each entity separately; an entity
- *   whose name is null holds the default quota for its type (KIP-546).
+ * - The controller sets and removes quotas of users, client ids and IP addresses. Each entity succeeds or fails
+ *   separately. An entity whose name is null holds the default quota for its type (KIP-546).
  * - Each node enforces a quota as soon as its metadata image has it (src/quota).
  *
  * Version notes

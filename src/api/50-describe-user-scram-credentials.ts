@@ -2,9 +2,10 @@
  * DescribeUserScramCredentials: v0
  *
  * Behavior
- * - Returns mechanisms and iterations of the requested users, never their keys; null or an empty list requests all
- *   users (KIP-554).
- * - Returns RESOURCE_NOT_FOUND for a user without credentials, DUPLICATE_RESOURCE for one that the request names twice.
+ * - Returns the SCRAM mechanisms and iteration counts of the requested users, but never their keys. Null or an empty
+ *   list requests all users (KIP-554).
+ * - Returns RESOURCE_NOT_FOUND for a user without credentials, and DUPLICATE_RESOURCE for a user that the request names
+ *   twice.
  */
 import {
   DescribeUserScramCredentialsRequest,
@@ -56,7 +57,7 @@ type Credential = RecordValue<'UserScramCredentialRecord'>
 const usersOf = ({ security }: MetadataImage): Set<string> =>
   new Set([...security.scram.values()].map((value) => (value as Credential).name))
 
-/** Returns the mechanisms and iterations of a user's credentials, or undefined if the user has none. */
+/** Returns the mechanism and iteration count of each of a user's credentials, or undefined if the user has none. */
 function credentialsOf({ security }: MetadataImage, name: string): CredentialInfo[] | undefined {
   const infos = Object.values(SCRAM_NUMBER).flatMap((mechanism) => {
     const credential = security.scram.get(scramKey({ name, mechanism })) as Credential | undefined

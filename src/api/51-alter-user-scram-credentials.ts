@@ -2,8 +2,8 @@
  * AlterUserScramCredentials: v0
  *
  * Behavior
- * - The controller sets and removes SCRAM credentials, each user separately (KIP-554). The client sends a salted
- *   password; the controller stores the two keys derived from it.
+ * - The controller sets and removes SCRAM credentials (KIP-554). Each user succeeds or fails separately. The client
+ *   sends a salted password; the controller stores the two keys derived from it.
  * - SASL_PLAINTEXT listeners authenticate clients by these credentials (src/security/scram-server.ts).
  */
 import {

@@ -2,7 +2,8 @@
  * Vote: v0-2
  *
  * Behavior
- * - A candidate, or in a pre-vote a prospective candidate, requests this voter's vote.
+ * - A candidate requests this voter's vote. In a pre-vote, the sender is a node that is considering becoming a
+ *   candidate.
  *
  * Version notes
  * - v1 adds directory ids (KIP-853). v2 adds the pre-vote (KIP-996).

@@ -2,8 +2,9 @@
  * UpdateFeatures: v0-2
  *
  * Behavior
- * - The controller updates feature levels, all or none; it rejects an update with a top-level INVALID_UPDATE_VERSION.
- * - kraft.version 1 moves static voters into the metadata log (KIP-853).
+ * - The controller applies either all of the requested feature levels or none of them. If it rejects any of them, the
+ *   response has the top-level error INVALID_UPDATE_VERSION.
+ * - Raising kraft.version to 1 moves the static voters into the metadata log (KIP-853).
  *
  * Version notes
  * - v0 has the flag allow_downgrade. v1 replaces it with upgrade types, and adds validate_only (KIP-778).

@@ -2,8 +2,8 @@
  * BrokerHeartbeat: v0-2
  *
  * Behavior
- * - Renews a broker's session. Carries its metadata offset, and whether it wants to be fenced or to shut down
- *   (KIP-631).
+ * - Renews a broker's session. The request carries the broker's metadata offset, and says whether the broker wants to
+ *   be fenced or to shut down (KIP-631).
  *
  * Version notes
  * - v1 adds offline log directories (KIP-858). v2 adds cordoned log directories (KIP-1066).

@@ -3,10 +3,11 @@
  *
  * Behavior
  * - Keeps the reported metrics that a subscription asks for, to show them among the metrics of this node (KIP-714).
- * - Returns UNKNOWN_SUBSCRIPTION_ID after a change of the subscriptions; THROTTLING_QUOTA_EXCEEDED for a second report
- *   within the interval, unless the client is terminating; INVALID_REQUEST for a report after the terminating report.
- * - Returns TELEMETRY_TOO_LARGE for a report above `telemetry.max.bytes`, compressed or not, and INVALID_RECORD for a
- *   report that cannot be decoded.
+ * - Returns UNKNOWN_SUBSCRIPTION_ID if the subscriptions have changed. Returns THROTTLING_QUOTA_EXCEEDED for a second
+ *   report within the interval, unless the client is terminating. Returns INVALID_REQUEST for any report that follows a
+ *   terminating client's final report.
+ * - Returns TELEMETRY_TOO_LARGE for a report that exceeds `telemetry.max.bytes` before or after decompression, and
+ *   INVALID_RECORD for a report that cannot be decoded.
  */
 import { PushTelemetryRequest, PushTelemetryResponse } from '../../protocol/api/72-push-telemetry.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

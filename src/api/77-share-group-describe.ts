@@ -2,7 +2,7 @@
  * ShareGroupDescribe: v1
  *
  * Behavior
- * - Returns epochs and members of share groups (KIP-932), each member with its partitions.
+ * - Returns the epochs and members of share groups, and the partitions of each member (KIP-932).
  * - Returns GROUP_ID_NOT_FOUND for a group of another type.
  * - Requires DESCRIBE on the group and on all topics that are assigned in it.
  * - Returns UNSUPPORTED_VERSION while share.version is 0.

@@ -4,15 +4,16 @@
  * Behavior
  * - Locks records for a member of a share group and returns their batches, with the acquired offset ranges. Waits
  *   up to max_wait_ms for records. Also takes acknowledgements, as ShareAcknowledge does (KIP-932).
- * - Epoch 0 opens a share session, which remembers the partitions; -1 closes it. When a session ends or loses its
- *   connection, the broker releases the records that the member has acquired.
+ * - A request with epoch 0 opens a share session, which remembers the partitions. A request with epoch -1 closes the
+ *   session. When a session ends or loses its connection, the broker releases the records that the member has acquired.
  * - A session that exceeds a limit for its partitions is closed, with SHARE_SESSION_LIMIT_REACHED (docs/limits.md).
  * - Requires READ on the group and on each topic.
- * - A consumer above its quota gets no records, and a throttle time. Unlike in Apache Kafka the records are not locked
- *   then, and do not count as delivered.
+ * - A consumer above its quota gets a throttle time instead of records. Unlike in Apache Kafka, the withheld records
+ *   are not locked, and do not count as delivered.
  *
  * Version notes
- * - v2 adds an exact limit of records (KIP-1206), and requests that only renew locks (KIP-1222).
+ * - v2 adds an exact limit on the number of records (KIP-1206). It also allows a request that only renews locks
+ *   (KIP-1222).
  */
 
 import { ShareFetchRequest, ShareFetchResponse } from '../../protocol/api/78-share-fetch.ts'

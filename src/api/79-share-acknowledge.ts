@@ -2,8 +2,9 @@
  * ShareAcknowledge: v1-2
  *
  * Behavior
- * - Accepts, releases or rejects records that the member has acquired, within its share session (KIP-932). Responds when
- *   the share coordinator has stored that. The acknowledgements of a partition apply together or not at all.
+ * - Accepts, releases or rejects records that the member has acquired, within its share session (KIP-932). Responds
+ *   when the share coordinator has stored the new delivery states. The acknowledgements of a partition apply together
+ *   or not at all.
  * - Returns INVALID_RECORD_STATE for a record that the member has not acquired, or whose lock has ended.
  * - Epoch -1 closes the session, and releases the other records that the member has acquired.
  * - Requires READ on the group and on each topic.

@@ -2,8 +2,8 @@
  * ReadShareGroupState: v0
  *
  * Behavior
- * - Returns the state of share partitions to their leader, and stores its leader epoch, which fences earlier leaders
- *   (KIP-932).
+ * - Returns the state of share partitions to their leader. Also stores the leader epoch from the request, so that
+ *   earlier leaders are fenced (KIP-932).
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.
  */
 import {

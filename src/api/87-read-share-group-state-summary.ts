@@ -2,7 +2,8 @@
  * ReadShareGroupStateSummary: v0-1
  *
  * Behavior
- * - Returns start offset and epochs of share partitions; the offset is -1 for a partition without state (KIP-932).
+ * - Returns the start offset and the epochs of each share partition. The start offset is -1 for a partition without
+ *   state (KIP-932).
  * - Requires CLUSTER_ACTION. Each partition succeeds or fails separately.
  *
  * Version notes

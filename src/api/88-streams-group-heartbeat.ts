@@ -5,13 +5,14 @@
  * - A member sends this request to join a streams group with its topology (epoch 0), or to leave it (epoch -1, or -2
  *   for a static member that will return). In between, the request renews the member's session, reports the tasks that
  *   it owns and fetches its assignment. The coordinator assigns the tasks (KIP-1071).
- * - Creates the missing repartition and changelog topics. Until all topics exist, a status says what is missing.
+ * - Creates the missing repartition and changelog topics. Until all topics exist, the status field of the response says
+ *   which topics are missing.
  * - Requires READ on the group, DESCRIBE on each topic of the topology, and CREATE for the topics that are missing.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
  *
  * Version notes
- * - v1 has the acceptable recovery lag as an int64, and a status for missing client tags. This broker never asks
- *   clients for a description of the topology (KIP-1331).
+ * - v1 widens the acceptable recovery lag to an int64, and adds a status code for missing client tags. This broker
+ *   never asks clients for a description of the topology (KIP-1331).
  */
 import {
   StreamsGroupHeartbeatRequest,

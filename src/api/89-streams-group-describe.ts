@@ -2,8 +2,8 @@
  * StreamsGroupDescribe: v0-1
  *
  * Behavior
- * - Returns epochs, topology and members of streams groups (KIP-1071), each member with its current and its target
- *   tasks.
+ * - Returns the epochs, the topology and the members of streams groups, and the current and target tasks of each member
+ *   (KIP-1071).
  * - Returns GROUP_ID_NOT_FOUND for a group of another type.
  * - Requires DESCRIBE on the group and on all topics of its topology.
  * - Returns UNSUPPORTED_VERSION if this group protocol is disabled.
@@ -45,7 +45,10 @@ export const streamsGroupDescribe = (services: Services) =>
     refuse: (request, errorCode) => withoutAssignors(refuseModernGroups(request, errorCode)),
   })
 
-/** Returns the response with each group's assignor name set to null, as this API requires for a group with an error. */
+/**
+ * Returns the response with each empty assignor name replaced by null, which this API requires for a group with an
+ * error.
+ */
 const withoutAssignors = ({ groups, ...response }: Response): Response => ({
   ...response,
   groups: groups.map((group) => ({ ...group, assignorName: group.assignorName || null })),

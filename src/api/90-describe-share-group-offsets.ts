@@ -2,8 +2,8 @@
  * DescribeShareGroupOffsets: v0-1
  *
  * Behavior
- * - Returns the start offsets of share groups: in the given partitions, or in all for which a group has state (KIP-932).
- *   The offset is -1 where a group has not started.
+ * - Returns each share group's start offsets in the given partitions, or in all partitions for which the group has
+ *   state (KIP-932). The offset is -1 for a partition that the group has not started to read.
  * - Requires DESCRIBE on the group and on each topic. A request for all topics returns those that the client may describe.
  *
  * Version notes

@@ -2,8 +2,8 @@
  * AlterShareGroupOffsets: v0
  *
  * Behavior
- * - Sets the start offsets of a share group, and forgets the deliveries in these partitions (KIP-932). Creates the
- *   group if it does not exist. Returns NON_EMPTY_GROUP while it has members.
+ * - Sets the start offsets of a share group, and clears the delivery states of the records in the affected partitions
+ *   (KIP-932). Creates the group if it does not exist. Returns NON_EMPTY_GROUP while it has members.
  * - Requires READ on the group and on each topic.
  */
 import {

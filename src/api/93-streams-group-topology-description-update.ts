@@ -2,8 +2,8 @@
  * StreamsGroupTopologyDescriptionUpdate: v0
  *
  * Behavior
- * - Apache Kafka hands the description of a topology to a plug-in, and has none by default (KIP-1331). This broker
- *   answers as Apache Kafka does without a plug-in: UNSUPPORTED_VERSION. Clients send the request only when the
+ * - Apache Kafka hands the description of a topology to a plug-in, but has no such plug-in by default (KIP-1331). This
+ *   broker answers as Apache Kafka does without a plug-in: UNSUPPORTED_VERSION. Clients send the request only when the
  *   response to a heartbeat asks for it.
  * - Requires READ on the group.
  */

@@ -21,7 +21,10 @@ const RECORD_LIMIT_MODE = 1
 export type Step = () => Promise<unknown>
 export type Clients = (cluster: Cluster) => Promise<Step[]>
 
-/** Sets up the clients one after the other, since many new connections at once could overflow a broker's backlog. */
+/**
+ * Sets up the clients one after the other, because many new connections at once could overflow a broker's listen
+ * backlog.
+ */
 async function each<T>(items: readonly T[], setUp: (item: T) => Promise<Step>): Promise<Step[]> {
   const steps: Step[] = []
   for (const item of items) steps.push(await setUp(item))

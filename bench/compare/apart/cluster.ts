@@ -15,15 +15,19 @@ const NODE_IDS = [1, 2, 3]
 const KEY_TYPE = { group: 0, transaction: 1, share: 2 } as const
 
 /**
- * The id of the node that hosts each of the three coordinators and the partition leader. Those that send requests to
- * each other are placed on different nodes, so that the requests are delayed in Odradek and Apache Kafka alike. Sharing
- * a node would be unfair, because only Apache Kafka sends requests to itself through the delaying proxy.
+ * Assigns a node id to each of four roles: the three coordinators and the partition leader. Roles that send requests to
+ * each other are on different nodes, so that these requests are delayed equally in Odradek and Apache Kafka. Putting
+ * them on one node would be unfair, because only an Apache Kafka broker sends requests to itself through the delaying
+ * proxy.
  */
 const NODE_OF = { group: 1, transaction: 2, share: 2, leader: 3 } as const
 
 /** Gives the clients of one measurement access to a cluster of Odradek or of Apache Kafka. */
 export class Cluster {
-  /** Number of requests that got an error, such as a timeout. CONCURRENT_TRANSACTIONS is usual and not counted. */
+  /**
+   * The number of requests that got an error, such as a timeout. CONCURRENT_TRANSACTIONS is not counted, because it
+   * occurs in normal operation.
+   */
   failures = 0
   readonly #bootstrap: readonly string[]
   readonly #connections: Connection[] = []
@@ -66,8 +70,8 @@ export class Cluster {
   }
 
   /**
-   * Returns `count` unused keys, such as group ids, that map to the node chosen as the coordinator of the kind `role`.
-   * `suffix` is appended to each key for the FindCoordinator request.
+   * Returns `count` unused names, such as group ids, whose coordinator is on the node that `NODE_OF` assigns to `role`.
+   * The key in the FindCoordinator request is the name followed by `suffix`.
    */
   async namesAt(role: keyof typeof KEY_TYPE, count: number, suffix = ''): Promise<string[]> {
     const connection = await this.connect(role)

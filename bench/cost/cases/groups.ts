@@ -6,7 +6,10 @@ import { until } from '../../../test/soak/waiting.ts'
 import { Connection } from '../../connection.ts'
 import { type CostCase, type Load, tally } from '../case.ts'
 
-/** Cases with members, offsets and transactional ids that cost a coordinator much CPU time or memory. */
+/**
+ * These benchmark cases create group members, committed offsets and transactional ids that cost a coordinator a lot of
+ * CPU time or memory.
+ */
 
 const TIMEOUT_MS = 120_000
 const TOPICS_IN_REQUEST = 1000
@@ -71,8 +74,8 @@ async function prepare(connection: Connection, topicCount: number): Promise<stri
 const JOIN = { memberEpoch: 0, rebalanceTimeoutMs: HOUR_MS, topicPartitions: [] }
 
 /**
- * Makes one member subscribe by regular expression and get all matching topics assigned. Then makes 1,000 more members
- * join its group.
+ * Makes one member subscribe by regular expression, and waits until all matching topics are assigned to it. Then makes
+ * 1,000 more members join its group.
  */
 async function membersWithManyTopics(connection: Connection): Promise<string> {
   const heartbeat = (memberId: string, memberEpoch = 0) => {

@@ -4,7 +4,8 @@ import { median } from '../../numbers.ts'
 import { cpuMs, type GrowthCase } from '../case.ts'
 
 /**
- * Measures the cost of the target assignment when one more member joins a consumer group of N members and 2 N topics.
+ * Measures the cost of computing the target assignment when one more member joins a consumer group that has N members
+ * and subscribes to twice as many topics.
  */
 
 type Subscription = (names: string[]) => { subscribedTopicNames: string[]; subscribedTopicRegex?: string }

@@ -31,7 +31,10 @@ export const cases: Record<string, GrowthCase> = {
 const batchAt = (baseOffset: number, producerId = -1): Buffer =>
   buildBatch({ baseOffset, producerId, records: [{ timestamp: Date.now(), key: null, value: null }] })
 
-/** Runs `work` with a log on disk that has one record in each segment, and whose retention keeps nothing. */
+/**
+ * Runs `work` with an on-disk log that has one record in each segment. The log has retention.bytes=0, so retention may
+ * delete all of its segments.
+ */
 async function withLog(segments: number, work: (log: Log, logs: LogManager) => Promise<number>): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-bench-'))
   const system = createSystem()

@@ -12,7 +12,10 @@ export const cases: Record<string, GrowthCase> = {
 const COMMITS_AT_ONCE = 50
 const ROUNDS = 15
 
-/** Returns the median time to create and delete a topic, on a broker whose groups have offsets of another topic. */
+/**
+ * Returns the median time to create and delete a topic, on a broker where `groups` consumer groups have committed
+ * offsets for a different topic.
+ */
 async function topicBesideGroupsMs(groups: number): Promise<number> {
   const broker = await startBroker({ host: '127.0.0.1', topics: ['orders'] })
   const options = { system: createSystem(), address: { host: '127.0.0.1', port: broker.port }, clientId: 'bench' }
