@@ -12,7 +12,10 @@ const PATH =
 const NAME = /^(?:[A-Z][a-z]\w*(?:\.#?\w+)?|[a-z]+[A-Z]\w*)$/
 const NAME_AFTER_PATH = /^\w+(?:\.#?\w+)?$/
 
-/** Returns whether a file declares a function, constant or type, or a member as `Class.member` or `Class.#member`. */
+/**
+ * Returns whether a source file declares `name`. The name is that of a function, constant or type, or it is a class
+ * member written as `Class.member` or `Class.#member`.
+ */
 function declares(source: string, name: string): boolean {
   const [owner = '', member] = name.split('.')
   const kinds = 'function\\*?|const|class|interface|type'

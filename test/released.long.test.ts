@@ -69,8 +69,8 @@ async function checkContents(t: Test, reader: Reader, expected: Expected, run: s
 }
 
 /**
- * Enables the consumer protocol as docs/groups.md describes, and turns a classic group that the release has stored into
- * a consumer group.
+ * Enables the consumer protocol as docs/groups.md describes. Then converts a classic group, which an earlier release
+ * has stored, to a consumer group.
  */
 async function switchConsumerProtocolOn(t: Test, port: number, release: string, groupId: string): Promise<void> {
   const reader = new Reader(port)

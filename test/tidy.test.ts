@@ -69,7 +69,10 @@ function codeOf(source: string, { strings }: { strings: boolean }): string {
   return source.replace(pattern, (token) => (token.startsWith('/') ? '' : strings ? token : "''"))
 }
 
-/** Finds all kinds of imports: static, for side effects, re-exported, dynamic, `import('…').Type`, require. */
+/**
+ * Finds all imports in a source file: static imports, side-effect imports, re-exports, dynamic imports, type references
+ * of the form `import('…').Type`, and `require` calls.
+ */
 function importsOf(source: string): Import[] {
   const code = codeOf(source, { strings: true })
   const found: Import[] = []
@@ -100,7 +103,10 @@ function folderOf(path: string): string {
   return top === 'src' && path.split('/').length > 2 ? `src/${folder}` : top
 }
 
-/** Returns all violations in one file, a message for each. `path` is relative to the repository, with slashes. */
+/**
+ * Returns a message for each rule violation in one file. `path` must be relative to the repository's root, and must use
+ * forward slashes.
+ */
 function violationsIn(path: string, source: string): string[] {
   const folder = folderOf(path)
   const allowed = ALLOWED_IMPORTS.get(folder)

@@ -18,7 +18,7 @@ export interface SaslServerOptions {
   readonly listeners: ReadonlyMap<string, SaslSettings>
   /** Returns a SCRAM credential from the current metadata image. */
   credential(mechanism: ScramMechanism, user: string): ScramCredential | undefined
-  /** Looks up the SCRAM login of a delegation token. It is undefined if delegation tokens are disabled. */
+  /** Looks up the SCRAM login of a delegation token. This property is undefined if delegation tokens are disabled. */
   readonly tokenLogin?:
     | ((mechanism: ScramMechanism, tokenId: string, salt: Buffer) => ScramLogin | undefined)
     | undefined

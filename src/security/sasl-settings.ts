@@ -61,7 +61,10 @@ export interface SaslSource {
   readonly values: SecurityConfig
   /** The unparsed values of the configuration keys that have the prefix `listener.name.<listener>.`. */
   readonly given: ReadonlyMap<string, string>
-  /** The file that KAFKA_OPTS names. It applies to a mechanism for which no sasl.jaas.config is set. */
+  /**
+   * The JAAS file that is named in the environment variable KAFKA_OPTS. The file is used for each SASL mechanism for
+   * which sasl.jaas.config is not set.
+   */
   readonly jaasFile?: JaasFile | undefined
   /** If set, this function validates the tokens of OAUTHBEARER, and the configured validator is not used. */
   readonly validateToken?: TokenValidator | undefined
@@ -97,7 +100,10 @@ function tokensOf(source: SaslSource, listener: string): AcceptedTokens {
   )
 }
 
-/** Returns the options of OAuthBearerLoginModule. The module is optional, since configuration keys can replace it. */
+/**
+ * Returns the JAAS options of OAuthBearerLoginModule for a listener. The module need not be configured, since
+ * OAUTHBEARER can also be set up with configuration keys alone.
+ */
 function oauthOptions(source: SaslSource, listener: string): JaasEntry['options'] {
   const isGiven =
     source.given.has(settingKey(JAAS_CONFIG, listener, OAUTHBEARER)) ||
@@ -121,7 +127,9 @@ export function ownCredentials(source: SaslSource, listener: string, key: Mechan
 }
 
 /**
- * Returns the credentials in client properties (KIP-85), or else in the section KafkaClient of a JAAS file.
+ * Returns a client's credentials from its properties (KIP-85). If the properties have no sasl.jaas.config, the
+ * credentials are taken from the KafkaClient section of the JAAS file.
+ *
  * @throws SaslConfigError
  */
 export function clientCredentials(properties: Readonly<Record<string, string>>, jaasFile?: JaasFile): OwnCredentials {
@@ -152,7 +160,8 @@ function credentialsIn({ options, place }: Login, mechanism: string): OwnCredent
 }
 
 /**
- * Returns a configuration key with the prefix `listener.name.<listener>.`, followed by the mechanism if one is given.
+ * Returns `listener.name.<listener>.<key>`, or `listener.name.<listener>.<mechanism>.<key>` if a SASL mechanism is
+ * given.
  */
 export const settingKey = (key: string, listener: string, mechanism?: string): string =>
   ['listener.name', listener.toLowerCase(), ...(mechanism === undefined ? [] : [mechanism.toLowerCase()]), key].join(

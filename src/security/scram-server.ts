@@ -30,8 +30,8 @@ export interface ScramServerOptions {
   nonce(): string
   credential(user: string): ScramCredential | undefined
   /**
-   * Looks up a delegation token (KIP-48) by its id, which the client sends as its user name. If this is missing, no
-   * token is accepted.
+   * Looks up a delegation token (KIP-48) by its id, which the client sends as its user name. If this function is not
+   * provided, no token is accepted.
    */
   tokenLogin?(tokenId: string, salt: Buffer): ScramLogin | undefined
 }
@@ -99,8 +99,9 @@ export class ScramServer implements SaslExchange {
     const { mechanism } = this.#options
     const { as, credential, nonce, messages } = this.#started!
     const [, withoutProof, echoed, proof] = CLIENT_FINAL.exec(message) ?? []
-    // Only the end of the nonce is checked, because librdkafka before 2.6.1 sends the client's part of it twice. This
-    // is safe, since it is the server's part that prevents replays. Apache Kafka 4 rejects such a nonce.
+    // Only the end of the nonce is checked, because librdkafka before 2.6.1 sends the client's part of the nonce twice.
+    // This is safe, since it is the server's part that prevents replays. Apache Kafka 4 is stricter, and rejects a
+    // nonce with a repeated client part.
     if (withoutProof === undefined || !echoed!.endsWith(nonce)) return failed()
     const bytes = Buffer.from(proof!, 'base64')
     if (bytes.length !== digestBytes(mechanism)) return failed()

@@ -23,8 +23,9 @@ export type DiskHook = (operation: DiskOperation) => Error | { written: number; 
  *
  * - written: the process died; everything it wrote remains.
  * - synced: the machine lost power; files and directories are as of their last sync.
- * - journaled: the machine lost power, and the journal had all renames and truncations, as on XFS. A file renamed over
- *   another without a sync has its new name and the content of its last sync, often none.
+ * - journaled: the machine lost power, but the file system's journal had recorded all renames and truncations, as on
+ *   XFS. A renamed file keeps its new name, but has only the content of its last sync. If it was never synced, it is
+ *   empty.
  */
 export type CrashKind = 'written' | 'synced' | 'journaled'
 
@@ -46,8 +47,8 @@ interface JournalEntry {
 /** Holds the content of a simulated directory while it is unmounted, so that it can be mounted again. */
 export interface Volume {
   /**
-   * Files and directories by path below the mount point: as programs see them, and as they would be after a power
-   * failure.
+   * The files and directories, keyed by their path below the mount point. `entries` holds them as programs see them,
+   * and `durable` holds them as they would be after a power failure.
    */
   readonly entries: ReadonlyMap<string, Node>
   readonly durable: ReadonlyMap<string, Node>
@@ -77,8 +78,8 @@ export class MemoryDisk implements Disk {
   #locks = new Map<string, string>()
   #now: () => number
   /**
-   * Snapshots of the file names, taken at the changes since the last sync. A simulated power failure restores one of
-   * them at random. Syncing any file commits the whole file system journal, and so empties this list.
+   * Snapshots of the file names, one for each disk change since the last sync. A simulated power failure restores one
+   * of them at random. Syncing any file commits the whole file system journal, and so empties this list.
    */
   readonly #journal: JournalEntry[] | undefined
   /** Counts the changes of file names and file sizes that have been made on this disk. */

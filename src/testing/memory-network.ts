@@ -23,7 +23,10 @@ export interface MemoryNetworkOptions {
   timers: Timers
   /** Latency between two hosts; it never reorders bytes of a connection. */
   latencyMs?: (from: string, to: string) => number
-  /** Returns how many of the `available` bytes are delivered as the next chunk, at least 1. Default: all of them. */
+  /**
+   * Returns how many of the `available` bytes are delivered as the next chunk. The result must be at least 1. By
+   * default all available bytes are delivered.
+   */
   chunkBytes?: (available: number) => number
   /** Decides which records are sent as a range of their file, as with sendfile. By default none are. */
   acceptsRange?: AcceptsRange
@@ -61,8 +64,8 @@ export class MemoryNetwork {
   }
 
   /**
-   * Returns a host's view of the network. It may listen on its own name, on `localhost`, or on all addresses ('' or
-   * 0.0.0.0).
+   * Returns a host's view of the network. The host may listen on its own name, on `localhost`, or on all addresses (''
+   * or 0.0.0.0).
    */
   host(name: string): Network {
     return {
@@ -133,7 +136,10 @@ export class MemoryNetwork {
     }
   }
 
-  /** Drops all further bytes of the open connections between two hosts, as a firewall that has forgotten them. */
+  /**
+   * Drops all further bytes of the open connections between two hosts, like a firewall that has lost track of those
+   * connections.
+   */
   silence(a: string, b: string): void {
     for (const { pipes } of this.#between(a, b)) for (const pipe of pipes) pipe.lose()
   }
@@ -275,8 +281,8 @@ interface Link {
 }
 
 /**
- * One direction of a connection. Bytes are queued at the sender, in transit, or received but unread. The window limits
- * the sum of the bytes in transit and the unread bytes.
+ * One direction of a simulated connection. Each byte is first queued at the sender, then in transit, and then received
+ * but unread. The TCP window limits the sum of the bytes in transit and the unread bytes.
  */
 class Pipe {
   readonly link: Link

@@ -4,7 +4,10 @@ import { MemoryDisk } from './memory-disk.ts'
 import { MemoryNetwork } from './memory-network.ts'
 import { SeededRandom } from './seeded-random.ts'
 
-/** A clock, timers, network and disk in memory. Everything that happens depends only on the seed and the calls. */
+/**
+ * A clock, timers, network and disk in memory. They are deterministic: the same random seed and the same sequence of
+ * calls always give the same results.
+ */
 export interface MemorySystem extends System {
   time: ManualTime
   /** Network of all hosts; `network` is the view of the host `localhost`. */

@@ -30,7 +30,8 @@ t.test('JoinGroup', async (t) => {
     // string.
     tooLong.write(rawRequest(API_KEY.JOIN_GROUP, 9, 1, Buffer.from(`00818002${'78'.repeat(32768)}`, 'hex')))
     await tooLong.closed
-    // The member id would be this instance id plus a UUID, which is too long for the group's record and for a response.
+    // The member id would consist of this instance id and a UUID. Such a member id is too long for a string field in
+    // the group's metadata record or in a response.
     const body = { ...JOIN, groupId: 'long', groupInstanceId: 'x'.repeat(32767) }
     for (const metadata of ['one', 'other']) {
       const wire = await broker.connect()

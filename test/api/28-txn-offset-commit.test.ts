@@ -9,8 +9,8 @@ const { NONE, UNSTABLE_OFFSET_COMMIT } = ErrorCode
 const OFFSETS = '__consumer_offsets'
 
 t.test('TxnOffsetCommit', async (t) => {
-  // Before v5 the broker asks the transaction coordinator only to verify the transaction. Without verification these
-  // versions need no transaction coordinator.
+  // Before TxnOffsetCommit v5, the broker contacts the transaction coordinator only to verify the transaction.
+  // Verification is turned off here, so that these versions can be tested without a transaction coordinator.
   const config = { 'transaction.partition.verification.enable': 'false', 'offsets.topic.num.partitions': '1' }
   const broker = await TestBroker.start(t, { topics: { t: { partitions: 2 } }, config })
   await coordinator(broker, 'g')

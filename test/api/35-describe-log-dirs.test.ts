@@ -5,7 +5,10 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { batchOf, TestBroker, versionsOf } from './harness.ts'
 
-/** The directory belongs to the outer test, so that it is removed only after the broker has stopped. */
+/**
+ * The directory is created on this file's root test and not on a subtest, so that tap removes it only after the broker
+ * has stopped.
+ */
 const home = join(t.testdir(), 'described')
 
 t.test('DescribeLogDirs', async (t) => {

@@ -265,7 +265,10 @@ t.test('IncrementalAlterConfigs', async (t) => {
   })
 })
 
-/** The directory belongs to the outer test, so that it is removed only after the brokers have stopped. */
+/**
+ * The directory is created on this file's root test and not on a subtest, so that tap removes it only after the brokers
+ * have stopped.
+ */
 const dataDir = join(t.testdir(), 'configs')
 
 t.test('dynamic configs survive a restart (scenario F39)', async (t) => {

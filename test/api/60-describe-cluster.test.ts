@@ -38,7 +38,8 @@ t.test(
         'controller',
       )
     let answer = await describe(2, 2)
-    // The controller registers only some time after its start, so the request is repeated until then.
+    // The controller registers itself some time after it has started, so the request is repeated until the response
+    // lists the controller.
     while (answer.errorCode === ErrorCode.NONE && answer.brokers.length === 0) answer = await describe(2, 2)
     const { port } = node.broker.controllerEndpoint!
     t.match(answer, { errorCode: ErrorCode.NONE, endpointType: 2, controllerId: 1, brokers: [{ brokerId: 1, port }] })

@@ -11,7 +11,8 @@ t.test(
     for (const version of controllerApi(clusterOf()).versionsOf(API_KEY.BROKER_REGISTRATION)) {
       const { send, controller } = controllerApi(clusterOf())
       const answer = await send(API_KEY.BROKER_REGISTRATION, version, registrationOf(3))
-      // Before v2 a registration has no log directories, which this cluster's metadata.version requires.
+      // This cluster's metadata.version requires a registration to list log directories, but the request has no field
+      // for them before v2.
       const expected = version < 2 ? ErrorCode.INVALID_REGISTRATION : ErrorCode.NONE
       t.equal(answer.errorCode, expected, `v${version}`)
       t.equal(controller.image.cluster.brokers.has(3), version >= 2)

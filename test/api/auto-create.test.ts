@@ -5,8 +5,8 @@ import type { Services } from '../../src/api/services.ts'
 import { silentLogger } from '../../src/base/logger.ts'
 
 /**
- * Auto-creates the offsets topic against a fake controller, and returns the replication factor of each attempt. The
- * cluster has `brokers` brokers, of which the requesting broker knows `known`.
+ * Auto-creates the offsets topic against a fake controller, and returns the replication factor of each attempt.
+ * `brokers` is the number of brokers in the cluster, and `known` is the number that the requesting broker knows of.
  */
 async function askedFor(t: Test, { brokers, known }: { brokers: number; known: number }): Promise<number[]> {
   const asked: number[] = []

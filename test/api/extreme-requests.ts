@@ -26,7 +26,7 @@ const WAITS = /(timeout|wait)Ms$/i
 
 export interface Shape {
   /**
-   * The path of the request field that is made a long array of `length` elements, such as `topics.partitions`. All
+   * The path of one array field in the request, such as `topics.partitions`. That array gets `length` elements, and all
    * other arrays get one element.
    */
   readonly longArray?: string

@@ -9,8 +9,8 @@ import { APIS, FEATURES } from './kafka-4.4-apis.ts'
 const LISTENERS = ['broker', 'controller'] as const
 
 /**
- * Matches the APIs that this broker serves from v0 on. It keeps these versions for old clients, which Apache Kafka 4 no
- * longer supports (KIP-896).
+ * Matches the APIs that this broker serves from v0 on. Apache Kafka 4 has dropped their oldest versions (KIP-896), but
+ * this broker keeps them for old clients.
  */
 const FROM_V0 = new RegExp(
   '^(Fetch|ListOffsets|Offset(Commit|Fetch|ForLeaderEpoch)|(Create|Delete)Topics|WriteTxnMarkers|\\w+Acls|' +

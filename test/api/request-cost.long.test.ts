@@ -9,8 +9,8 @@ import { batchOf, requestBytes, SERVED, TestBroker } from './harness.ts'
 const SHORT = 60
 const LONG = 600
 /**
- * A request with ten times as many elements may cost at most this many times as much. Quadratic work would cost 100
- * times as much.
+ * The largest factor by which the cost of a request may grow when the request has ten times as many elements. With a
+ * quadratic algorithm the factor would be 100.
  */
 const MAX_GROWTH = 25
 /** Allowance for function calls that background work makes during a measurement. */
@@ -24,7 +24,7 @@ const HEAP = { growth: 15, noiseBytes: 1_500_000 }
 
 const served = Object.entries(SERVED).map(([key, versions]) => ({ api: apiByKey(Number(key) as ApiKey), versions }))
 
-/** Sends a request, and returns the size of the response; 0 if the broker has closed the connection. */
+/** Sends a request, and returns the size of the response. Returns 0 if the broker has closed the connection. */
 async function send(broker: TestBroker, key: ApiKey, version: number, shape: Shape): Promise<number> {
   const wire = await broker.connect()
   wire.write(requestBytes(key, version, extremeRequest(apiByKey(key).request, version, shape) as never))

@@ -133,8 +133,8 @@ export function shareCommands(): Commands {
         forgottenTopicsData: forget ? [{ topicId: topic.topicId, partitions: numbers(forget) }] : [],
       })
       await pause()
-      // Partitions without records or errors are left out: a response lists them only if the broker has tried to read
-      // them.
+      // Partitions without records or errors are left out of the transcript, because whether a response lists them
+      // depends on whether the broker has tried to read them.
       const hasNews = (one: { errorCode: number; records: Buffer }) =>
         one.errorCode || one.records.length > 0 || command.options.ack
       const partitions = response.responses
@@ -180,7 +180,7 @@ export function shareCommands(): Commands {
 
     /**
      * Returns the records that were written to `__share_group_state` for the group since the last call. Each is
-     * labelled `PARTITION.N`, where N counts the returned records of that partition.
+     * labelled `PARTITION.N`, which stands for the Nth returned record about that partition.
      */
     async state(wire, { groupId, options }) {
       const counts = new Map<number, number>()

@@ -44,7 +44,10 @@ export class ShareConsumer {
     return this
   }
 
-  /** Returns a consumer with the same member id that is connected to another broker and has no share session. */
+  /**
+   * Returns a new consumer with the same member id. The new consumer is connected to another broker, and has no share
+   * session.
+   */
   at(wire: Wire): ShareConsumer {
     const other = new ShareConsumer(wire, this.#identity.memberId)
     other.#topicId = this.#topicId

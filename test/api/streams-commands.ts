@@ -5,9 +5,10 @@ import type { Commands } from './consumer-group-player.ts'
 type Subtopology = StreamsGroupTopologyValue['subtopologies'][number]
 
 /**
- * Reads subtopologies that are separated by `;`, such as `0:orders,>by-key;1:<by-key,@counts`. Before a topic, `>` marks
- * a repartition sink, `<` a repartition source, `@` a changelog and `~` a regular expression. `*N` after an internal
- * topic gives its partitions, and `/N` its replicas. All topics with a `!` at the end are copartitioned.
+ * Parses subtopologies that are separated by `;`, such as `0:orders,>by-key;1:<by-key,@counts`. Before a topic, `>`
+ * marks a repartition sink, `<` a repartition source, `@` a changelog and `~` a regular expression. After an internal
+ * topic, `*N` sets its partition count and `/N` sets its replication factor. All topics with a `!` at the end are
+ * copartitioned.
  */
 export function topologyOf(text: string, epoch = 0): StreamsGroupTopologyValue {
   return { epoch, subtopologies: text.split(';').filter(Boolean).map(subtopologyOf) }
@@ -92,8 +93,9 @@ export const STREAMS_COMMANDS: Commands = {
       ...(without && { [without]: null }),
     }
     const response = await wire.send(API_KEY.STREAMS_GROUP_HEARTBEAT, Number(options.v ?? 1), request)
-    // The option `repeated` removes the assigned tasks from the response, so that it matches Apache Kafka's. Unlike
-    // Apache Kafka, this broker sends the assignment again if a member reports tasks that differ from it.
+    // Unlike Apache Kafka, this broker repeats a member's assignment if the member reports other tasks than it was
+    // assigned. The option `repeated` removes that assignment from the response, so that the response matches Apache
+    // Kafka's.
     return 'repeated' in options ? { ...response, activeTasks: null, standbyTasks: null, warmupTasks: null } : response
   },
   'describe-streams': (wire, { groupId, options }) =>

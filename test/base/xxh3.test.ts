@@ -2,8 +2,8 @@ import t from 'tap'
 import { xxh3 } from '../../src/base/xxh3.ts'
 
 /**
- * The expected hashes by input length, on both sides of each length at which XXH3 changes its method. They were
- * computed with hash4j 0.22.0, which Apache Kafka uses.
+ * The expected hashes, keyed by input length. XXH3 switches to another method at certain lengths, so the table has
+ * lengths just below and just above each switch. The hashes were computed with hash4j 0.22.0, which Apache Kafka uses.
  */
 const HASHES = {
   4: 0x02169b0691d41dc2n,

@@ -4,7 +4,7 @@ import { drawSchedule } from '../../src/chaos/schedule.ts'
 
 /**
  * Generates the random schedule of a chaos run from `seed`, and returns the failures that begin within `durationMs`.
- * Each failure is returned with the target that it picks from ten candidates.
+ * Each failure is offered ten dummy targets, and the result includes the target that was chosen.
  */
 function failuresOf(seed: number, durationMs: number, killsApplication = false) {
   const failures = []

@@ -15,7 +15,10 @@ const SEND = `
   console.log('pid', process.pid)`
 const IGNORE_SIGTERM = `process.on('SIGTERM', () => {}); setInterval(() => {}, 1000)`
 
-/** Returns a script that runs `script` in a grandchild with its own process group, and then waits. */
+/**
+ * Returns a wrapper script that runs `script` in a child process and waits for that process to end. The child has its
+ * own process group, and is a grandchild of the command that starts the wrapper.
+ */
 const inGrandchild = (script: string) =>
   `require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(script)}], { detached: true, stdio: 'inherit' })`
 

@@ -149,7 +149,8 @@ t.test('commands for a single broker', async (t) => {
     const consumer = new Program({ args: ['consume', 'piped', '--from-beginning', ...server] })
     await consumer.waitFor('some records', ({ stdout }) => stdout.startsWith('line 0'))
     consumer.child.stdout!.destroy()
-    // The consumer notices the closed pipe only when it writes again, at the second write at the latest.
+    // The consumer notices the closed pipe only when it prints more records. That may take up to two writes to the
+    // pipe.
     while (consumer.exit === undefined) await broker.produce('piped', 0, batchOf(['one more']))
     t.strictSame(await consumer.exited, { code: 0, signal: null })
     t.equal(consumer.stderr, '')
@@ -255,7 +256,10 @@ t.test('commands for a single broker', async (t) => {
   })
 })
 
-/** Addresses that refuse connections: the test holds a socket on each of these ports, and none of them listens. */
+/**
+ * Returns addresses that refuse connections. The test occupies each port with a client socket, so that no server can
+ * listen on it.
+ */
 async function refusingAddresses(t: Test, count: number): Promise<string[]> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -12,7 +12,10 @@ const file = join(home, 'empty.properties')
 writeFileSync(file, '')
 t.teardown(() => rmSync(home, { recursive: true, force: true }))
 
-/** Values to try for a flag that takes text. A flag may check its value, so any value that it accepts will do. */
+/**
+ * Sample values for a flag that takes text. There are several because a flag may validate its value. The flag passes
+ * the test if it accepts any one of them.
+ */
 const TEXTS = ['k=v', '7', file, '3.9', '1s']
 
 /**

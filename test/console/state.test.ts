@@ -31,7 +31,8 @@ t.test(
       'orders',
       [0, 1, 2].map((partition) => ({ value: 'x', partition })),
     )
-    // The three group ids belong to the three partitions of __consumer_offsets, so each broker coordinates one group.
+    // Each of the three group ids hashes to a different partition of __consumer_offsets, so each broker coordinates one
+    // group.
     for (const group of ['a', 'b', 'c']) await resetToEarliest(cluster.bootstrapServers, group, 'orders')
     t.match(await get<Groups>('groups'), {
       groups: Array(3).fill({ lag: 3, isLagMissing: false }),

@@ -12,7 +12,10 @@ const RECOVERING = 1
 export interface Events {
   /** The id of a broker that has registered again after an unclean stop. */
   readonly uncleanRestart?: number
-  /** ISR that a leader proposed with AlterPartition. Ignored if the controller did not change the partition. */
+  /**
+   * The ISR that a leader has proposed with AlterPartition. The checker ignores it if the controller did not change the
+   * partition.
+   */
   readonly proposed?: { readonly topicId: string; readonly index: number; readonly isr: readonly number[] }
 }
 
@@ -41,8 +44,8 @@ export class PartitionChecker {
   /** Checks all partitions. It must be called after each decision of the controller. */
   check(image: MetadataImage, events: Events = {}): void {
     const { uncleanRestart, proposed } = events
-    // A broker that has restarted uncleanly may have lost committed records. This counts only with eligible leader
-    // replicas (ELR), since without them Kafka assumes that a restart loses nothing.
+    // A broker that has restarted uncleanly may have lost committed records. The checker takes that into account only
+    // if eligible leader replicas (ELR) are enabled, since without ELR Kafka assumes that a restart loses nothing.
     if (uncleanRestart !== undefined && this.#elr)
       for (const complete of this.#complete.values()) complete.delete(uncleanRestart)
     for (const topic of image.topics.byId.values()) {

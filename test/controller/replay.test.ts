@@ -152,7 +152,10 @@ function perform(controller: Controller, log: ManualLog, operation: Operation, l
   }
 }
 
-/** Runs operations and returns all records and the final image. Calls `check` after each operation. */
+/**
+ * Runs the operations on a new controller, and returns the metadata records that it wrote and its final metadata image.
+ * Calls `check` after each operation.
+ */
 function run(operations: readonly Operation[], check: (image: MetadataImage) => void = () => {}) {
   const log = new ManualLog()
   const system = createMemorySystem(3)
@@ -214,7 +217,8 @@ t.test('replaying all encoded records rebuilds the metadata image that the contr
       const stored = grown.records.map((record) => decodeMetadataRecord(encodeMetadataRecord(record)))
       t.strictSame(plain(replayAll(stored)), plain(grown.image))
     }),
-    // The seed is fixed, since some random histories would not reach the counts that are asserted below.
+    // The seed is fixed, because with some seeds the random operations would not reach the minimum counts that are
+    // asserted below.
     { numRuns: 60, seed: 1 },
   )
   t.ok(types.get('PartitionChangeRecord')! > 100, 'the histories change partitions')

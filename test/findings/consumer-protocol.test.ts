@@ -15,8 +15,8 @@ interface Subscription {
 }
 
 /**
- * Adds a member with the consumer protocol (KIP-848) for each subscription, and sends heartbeats until the group is
- * stable.
+ * Adds one group member for each subscription, and sends heartbeats until the group is stable. The members use the
+ * consumer protocol (KIP-848).
  */
 async function join(test: TestBroker, ...subscriptions: Subscription[]): Promise<void> {
   await coordinator(test, groupId)

@@ -1,5 +1,5 @@
-// These tests cover health checks that cannot be completed. A check that failed must be told apart from a check that
-// the cluster does not support even when it is healthy.
+// These tests cover health checks that cannot be completed. Two causes must be told apart: either the check has failed,
+// or the cluster is healthy but does not support that check.
 import t, { type Test } from 'tap'
 import { API_KEY, type ApiKey } from '../../protocol/api/index.ts'
 import { Client, Connection } from '../../src/client/client.ts'
@@ -83,7 +83,10 @@ t.test('a check that reaches its limit of items says so, and does not count as f
 
 const BROKER = { id: 1, host: 'a', port: 1, rack: null, isFenced: false, registered: [] }
 
-/** Describes broker 1 and the controllers 7, 8 and 9, with the times of their last fetches. Controller 7 leads. */
+/**
+ * Returns the description of a cluster with broker 1 and the controllers 7, 8 and 9. `fetchTimes` has the time of each
+ * controller's last fetch. Controller 7 is the leader of the quorum.
+ */
 function withControllers(...fetchTimes: number[]): Nodes {
   const currentVoters = fetchTimes.map((atMs, at) => {
     const times = { lastFetchTimestamp: atMs, lastCaughtUpTimestamp: atMs }

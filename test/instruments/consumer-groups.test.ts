@@ -8,8 +8,8 @@ import { runCommand } from '../cli/command.ts'
 const groupId = 'readers'
 
 /**
- * Returns a member with the consumer protocol (KIP-848) that sends a heartbeat only when the test asks for it, and
- * accepts its assignment at once.
+ * Returns a group member that uses the consumer protocol (KIP-848). The member sends a heartbeat only when the test
+ * asks for one, and accepts its assignment at once.
  */
 function memberOf(test: TestBroker, memberId: string) {
   let memberEpoch = 0

@@ -204,8 +204,8 @@ for (const [where, topic, partition] of [
     renameSync(path('dump', 'late-0'), path('away'))
     await t.rejects(node.start(), /cannot be loaded/)
     renameSync(path('away'), path('dump', 'late-0'))
-    // The file that marks the load as unfinished is moved aside for a moment. The broker then starts and accepts a
-    // record from a client, as another node of a cluster could.
+    // The file that marks the load as unfinished is moved aside for a moment, so that the broker starts and accepts a
+    // record from a client. This imitates a cluster in which another node accepts a record during the load.
     const unfinished = unfinishedLoadFile(dataDir)
     renameSync(unfinished, path('aside'))
     await withBroker({ dataDir }, (broker) => broker.produce(topic, [{ value: 'mine', partition }]))

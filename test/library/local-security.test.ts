@@ -69,8 +69,9 @@ t.test('fast failover and the test controls work with TLS and SASL', async (t) =
   await cluster.reset()
   await cluster.moveLeader('orders', 0, 3)
   await cluster.node(3).kill()
-  // These are the addresses of the two surviving nodes. Producing to them works only because of fast failover;
-  // otherwise the killed node 3 would stay the leader for an hour.
+  // These are the addresses of the two surviving nodes. Producing to them works only because fast failover detects that
+  // node 3 was killed. Otherwise node 3 would stay the leader until its broker session expires, which takes an hour in
+  // this cluster.
   const living = [1, 2].map((id) => cluster.node(id).bootstrapServers).join()
   await produce(living, { ...client, retry: { retries: 100, initialRetryTime: 50, maxRetryTime: 200 } }, 'last')
   t.equal((await values()).at(-1), 'last')

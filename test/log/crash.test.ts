@@ -73,8 +73,9 @@ async function run(world: LogWorld, trace: Trace): Promise<void> {
 }
 
 /**
- * Runs the workload and kills it at disk operation number `at`, which is done partly or not at all. Returns null if the
- * workload finished before that operation.
+ * Runs the workload and kills it at disk operation number `at`. If `partly` is true and that operation is a write, half
+ * of its bytes are written. Otherwise the operation has no effect. Returns null if the workload finished before that
+ * operation.
  */
 async function runUntil(at: number, partly: boolean): Promise<{ disk: MemoryDisk; trace: Trace } | null> {
   const disk = new MemoryDisk()

@@ -162,8 +162,8 @@ t.test('a clean shutdown syncs each file once, and does not sync the log directo
   t.equal(manager.flushed, undefined)
   await manager.shutdown()
   t.equal(manager.flushed, count, 'progress')
-  // Three files are synced for each partition: the log, its time index and its leader epochs. The other files are the
-  // checkpoints and the marker of a clean stop.
+  // Three files are synced for each partition: the log, its time index and its leader epochs. The four additional files
+  // are the checkpoint files and the marker file of a clean shutdown.
   t.strictSame(syncs, { files: 3 * count + 4, partitionDirs: count, logDirs: 4 })
 
   w.disk.hook = undefined

@@ -119,7 +119,10 @@ const recordsAt = (level: number): fc.Arbitrary<MetadataRecord[]> => {
   return fc.array(fc.oneof(...(level >= 15 ? [...kinds, controller] : kinds)), { maxLength: 30, size: 'max' })
 }
 
-/** Generates topics with unique names and ids, and partitions in every state that the level allows. */
+/**
+ * Generates topics with unique names and ids. Their partitions may be in any state that the given level of
+ * metadata.version allows.
+ */
 const topicsAt = (level: number, topicIds: readonly string[]): fc.Arbitrary<MetadataRecord[]> => {
   const replicas = fc.constantFrom([1], [1, 2], [3, 1, 2])
   const partition = fc

@@ -150,7 +150,10 @@ function openMany(count: number): Promise<Socket[]> {
   return inBatches(count, 100, one)
 }
 
-/** Calls `start` in batches of `atOnce`, since the operating system limits the connections that wait to be accepted. */
+/**
+ * Calls `start` `count` times, with at most `atOnce` calls running at a time. The limit is needed because the operating
+ * system queues only so many connections that have not been accepted yet.
+ */
 async function inBatches<T>(count: number, atOnce: number, start: () => Promise<T>): Promise<T[]> {
   const all: T[] = []
   while (all.length < count) {

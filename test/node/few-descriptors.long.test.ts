@@ -6,7 +6,8 @@ const LIMIT = 256
 const API_VERSIONS_REQUEST = Buffer.from('0000000a' + '00120000' + '00000001' + 'ffff', 'hex')
 
 /**
- * Makes the broker believe that it runs on macOS. It fails if the broker calls `process.report`, which waits for DNS.
+ * A module that makes the broker believe that it runs on macOS. The module also makes the process exit with an error if
+ * the broker calls `process.report.getReport`, because that call waits for DNS lookups.
  */
 const AS_MACOS = `data:text/javascript,Object.defineProperty(process, 'platform', { value: 'darwin' });
   process.report.getReport = () => process.exit(3)`

@@ -62,7 +62,10 @@ async function fetchAll(wire: Wire, { version = 11, minBytes = 0, maxWaitMs = 0 
   return [...batches(responses[0]!.partitions[0]!.records as Buffer)].filter((batch) => batch.verifyCrc()).length
 }
 
-/** Starts a Fetch whose client does not read, and resolves when a part of the response waits for that client. */
+/**
+ * Sends a Fetch from a client that does not read its socket. Resolves once the broker holds response bytes that it
+ * cannot send to that client.
+ */
 async function stalledFetch(wire: Wire, server: { unsentBytes: number }) {
   wire.socket.pause()
   const fetched = fetchAll(wire)

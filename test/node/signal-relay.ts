@@ -1,6 +1,6 @@
-// Preloaded into a program under test on Windows, where a signal from another process kills a program at once. It
-// receives the name of a signal from the parent process, and emits that signal as a terminal does for Ctrl-C. If the
-// signal has no handler, it sends the name back.
+// On Windows, tests preload this module into the program under test, because a real signal from another process would
+// kill the program at once. The module receives the name of a signal from the parent process, and emits that signal
+// inside the program, so that its handlers run. If the signal has no handler, the module sends the name back.
 const send = process.send!.bind(process)
 
 // The IPC channel is hidden, because the program would otherwise take itself for a child of `start --processes`.

@@ -83,7 +83,8 @@ t.test('reusing memory does not change responses that slow readers have not take
   const { slabs, tails } = environment
   const producer = await connect()
   await produce(producer, 'A')
-  // A log keeps only a limited number of its newest bytes in memory, so the first batches are no longer there.
+  // A log keeps only a limited number of its newest bytes in memory. `kept` is a number of batches at the end of the
+  // log that fit within that limit.
   const kept = Math.floor(MAX_TAIL_BYTES_PER_LOG / (1 << 20)) - 1
   const slow = await Promise.all(Array.from({ length: 4 }, connect))
   const answers = slow.map((wire) => {

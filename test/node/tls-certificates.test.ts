@@ -35,8 +35,8 @@ function listenerWith(settings: Texts) {
 }
 
 /**
- * Sets up a TLS listener, and returns the error message if that fails, or else the warnings. Either can occur for a
- * SHA-1 certificate, because only newer versions of OpenSSL load it.
+ * Sets up a TLS listener. Returns the error message if that fails, and otherwise the listener's warnings. A SHA-1
+ * certificate causes a warning with newer versions of OpenSSL, and an error with older ones, which refuse to load it.
  */
 function complaintAtStart(settings: Texts): string {
   try {

@@ -49,8 +49,8 @@ t.test('a transaction goes on after its coordinator was killed, and is committed
       ({ responses }) => responses[0]!.partitionResponses[0]!.errorCode === ErrorCode.NONE,
     )
   }
-  // Each partition's leader asks the transaction coordinator to add that partition to the transaction. All leaders
-  // except the coordinator's own node do so over the network.
+  // Each partition's leader asks the transaction coordinator to add that partition to the transaction. The request goes
+  // over the network, unless the leader is on the same node as the coordinator.
   for (const partition of PARTITIONS) await produce(partition, 0, `before-${partition}`)
 
   await cluster.node(await coordinator()).kill()

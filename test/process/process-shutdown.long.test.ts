@@ -96,7 +96,10 @@ t.test(
 )
 
 t.test('under npm', { skip: !linux }, async (t) => {
-  /** Runs npm in a new project that has the broker as a command, and `script` as its script `kafka`. */
+  /**
+   * Runs npm in a new project in which the `odradek` command is installed. The project has one npm script, named
+   * `kafka`, whose command line is `script`.
+   */
   const start = async (args: string[], script = 'odradek --port 0') => {
     const project = newDir()
     mkdirSync(join(project, 'node_modules/.bin'), { recursive: true })

@@ -125,8 +125,9 @@ const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField
 /** Returns the default of a field in Apache Kafka, in the form of our definitions. */
 function factDefault(field: FactField, spec: FieldSpec): unknown {
   const { default: value } = field
-  // A struct defaults to null only if its default is the text 'null'. That matters for a tagged struct, which is not
-  // sent if it has its default.
+  // In Apache Kafka's definitions, a struct field defaults to null only if its `default` attribute is the string
+  // 'null'. The default matters for a tagged struct, which is omitted from the message when its value equals the
+  // default.
   if (value === 'null' || (value === null && (spec.tag === undefined || spec.type.kind !== 'struct'))) return null
   switch (spec.type.kind) {
     case 'array':

@@ -28,7 +28,10 @@ function attempt(decode: Decoder<unknown>, bytes: Buffer): Outcome {
   }
 }
 
-/** Returns the number of array elements and bytes in a value: what a sender can make the decoder allocate. */
+/**
+ * Returns the number of array elements and bytes in a decoded value. This measures how much memory the sender has made
+ * the decoder allocate.
+ */
 function weight(value: unknown): number {
   if (Buffer.isBuffer(value) || typeof value === 'string') return value.length
   if (typeof value !== 'object' || value === null) return 0

@@ -305,7 +305,8 @@ t.test('pending calls settle when the quorum is closed or fails', async (t) => {
     const quorum = open(system, { onFailure: () => {} })
     const asked: Promise<unknown>[] = []
     quorum.onCommit(() => {
-      // Both calls are made while the Raft state machine is handling another input, so they have to wait for it.
+      // Both calls are made while the Raft state machine is handling another input, so they have to wait until it has
+      // finished with that input.
       asked.push(quorum.resign(), quorum.upgradeKRaftVersion(1, { validateOnly: false }))
       if (ending === 'failed') throw new Error('the listener failed')
       void quorum.close()

@@ -12,7 +12,7 @@ import { listSnapshots, snapshotName } from '../../src/quorum/snapshot.ts'
 import { SnapshotStore } from '../../src/quorum/snapshot-store.ts'
 import { LOG_DIR, QuorumCluster, type QuorumNode, topic, voterOf } from './cluster.ts'
 
-/** With this config a node takes a snapshot after few records, and sends the snapshot in several parts. */
+/** With this config a node takes a snapshot after only a few records, and sends the snapshot in several parts. */
 const SMALL_SNAPSHOTS: Partial<QuorumConfig> = {
   'metadata.log.max.record.bytes.between.snapshots': 2000,
   'controller.quorum.fetch.snapshot.max.bytes': 700,

@@ -16,7 +16,7 @@ import {
 } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
-/** Starts three voters with some records. The requests of the tests come from an observer with id 9. */
+/** Starts three voters whose logs contain some records. The tests send their requests as an observer with id 9. */
 function quorum(kraftVersion: 0 | 1 = 1) {
   const sim = Simulation.of(11, { count: 3, kraftVersion })
   sim.settle()

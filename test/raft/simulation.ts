@@ -32,8 +32,9 @@ const MANY_FAULTS: Faults = { loss: 100, duplication: 50, maxDelayMs: 60, maxSyn
 const REFUSED_MS = 5
 
 /**
- * Simulates several Raft nodes with their network and disks, all determined by a seed. Checks after every step that an
- * epoch has one leader, that no high watermark decreases, and that all nodes agree on every committed record.
+ * Simulates several Raft nodes with their network and disks. A random seed determines the whole run. After every step
+ * the simulation checks that no epoch has two leaders, that no high watermark decreases, and that all nodes agree on
+ * every committed record.
  */
 export class Simulation implements Network {
   readonly time = new ManualTime()

@@ -22,17 +22,21 @@ const STEP_MS = 5
  * Runs a test script against simulated Raft nodes, and records every message and every action of the nodes as text.
  * A script can use these commands:
  *
- *   nodes COUNT [static]   starts this many voters, by default in the log, otherwise by configuration
- *   observer ID            starts a broker
+ *   nodes COUNT [static]   starts COUNT voters; their voter set is in the log, or with `static` in the configuration
+ *   observer ID            starts a broker that is not a voter
  *   wait MS                advances the clock without delivering messages
- *   run MS                 advances the clock and delivers messages, which are not recorded
- *   cut ID, heal           drops all messages to and from a node
- *   deliver [FROM TO]      delivers all messages, or the next one between two nodes
- *   drop [FROM TO]         drops these messages
- *   append ID VALUE        appends a record as the controller
- *   snapshot ID OFFSET     takes a snapshot and removes the log below it
- *   crash, start, resign, shutdown ID
- *   add ID NEW, remove ID OLD    asks that node for a change of the voters
+ *   run MS                 advances the clock and delivers messages without recording them
+ *   cut ID                 drops all messages to and from a node, until `heal`
+ *   heal                   reconnects all nodes that have been cut off
+ *   deliver [FROM TO]      delivers all pending messages, or only the next one from FROM to TO
+ *   drop [FROM TO]         selects messages as `deliver` does, but drops them
+ *   append ID VALUE        makes a node append a record, as its controller would
+ *   snapshot ID OFFSET     takes a snapshot at OFFSET and removes the log below that offset
+ *   crash ID, start ID     crashes or starts a node
+ *   resign ID              makes a node give up its leadership
+ *   shutdown ID            shuts a node down gracefully
+ *   add ID NEW             asks node ID to add node NEW to the voters
+ *   remove ID OLD          asks node ID to remove node OLD from the voters
  */
 export class Transcript implements Network {
   readonly time = new ManualTime()

@@ -6,7 +6,10 @@ import { CONFIG, type TestNode } from './cluster.ts'
 import { partitionOf, request, vote } from './request-helpers.ts'
 import { Simulation } from './simulation.ts'
 
-/** These tests check that a voter does not wait for the fetch timeout if its leader refuses connections (ADR 10). */
+/**
+ * These tests check that a voter starts an election without waiting for the fetch timeout if its leader refuses
+ * connections. See docs/adr/0010-early-election-after-a-refused-connection.md.
+ */
 
 const SEEDS = 100
 

@@ -62,7 +62,7 @@ async function shareState(reader: Reader, groupId: string): Promise<string> {
 
 /**
  * Fetches as a share group member until no records are left, and returns the acquired offsets. Several fetches may be
- * needed, because the broker sends a record that has been redelivered often in a response of its own.
+ * needed, because a record with a high delivery count is sent in a response of its own.
  */
 async function acquireAll(member: ShareConsumer): Promise<number[]> {
   const offsets: number[] = []

@@ -6,8 +6,8 @@ import type { AppendRequest, ProduceResult } from '../../src/replica/types.ts'
 import { batch, loadLogs, World, type WorldOptions } from './world.ts'
 
 /**
- * These are the Produce versions under test. From v12 on, the leader adds a partition to the transaction itself. In v10
- * and v11 it only verifies that the client has added the partition.
+ * These are the Produce versions under test. From v12 on, the leader itself adds a partition to the transaction. In v10
+ * and v11 the leader only verifies that the client has added the partition.
  */
 const [ADDS, VERIFIES, VERIFIES_OLD] = [12, 11, 10]
 

@@ -271,7 +271,10 @@ export class World {
 
 type BatchOptions = Omit<Partial<BatchInput>, 'records'> & { timestamp?: number; key?: string }
 
-/** Returns a batch as a client sends it. A string is the value of a record, a number the size of a value. */
+/**
+ * Returns a batch as a client sends it, with one record for each entry of `values`. A string is used as the record's
+ * value. A number stands for a value of that many bytes.
+ */
 export function batch(values: readonly (string | number)[] | number, options: BatchOptions = {}): Buffer {
   const { timestamp = 1767225600000, key = 'k', ...header } = options
   return buildBatch({
@@ -285,8 +288,8 @@ export function batch(values: readonly (string | number)[] | number, options: Ba
 }
 
 /**
- * Returns a batch of exactly `bytes` bytes with one record. Some sizes need a longer key, because varints grow in
- * steps.
+ * Returns a batch of exactly `bytes` bytes with one record. Growing the value skips some batch sizes, because at some
+ * point its varint length field takes another byte too. For those sizes a longer key is used.
  */
 export function batchOf(bytes: number, options: BatchOptions = {}): Buffer {
   for (const key of ['k', 'kk', 'kkk']) {

@@ -41,7 +41,10 @@ export interface TopicSpec {
 export interface ClusterSpec {
   /** Number of brokers. Default 3. */
   readonly brokers?: number
-  /** Number of separate controllers, with ids from 101. Default: the first three brokers are controllers too. */
+  /**
+   * The number of dedicated controller nodes, whose ids start at 101. By default there are none, and the first three
+   * brokers are also controllers.
+   */
   readonly controllers?: number
   /** If true, the quorum is dynamic (KIP-853): its voter set is stored in the metadata log and can be changed. */
   readonly dynamic?: boolean

@@ -18,7 +18,10 @@ const create = (name: string) => ({
   validateOnly: false,
 })
 
-/** Asks a voter for its vote for `candidate`, with a log longer than any other. Returns whether it was granted. */
+/**
+ * Asks a voter to vote for `candidate`, and returns whether the vote was granted. The request claims that the
+ * candidate's log is longer than that of any other node.
+ */
 async function vote(c: ScenarioCluster, voter: number, candidate: number, epoch: number): Promise<boolean> {
   const partition = {
     partitionIndex: 0,

@@ -64,7 +64,10 @@ export class Admin {
     }
   }
 
-  /** Checks that created topics exist and deleted ones do not, after the time that a broker may take to learn of it. */
+  /**
+   * Checks that created topics exist and deleted topics do not. The brokers are given some time to learn of these
+   * changes.
+   */
   async verify(): Promise<void> {
     const giveUpMs = this.#world.time.monotonicMs() + PUBLISHED_WITHIN_MS
     for (let wrong = await this.#findMismatches(); wrong.length > 0; wrong = await this.#findMismatches()) {
@@ -120,7 +123,10 @@ export class Admin {
     if (code === ErrorCode.NONE) this.#existence.set(name, 'gone')
   }
 
-  /** Moves a partition to random replicas, possibly the same in another order; sometimes cancels the reassignment. */
+  /**
+   * Reassigns a partition to random replicas, which may be its current replicas in a different order. One call in five
+   * instead asks to cancel the partition's reassignment.
+   */
   async #reassign(): Promise<void> {
     const { brokers, replicationFactor } = this.#options
     const { random } = this.#client

@@ -16,8 +16,8 @@ const CLOCK_ERROR_MS = 4000
 /** Number of keys that each producer writes again and again. */
 const KEYS = 5
 /**
- * The lifetime of a short-lived key, counted in records of its producer. Every second record has such a key, and the
- * last write to the key is a tombstone.
+ * The number of records that a producer sends before it moves on to its next short-lived key. Every second record has a
+ * short-lived key, and the last write to such a key is a tombstone.
  */
 const LIFE_OF_KEY = 12
 /** One in this many records has a key that is never written again, so that the compacted log keeps several segments. */
@@ -49,7 +49,10 @@ export const isCompacted = (topic: string): boolean => topic === COMPACTED_TOPIC
 const numberOf = (value: string): number => Number(value.split(':')[1])
 const hasLastingKey = (value: string): boolean => numberOf(value) % 2 === 1
 
-/** Derives a record's key from its value, such as 'p0-newest-0:17' or, in a transaction, 'writer-1.0#3/2 newest'. */
+/**
+ * Derives a record's key from its value. A value looks like 'p0-newest-0:17', or like 'writer-1.0#3/2 newest' if it is
+ * written in a transaction.
+ */
 export function keyOf(value: string): string {
   const [, transactionalId, transaction] = /^([^.]+)\.\d+#(\d+)/.exec(value) ?? []
   if (transactionalId !== undefined) return `${transactionalId}#${Number(transaction) % TRANSACTION_KEYS}`

@@ -15,7 +15,10 @@ export interface ClusterPlan {
    * node can become a voter.
    */
   readonly isDynamic: boolean
-  /** Whether one node gets an empty disk during the run. In a static quorum it loses only its metadata directory. */
+  /**
+   * Whether one node gets an empty disk during the run. If the quorum is static, that node loses only its metadata
+   * directory.
+   */
   readonly losesDisk: boolean
   /**
    * The racks whose consumers read from the replica in their own rack (KIP-392). If the list is empty, all consumers

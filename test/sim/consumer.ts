@@ -108,7 +108,8 @@ export class Consumer {
   async poll(): Promise<void> {
     const leader = await this.#client.findLeader(this.topic, this.partition, () => !this.#stopped)
     if (leader === undefined) return
-    // An older leader epoch means that the metadata came from a broker which is cut off from the others.
+    // If the leader's epoch is older than one that the consumer has already seen, the metadata came from a broker that
+    // is cut off from the others.
     if (leader.epoch < this.epoch) return this.#client.refresh()
     if (leader.topicId !== this.#topicId) this.#begin(leader.topicId)
     const code = await this.step(leader)

@@ -14,7 +14,10 @@ export const isEmptying = (fault: DirFault): boolean => fault === 'not mounted' 
 
 const NEEDS_SPACE: readonly string[] = ['create', 'write', 'makeDir']
 
-/** Makes a log directory unusable. Returns a function that restores it and its content. No process may use the disk. */
+/**
+ * Makes a log directory unusable, and returns a function that restores the directory and its content. Call this only
+ * while no process is using the disk.
+ */
 export function breakDir(disk: MemoryDisk, dir: string, fault: DirFault): () => void {
   if (isEmptying(fault)) {
     const volume = disk.unmount(dir)

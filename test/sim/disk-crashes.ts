@@ -7,7 +7,8 @@ import type { TopicPlan } from './workload.ts'
 import type { World } from './world.ts'
 
 /**
- * The broker configs for a run with crashes at disk operations. They make files change often, and keep partitions few.
+ * The broker configs for a run with crashes at disk operations. They make the brokers change their files often, and
+ * keep the number of partitions small.
  */
 export const DISK_CRASH_FLAGS = {
   'log.initial.task.delay.ms': '500',
@@ -26,8 +27,9 @@ export const DISK_CRASH_FLAGS = {
 }
 
 /**
- * Returns the topics for a run with crashes at disk operations. In half of the runs, compaction never removes
- * tombstones. A follower then has to fetch the whole log again only if its leader has restarted.
+ * Returns the topics for a run with crashes at disk operations. A follower that may have missed a removed tombstone has
+ * to fetch the whole log again. In half of the runs, compaction never removes tombstones, so a follower has to do that
+ * only if its leader has restarted.
  */
 export function diskCrashTopics(random: SeededRandom): Omit<TopicPlan, 'replicationFactor'>[] {
   const small = { 'internal.segment.bytes': '700' }

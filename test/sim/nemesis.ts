@@ -8,8 +8,8 @@ import { type SimNode, STOP_LIMIT_MS } from './sim-node.ts'
 import type { World } from './world.ts'
 
 /**
- * Matches the log lines of the moments at which a fault is most likely to reveal a bug: a vote, an election or an ISR
- * change.
+ * Matches the log lines that report a vote, an election or an ISR change. A fault at such a moment is the most likely
+ * to reveal a bug.
  */
 const CRITICAL_MOMENT = /^(ISR change proposed|the metadata quorum|is the active controller)/
 /** A voter may lose its disk only if the quorum has at least this many voters. */
@@ -29,8 +29,9 @@ interface Fault {
 /**
  * Injects random faults, several at a time, and ends them again.
  *
- * It avoids one combination of faults, in which Kafka itself may lose acknowledged records. It kills no process while a
- * machine that lost power is not yet back in every ISR, and it cuts a machine's power only if every ISR is complete.
+ * It never combines a power loss with killed processes, because Kafka itself may then lose acknowledged records. So it
+ * kills no process until a machine that lost power is back in every ISR, and it cuts a machine's power only if every
+ * ISR is complete.
  *
  * Acknowledged records may be only in the page caches of the replicas. They survive any number of killed processes, or
  * the power loss of one machine at a time, but not both together. The controller cannot tell whether a broker has lost
@@ -181,8 +182,8 @@ export class Nemesis {
   }
 
   /**
-   * Returns the faults for a run with disk crashes. It includes clean stops, which write shutdown files, and network
-   * faults, which make logs diverge.
+   * Returns the faults for a run with crashes at disk operations. The list includes clean stops, so that a crash can
+   * hit the files that a shutdown writes. It also includes network faults, which make logs diverge.
    */
   #planDiskCrashes(): Fault[] {
     return [

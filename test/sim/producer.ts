@@ -17,7 +17,7 @@ export interface ProducerOptions {
   readonly acks: -1 | 1
   /**
    * If true, the producer retries each batch until it is acknowledged, and no record may be duplicated or out of order.
-   * It requires acks=-1.
+   * This option requires acks=-1.
    */
   readonly idempotent: boolean
   /**

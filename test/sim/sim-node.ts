@@ -18,8 +18,8 @@ import type { World } from './world.ts'
 
 const META_FILE = 'meta.properties'
 /**
- * How often `repairDir` checks whether other nodes have copied the replacement directory, so that the original can be
- * restored.
+ * The interval at which `repairDir` checks whether a broken log directory can be restored. It cannot while the
+ * directory that took its place holds records that other nodes have not copied yet.
  */
 const COPYING_MS = 500
 /** The time limit for a controlled shutdown. A node that takes longer is killed. */
@@ -56,7 +56,10 @@ export interface SimNodeOptions {
   readonly features?: ReadonlyMap<string, VersionRange>
   /** Host name. Default: `n` and the node id. */
   readonly host?: string
-  /** Whether the disk records its changes for a 'partial' power failure, which costs time. Default: false. */
+  /**
+   * Whether the disk records its changes, so that it can simulate a 'partial' power failure. Recording slows the
+   * simulation down, so the default is false.
+   */
   readonly hasJournal?: boolean
 }
 
@@ -69,7 +72,10 @@ export class SimNode {
   readonly dirs: readonly string[]
   disk: MemoryDisk
   state: State = 'down'
-  /** True if the node has lost power, and so possibly unsynced data, and is not yet back in every ISR. */
+  /**
+   * True if the node has lost power and is not yet back in every ISR. Such a node may have lost data that was not
+   * synced.
+   */
   unclean = false
   /** Number of power losses. */
   powerLosses = 0
@@ -85,7 +91,10 @@ export class SimNode {
    */
   #broken: { readonly dir: string; readonly id: string | undefined; repair(): void } | undefined
   bootCount = 0
-  /** Called before each change of the disk. If it returns a crash, the node crashes before that change. */
+  /**
+   * Called before each change of the disk. If it returns a kind of crash, the node crashes in that way before the
+   * change is made.
+   */
   crashBefore: ((operation: DiskOperation) => Crash | undefined) | undefined
   readonly #world: World
   readonly #clusterId: string

@@ -36,19 +36,25 @@ export interface SimulationOptions {
   readonly minutes: number
   /** The number of brokers. By default the seed chooses 3 to 5. */
   readonly brokers?: number | undefined
-  /** Adds transactional producers and read_committed consumers. Without this option, half of the seeds have both. */
+  /**
+   * Adds transactional producers and read_committed consumers. Without this option, the seed decides, and half of the
+   * runs have them.
+   */
   readonly transactions?: boolean
-  /** Adds topics with retention and compaction. Without this option, half of the seeds have such topics. */
+  /**
+   * Adds topics with retention and compaction. Without this option, the seed decides, and half of the runs have such
+   * topics.
+   */
   readonly cleanup?: boolean
   /**
-   * Selects a small run that tests groups: three nodes, no fault scripts, and few other clients. Without this option, a
-   * third of the seeds have groups.
+   * Selects a small run that tests groups. It has three nodes, no fault scripts, and few clients besides the group
+   * members. Without this option, the seed decides, and a third of the runs have groups.
    */
   readonly groups?: boolean
   /**
-   * Selects a small run that tests crashes at disk operations: three nodes with transactions, retention and compaction,
-   * whose followers often fetch a whole log again. Without this option, such crashes are just one of many kinds of
-   * faults.
+   * Selects a small run that tests crashes at disk operations. It has three nodes and uses transactions, retention and
+   * compaction. Its followers often have to fetch a whole log again. Without this option, such crashes are just one of
+   * many kinds of faults.
    */
   readonly diskCrashes?: boolean
   readonly keepAll?: boolean

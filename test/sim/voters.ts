@@ -6,7 +6,10 @@ import type { World } from './world.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 
-/** Expected results of a voter change (KIP-853): success, a retriable error, or that the change was already made. */
+/**
+ * The error codes that are expected for a voter change (KIP-853). They mean that the change has succeeded, that it can
+ * be retried, or that it had already been made.
+ */
 const USUAL: readonly ErrorCode[] = [
   ErrorCode.NONE,
   ErrorCode.REQUEST_TIMED_OUT,

@@ -63,7 +63,10 @@ export class World {
   /** The newest metadata image that any node has had, even if that node is down now. */
   newestImage: MetadataImage | undefined
   violation: Violation | undefined
-  /** How often rare events have happened, by name. They show whether a run has tested what it should. */
+  /**
+   * Counts how often each kind of rare event has happened, keyed by the event's name. The counts show whether a run has
+   * reached the situations that it is meant to test.
+   */
   readonly counts: Record<string, number> = {}
 
   constructor(seed: number, { keepAll = false } = {}) {

@@ -7,7 +7,8 @@ import { type NodeProgram, ODRADEK } from './nodes.ts'
 const CLUSTER_ID = 'bWl4ZWQtY2x1c3Rlci0wMQ'
 
 /**
- * Returns the directory with Apache Kafka's jars: the value of APACHE_KAFKA_JARS, or else the jars of compat/apache.
+ * Returns the directory with Apache Kafka's jars. This is the value of the environment variable APACHE_KAFKA_JARS if it
+ * is set, and otherwise the directory into which Maven downloads the dependencies of compat/apache.
  */
 export function apacheKafkaJars(): string {
   return process.env.APACHE_KAFKA_JARS ?? jarsOf('compat/apache')

@@ -2,7 +2,10 @@ import type { ClusterClient } from './cluster-client.ts'
 import type { Checks } from './outcome.ts'
 import { sleep } from './waiting.ts'
 
-/** Time limit for a new leader's high watermark to catch up, which needs fetches of its followers. */
+/**
+ * The time limit for a new leader's high watermark to catch up. The high watermark advances only after the followers
+ * have fetched from the new leader.
+ */
 const SHOWN_WITHIN_MS = 10_000
 
 /** Checks that partition 0 of the topic has exactly these records, after the high watermark has caught up. */

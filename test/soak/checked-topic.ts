@@ -15,8 +15,8 @@ const NOISE = randomBytes(2 * VALUE_BYTES)
 /** Offsets that are this far apart have the same key, so that compaction has records to remove. */
 export const KEYS = 400
 /**
- * The position of the magic byte in a record batch. It is preceded by the base offset, the batch length and the leader
- * epoch, of which the broker rewrites the offset and the epoch.
+ * The position of the magic byte in a record batch. Batches are compared only from here on, because the broker rewrites
+ * two of the earlier fields: the base offset and the leader epoch.
  */
 const MAGIC_POSITION = 16
 

@@ -30,7 +30,9 @@ export interface Stored {
   readonly value: string
 }
 
-/** A client without retries: sends each request to one given node or to any broker, and returns the error code. */
+/**
+ * A client that never retries. It sends each request to one given node or to any broker, and returns the error code.
+ */
 export class ClusterClient {
   /** The ids of the brokers that the method `any` skips when it picks a broker for a request. */
   readonly avoided: Set<number> = new Set()
@@ -107,7 +109,10 @@ export class ClusterClient {
     return topics[0]!.errorCode
   }
 
-  /** Returns the state of the partitions from the metadata of the broker `id`, or by default of any broker. */
+  /**
+   * Returns the state of the partitions according to the metadata of the broker `id`. If `id` is omitted, any broker is
+   * asked.
+   */
   async partitions(topics: readonly string[] | null, id?: number): Promise<PartitionState[]> {
     const ask = (peer: Peer) =>
       peer.send(API_KEY.METADATA, { topics: topics?.map((name) => ({ name })) ?? null, allowAutoTopicCreation: false })

@@ -33,7 +33,7 @@ export function recordOf(salt: number, n: number, firstTimestamp: number): Recor
   return { timestamp: firstTimestamp + Math.floor(n / 100), key: Buffer.from(`${salt}/${n}`), value, headers }
 }
 
-/** Returns the number of a record, which `recordOf` puts into the key; -1 if the record has no key. */
+/** Returns the number that `recordOf` has put into a record's key, or -1 if the record has no key. */
 export function numberOf(record: DecodedRecord): number {
   return Number(record.key?.toString().split('/')[1] ?? -1)
 }

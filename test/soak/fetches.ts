@@ -116,7 +116,10 @@ class FetchesSoak {
     return use(wire).finally(() => wire.close())
   }
 
-  /** Writes to a topic whose old segments are removed all the time, while a fast and three slow consumers read it. */
+  /**
+   * Writes to a topic whose old segments are removed all the time, while one fast consumer and three slow consumers
+   * read that topic.
+   */
   async #churn(kind: string, config: Record<string, string>): Promise<void> {
     const topic = await this.#create(kind, [STEADY_BROKER], config)
     const write = async (wire: Wire) => {
@@ -132,7 +135,10 @@ class FetchesSoak {
     await Promise.all([this.#connected(STEADY_BROKER, write), ...[1, 3000, 3000, 3000].map(read)])
   }
 
-  /** Sends a Fetch, and reads its response only after `pause`. Every fifth consumer disconnects instead. */
+  /**
+   * Sends a Fetch, and reads its response only after `pause` has resolved. In one of five cases, chosen at random, it
+   * disconnects instead of reading the response.
+   */
   #readSlowly(id: number, topic: CheckedTopic, offset: number, pause: Promise<unknown>): Promise<void> {
     return this.#connected(id, async (wire) => {
       wire.socket.pause()

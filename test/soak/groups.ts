@@ -8,7 +8,10 @@ import { expect } from './content.ts'
 const BY_NAME = { version: 8 }
 const SESSION_MS = 1_800_000
 
-/** Commits offsets of a group, with or without a member. Committed offsets must survive restarts of the broker. */
+/**
+ * Commits offsets for a group, either as a member of the group or without joining it. The committed offsets must
+ * survive restarts of the broker.
+ */
 export class SoakGroup {
   readonly id: string
   readonly #topic: string
@@ -85,8 +88,8 @@ export class SoakGroup {
       sessionTimeoutMs: SESSION_MS,
       rebalanceTimeoutMs: 10_000,
       memberId: '',
-      // The member is static, because it never learns its member id if the broker is killed during a join. The next
-      // join of a static member replaces the member that was left behind.
+      // If the broker is killed during a join, the client never learns its member id and leaves that member behind in
+      // the group. Static membership solves this, because the next join replaces the old member.
       groupInstanceId: 'soak',
       protocolType: 'consumer',
       protocols: [{ name: 'range', metadata: Buffer.from('subscription') }],

@@ -20,8 +20,8 @@ export interface Load {
 }
 
 /**
- * Retry settings without a limit. The default five retries of kafkajs end after about nine seconds, which is too few
- * for an idempotent producer.
+ * Settings that make kafkajs retry forever. By default it gives up after five retries, or about nine seconds, which is
+ * too early for an idempotent producer.
  */
 const PATIENT = { retries: Number.MAX_SAFE_INTEGER, maxRetryTime: 3000 }
 

@@ -1,11 +1,11 @@
-// Long tests of the real program under load and failures. The printed seed repeats a run.
+// Long tests of the real program under load and failures. Each run prints its seed; to repeat a run, use --seed.
 //   npm run soak -- kill --count 200 [--seed 7] [--keep]
 //   npm run soak -- cluster|rolling|fourth|fetches --minutes 10 [--seed 7] [--keep]
 //   npm run soak -- controller|failover --count 10 [--layout combined|separate]
 //   npm run soak -- minority|unclean|isolated
 //   npm run soak -- registry [--count 20]
-//   npm run soak -- months     half a year on a clock that is set forward
-//   npm run soak -- mixed      with nodes of Apache Kafka, which needs Java and Maven
+//   npm run soak -- months     simulates half a year by setting the broker's clock forward
+//   npm run soak -- mixed      runs some nodes on Apache Kafka, and so needs Java and Maven
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { SeededRandom } from '../../src/testing/seeded-random.ts'

@@ -18,8 +18,8 @@ const CONFIG = {
 const MIXES: readonly (readonly number[])[] = [[2], [1, 3]]
 
 /**
- * Runs a cluster of three nodes, some with Apache Kafka, and kills and restarts each node once under load. No record
- * acknowledged to the idempotent producers may be lost or duplicated.
+ * Runs a cluster of three nodes, some of which run Apache Kafka instead of Odradek. Each node is killed and restarted
+ * once under load. No record that was acknowledged to the idempotent producers may be lost or duplicated.
  */
 export async function mixedSoak(run: SoakRun): Promise<Outcome> {
   const outcomes: Outcome[] = []

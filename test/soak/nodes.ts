@@ -53,7 +53,10 @@ export interface NodesOptions {
 
 export const COMBINED: readonly (readonly Role[])[] = Array.from({ length: 3 }, () => ['broker', 'controller'])
 
-/** Returns three brokers, with the node ids 1 to 3, and `controllers` nodes that are only controllers. */
+/**
+ * Returns the process roles for a cluster with three brokers, which have the node ids 1 to 3, and the given number of
+ * dedicated controllers.
+ */
 export function separate(controllers: number): readonly (readonly Role[])[] {
   const brokers = Array.from({ length: 3 }, () => ['broker'] as const)
   return [...brokers, ...Array.from({ length: controllers }, () => ['controller'] as const)]

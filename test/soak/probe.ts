@@ -32,8 +32,8 @@ export class Probe {
   }
 
   /**
-   * Returns the time from `sinceMs` until the first acknowledgement of a request sent after it; undefined if there was
-   * none.
+   * Returns how long after `sinceMs` the partition first acknowledged a request. Only requests that were sent after
+   * `sinceMs` count. Returns undefined if none of them was acknowledged.
    */
   unavailableMs(partition: number, sinceMs: number): number | undefined {
     const next = this.#answers[partition]!.find(({ answeredMs, sentMs }) => answeredMs > sinceMs && sentMs >= sinceMs)

@@ -164,8 +164,8 @@ export class SoakProducer {
     expect(errorCode === 0, () => `InitProducerId: ${errorName(errorCode)}`)
     this.#producerId = Number(producerId)
     this.producerIds.push(this.#producerId)
-    // Some partitions start near the largest sequence number, to test the wrap to 0. The broker accepts any first
-    // sequence.
+    // Some partitions start near the largest sequence number, to test that the sequence wraps around to 0. This is
+    // possible because the broker accepts any sequence number in a producer's first batch.
     for (const partition of this.partitions)
       partition.sequence = this.#random.below(4) === 0 ? LAST_SEQUENCE - this.#random.below(2000) : 0
   }

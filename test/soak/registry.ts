@@ -82,8 +82,8 @@ class Registries {
   }
 
   /**
-   * Asks one node for the newest acknowledged schema ids, without retries. The node may answer with a server error, but
-   * not with 404.
+   * Looks up the most recently acknowledged schemas by id on one node, without retries. The node may answer with a
+   * server error, but not with 404.
    */
   async checkNewestIds(nodeId: number): Promise<void> {
     const newest = this.acknowledged.filter((one) => !this.removed.has(one)).slice(-5)

@@ -14,7 +14,10 @@ export async function within<T>(limitMs: number, what: string, promise: Promise<
   }
 }
 
-/** Calls `ask` until `isWanted` accepts its result, and returns it. Retries after errors other than a Violation. */
+/**
+ * Calls `ask` until `isWanted` accepts its result, and returns that result. If `ask` throws, it is called again, unless
+ * the error is a Violation.
+ */
 export async function until<T>(
   limitMs: number,
   what: string,

@@ -26,7 +26,7 @@ export const certificateName = ({ raw }: X509Certificate): string => `the certif
 
 /**
  * Returns a message that says which certificate of a chain has a weak signature or a short key, and how to fix that.
- * Returns undefined if there is none.
+ * Returns undefined if no certificate has such a weakness.
  *
  * @param reason OpenSSL's reason for a refusal. If it is given, only the weakness that it speaks of is looked for.
  */
@@ -68,8 +68,8 @@ export function problemOfSameNames(trusted: Certificates): string | undefined {
 }
 
 /**
- * Returns whether a certificate may be an issuer. RFC 5280 demands CA:TRUE, except in version 1, which has no
- * extensions.
+ * Returns whether a certificate may sign other certificates. RFC 5280 demands CA:TRUE in its basicConstraints
+ * extension. X.509 version 1 certificates are exempt, because they have no extensions.
  */
 const maySign = (certificate: X509Certificate): boolean => certificate.ca || signedFields(certificate.raw).isVersion1
 

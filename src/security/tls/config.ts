@@ -1,7 +1,10 @@
 import { boolean, type ConfigOf, configTable, enumeration, list, password, string } from '../../base/config.ts'
 
 const PER_BROKER = { update: 'per-broker' } as const
-/** As in Apache Kafka, a key store or trust store setting can be altered at runtime only with a listener's prefix. */
+/**
+ * As in Apache Kafka, a key store or trust store setting can be altered at runtime only if its configuration key has
+ * the prefix `listener.name.<listener>.`.
+ */
 const OF_STORE = { update: 'per-broker', needsRestart: true } as const
 
 /** Configuration keys of TLS. Each key can be set for one listener, with the prefix `listener.name.<listener>.`. */

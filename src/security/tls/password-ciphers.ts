@@ -6,8 +6,8 @@ import { type DerValue, fieldsOf, integerOf, octetsOf, oidOf, readValue, TAG } f
 import { parseKey } from './store-content.ts'
 
 /**
- * Limit for the iterations of a key derivation, as in Java. The count comes from the file, and each iteration takes
- * about a microsecond.
+ * The maximum iteration count of a key derivation, which is the same as in Java. A limit is needed because the count is
+ * read from the key file or store, and each iteration takes about a microsecond.
  */
 const MAX_ITERATIONS = 5_000_000
 
@@ -182,7 +182,8 @@ function decipherRc2(key: Buffer, iv: Buffer, data: Buffer): Buffer {
 }
 
 /**
- * Derives a key from a password with PBKDF2. By default `keyBytes` is the key length in the derivation's parameters.
+ * Derives a key from a password with PBKDF2. If `keyBytes` is omitted, the key length is read from the parameters in
+ * `derivation`.
  */
 function pbkdf2(derivation: DerValue | undefined, password: string, keyBytes?: number): Buffer {
   const [id, parameters] = fieldsOf(derivation)

@@ -7,7 +7,10 @@ export type PrincipalRules = (subject: string) => string | undefined
 /** Matches one rule and the comma after it. A rule may contain commas, and a slash in it is written as `\/`. */
 const RULE = /\s*(?:DEFAULT|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,\s*|$)/y
 
-/** Parses ssl.principal.mapping.rules (KIP-371). The first rule that matches the whole subject counts. */
+/**
+ * Parses ssl.principal.mapping.rules (KIP-371). A certificate is mapped to a principal by the first rule that matches
+ * its whole subject.
+ */
 export function parsePrincipalRules(text: string): PrincipalRules {
   const rules: PrincipalRules[] = []
   for (let at = 0; at < text.length; at = RULE.lastIndex) {
@@ -36,7 +39,8 @@ function rule(source: string, replacement: string, letterCase: string): Principa
   }
   return (subject) => {
     if (!pattern.matches(subject)) return undefined
-    // As in Apache Kafka, the rule applies if it matches the whole subject, but then replaces every match within it.
+    // As in Apache Kafka, a rule applies only if its pattern matches the whole subject. The replacement is then made
+    // for every match of the pattern in the subject.
     const name = pattern.replaceAll(subject, (match) => expand(replacement, match))
     return letterCase === 'L' ? name.toLowerCase() : letterCase === 'U' ? name.toUpperCase() : name
   }

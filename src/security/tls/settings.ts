@@ -9,7 +9,7 @@ import { TlsConfigError } from './tls-config-error.ts'
  * Parses the TLS settings. For each configuration key, a value under `prefix + key` takes precedence over one under
  * `key`, which takes precedence over the default. An empty value unsets a key that has no default.
  *
- * @param texts the settings as text. Contains secrets.
+ * @param texts the unparsed settings, which may contain secrets such as passwords
  * @throws TlsConfigError
  */
 export function tlsSettings(texts: ReadonlyMap<string, string>, prefix = ''): TlsConfig {

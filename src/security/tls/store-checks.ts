@@ -21,8 +21,8 @@ export function problemOfKeyType({ identities: [identity] }: Stores): string | u
 }
 
 /**
- * Returns whether a peer's trust store accepts the certificate in the key store of `ours`. It also returns true if
- * there is no such certificate or no trust store.
+ * Returns whether a peer's trust store accepts our certificate, which is the first one in the key store of `ours`. It
+ * also returns true if we have no certificate, or if the peer has no trust store.
  */
 export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
   const chain = ours.identities[0]?.chain
@@ -30,7 +30,10 @@ export function isTrustedBy(ours: Stores, { trusted }: Stores): boolean {
   return chain.some((link) => trusted.some((anchor) => anchor.raw.equals(link.raw) || isIssuedBy(link, anchor)))
 }
 
-/** Returns why new stores must not replace the stores of a running listener, by Apache Kafka's rules (KIP-978). */
+/**
+ * Checks by Apache Kafka's rules (KIP-978) whether new stores may replace the key store and trust store of a running
+ * listener. Returns an error message if they may not, and otherwise undefined.
+ */
 export function problemOfChange(before: Stores, after: Stores, config: TlsConfig): string | undefined {
   if (before.trusted === undefined && after.trusted !== undefined)
     return 'a trust store cannot be added while the node runs'

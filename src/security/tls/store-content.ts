@@ -27,11 +27,14 @@ export interface StoreAccess {
 }
 
 /**
- * Limit for the length of a chain, which bounds the search for issuers. TLS implementations refuse far shorter chains.
+ * The maximum length of a certificate chain, which bounds the search for issuers. The limit excludes no usable chain,
+ * since the limits of TLS implementations are far lower.
  */
 const MAX_CHAIN_LENGTH = 16
 
-/** Returns how messages name a private key. The alias is quoted, since it may contain any character. */
+/**
+ * Returns the name of a private key for use in error messages. The alias is quoted, since it may contain any character.
+ */
 export const keyName = (alias: string | undefined): string =>
   alias === undefined ? 'the private key' : `the key ${JSON.stringify(alias)}`
 
@@ -67,7 +70,10 @@ export function identityIn(certificates: readonly X509Certificate[], key: KeyObj
   }
 }
 
-/** Returns a certificate, its issuer, the issuer of that issuer and so on, as far as the candidates have them. */
+/**
+ * Returns a certificate, its issuer, the issuer of that issuer and so on. The chain ends at a self-signed certificate,
+ * or when the next issuer is not among `candidates`.
+ */
 export function chainFrom(own: X509Certificate, candidates: readonly X509Certificate[]): Identity['chain'] {
   const chain: [X509Certificate, ...X509Certificate[]] = [own]
   for (let last = chain[0]; chain.length < MAX_CHAIN_LENGTH && !isIssuedBy(last, last); last = chain.at(-1)!) {

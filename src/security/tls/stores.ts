@@ -9,7 +9,10 @@ import { TlsConfigError } from './tls-config-error.ts'
 
 /** The size limit of a store. A bundle of all public CAs has only 0.3 MB. */
 const MAX_STORE_BYTES = 8 * 1024 * 1024
-/** Number of files whose content is cached. Listeners share files, and decrypting PKCS12 is slow by design. */
+/**
+ * The maximum number of store files whose content is cached. The cache helps because listeners often use the same
+ * files, and decrypting PKCS12 is slow by design.
+ */
 const MAX_KEPT = 16
 const STORE_TYPES = ['JKS', 'PKCS12', 'PEM']
 /** Matches the key types that serve only for key exchange, and so cannot sign a TLS handshake. */

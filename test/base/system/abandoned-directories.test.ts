@@ -22,8 +22,8 @@ import { startBrokerProcess } from '../../node/broker-process.ts'
 const unixOnly = { skip: process.platform === 'win32' && 'needs owners, modes and symbolic links' }
 
 /**
- * Creates a temporary directory as a killed process leaves it behind: its marker file exists, but no process holds a
- * lock on that file.
+ * Creates a temporary directory like one that a killed process has left behind: its marker file exists, but no process
+ * holds a lock on that file.
  */
 function abandoned(tmp: string, name = 'odradek-AbC123'): string {
   const dir = join(tmp, name)

@@ -63,7 +63,8 @@ export interface HarnessOptions {
 }
 
 /**
- * A group coordinator with one offsets partition and a manual clock. Requests and responses are encoded and decoded.
+ * A group coordinator with one partition of the offsets topic and a manual clock. Each request and response is encoded
+ * and then decoded again, as if it had been sent over a connection.
  */
 export class Harness {
   readonly log: MemoryLog

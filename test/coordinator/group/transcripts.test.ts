@@ -4,16 +4,17 @@ import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import { commitOf, Harness, subscription, summaryOf, type Watched } from './harness.ts'
 
 /**
- * Plays transcripts of groups. Lines with `> ` are commands; the lines after them are the expected responses (`< `) and
- * records (`+ `). With RECORD=1 in the environment the files are written again, to be reviewed as a diff.
+ * These tests play transcript files against the group coordinator. A line that begins with `> ` is a command. The lines
+ * after it are the expected responses (`< `) and records (`+ `). If RECORD=1 is set in the environment, the files are
+ * rewritten with the actual results, which can then be reviewed as a diff. These are the commands:
  *
- *     > a join v9 instance=x topics=orders,payments    client a joins with its current member id
- *     > a sync v5 a=A b=B                             sends assignments, if there are any
- *     > a heartbeat | leave | restart                 restart: forgets its member id
+ *     > a join v9 instance=x topics=orders,payments   client a joins with its current member id
+ *     > a sync v5 a=A b=B                             client a sends SyncGroup, with any listed assignments
+ *     > a heartbeat | leave | restart                 `restart` makes client a forget its member id
  *     > a commit orders-0=5
- *     > wait 3000                                     in ms
- *     > fail NOT_ENOUGH_REPLICAS                      fails the next append
- *     > hold | release                                stops or releases the high watermark
+ *     > wait 3000                                     advances the clock by 3000 ms
+ *     > fail NOT_ENOUGH_REPLICAS                      makes the next append to the log fail
+ *     > hold | release                                stops the high watermark, or lets it advance again
  *     > reload                                        restarts the coordinator on the same log
  *     > describe | list | offsets | delete
  */

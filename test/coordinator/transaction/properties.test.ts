@@ -146,8 +146,8 @@ async function checkFencing(world: World, state: TransactionDescription): Promis
 }
 
 const scenario = fc.record({
-  // The three cases are a new client in a new cluster, an old client in an old cluster, and an old client in a new
-  // cluster.
+  // Each pair has the client's and the cluster's transaction version. Version 2 is the protocol of KIP-890, and version
+  // 0 is the older protocol.
   versions: fc.constantFrom([2, 2] as const, [0, 0] as const, [0, 2] as const),
   steps: fc.array(step, { minLength: 10, maxLength: 80 }),
 })

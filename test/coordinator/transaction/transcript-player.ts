@@ -22,15 +22,16 @@ export interface TranscriptTarget {
 const FIRST_PRODUCER: Producer = { producerId: -1, producerEpoch: -1 }
 
 /**
- * Plays a transcript about one transactional id. Lines with `> ` are commands, and the line after each is the response:
+ * Plays a transcript, which is a script of requests for one transactional id. A line that begins with `> ` is a
+ * command, and the line after it is the response. In these examples of commands, `a` and `b` are producers:
  *
- *     > a init | init timeout=500    producer a asks for an id; `again` gives the one that it has
- *     > a add orders-0 orders-1      v5 (default) for clients that bump epochs, v3 for older ones
+ *     > a init | init timeout=500    sends InitProducerId; `again` puts a's current id and epoch in the request
+ *     > a add orders-0 orders-1      adds partitions to the transaction; v5 is the default, v3 imitates older clients
  *     > a verify orders-0
- *     > a commit | abort             v5 (default) or v4
- *     > a is b                       a forgets its id and epoch and takes those of b
- *     > a exhausts                   a gets the last epoch of its id
- *     > wait 700                     in ms
+ *     > a commit | abort             sends EndTxn v5 (the default) or v4
+ *     > a is b                       a takes over the producer id and epoch of b
+ *     > a exhausts                   raises a's epoch to the highest value that a producer can get
+ *     > wait 700                     waits 700 ms
  *     > describe
  */
 export class TranscriptPlayer {

@@ -11,8 +11,8 @@ function hashOf(key: Buffer, secret = SECRET): string {
 }
 
 t.test('the key table hashes keys with Chaskey-12, and the hash depends on the secret', async (t) => {
-  // These are the published test vectors. For each length, the value is the first 8 bytes of the hash of the input 0,
-  // 1, 2, ...
+  // These are the published test vectors of Chaskey-12. Each key is the length of an input that consists of the bytes
+  // 0, 1, 2 and so on. Each value is the first 8 bytes of that input's hash.
   const known = { 0: 'dd3e1849d6824555', 15: '6a3ee3d35c043397', 16: 'd13970d7be9b2350', 63: 'fc7f9df7991b87bc' }
   for (const [length, tag] of Object.entries(known)) {
     t.equal(hashOf(Buffer.from(Array.from({ length: Number(length) }, (_, i) => i))).slice(0, 16), tag)

@@ -3,7 +3,10 @@ import type { Schema, SchemaType } from '../../../src/registry/formats/schema.ts
 
 const textOf = (schema: unknown) => (typeof schema === 'string' ? schema : JSON.stringify(schema))
 
-/** Returns a function that parses a schema, given as text or as JSON, with the schemas that it refers to by name. */
+/**
+ * Returns a function that parses a schema, which may be given as text or as a JSON value. That function's second
+ * argument holds the referenced schemas, keyed by the name of the reference.
+ */
 const parser =
   (schemaType: SchemaType) =>
   (schema: unknown, referred: Record<string, unknown> = {}): Schema =>

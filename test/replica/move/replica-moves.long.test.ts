@@ -13,7 +13,10 @@ const DIRS = ['/a', '/b', '/c']
 /** With this config a segment holds about ten records. */
 const SMALL = { 'internal.segment.bytes': '1500' }
 
-/** Returns a broker that leads partition 0 of topic t, with its replica in /a. The metadata has directory ids. */
+/**
+ * Returns a broker that leads partition 0 of topic t, and stores its replica in the log directory /a. The cluster
+ * metadata records which log directory holds each replica.
+ */
 async function world(config: Record<string, string> = {}): Promise<World> {
   const w = await World.start({ dirs: DIRS, keepsDirectories: true })
   w.logs.requestDir('t', 0, '/a')

@@ -250,7 +250,7 @@ t.test('a topic with zstd cannot be fetched by clients that need an older messag
   await w.produce(batch(['a']))
   const old = await w.fetchOne({}, { apiVersion: 3 })
   t.match(old, { errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, highWatermark: -1, records: [] })
-  // Apache Kafka 4.3 accepts this fetch in versions 4 to 9 too, although earlier releases refuse it.
+  // Apache Kafka 4.3 also serves a zstd topic to Fetch versions 4 to 9, although earlier releases require version 10.
   for (const apiVersion of [4, 9, 10]) t.match(await w.fetchOne({}, { apiVersion }), { errorCode: 0, highWatermark: 1 })
 })
 

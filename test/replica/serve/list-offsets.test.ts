@@ -11,7 +11,10 @@ async function world(...args: Parameters<World['createTopic']>[1][]): Promise<Wo
   return made
 }
 
-/** Returns a broker with batches of two records each, with timestamps of 100, 300, 200 and 400 ms. */
+/**
+ * Returns a broker whose log has four batches of two records each. The batches have the timestamps 100, 300, 200 and
+ * 400 ms.
+ */
 async function filled(...args: Parameters<typeof world>): Promise<World> {
   const w = await world(...args)
   for (const timestamp of [100, 300, 200, 400]) await w.produce(batch(['a', 'b'], { timestamp }))

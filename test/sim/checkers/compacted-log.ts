@@ -16,8 +16,9 @@ interface Write {
 }
 
 /**
- * All committed records of a compacted partition, as they were before any compaction. Replicas compact at different
- * times, so their batches differ, but a read_committed consumer must end with the same keys and values on each.
+ * Holds all committed records of a compacted partition, as they were before any compaction. Replicas compact at
+ * different times, so their batches differ. Even so, a read_committed consumer that reads any replica to its end must
+ * get the same latest value for each key.
  */
 export class CompactedLog {
   readonly #name: string

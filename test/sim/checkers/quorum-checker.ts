@@ -7,8 +7,8 @@ import { CommittedLog } from './committed-log.ts'
 import { Leaders } from './leaders.ts'
 
 /**
- * Checks the metadata quorum: there is one leader per epoch, and committed records are on the disks of a majority of
- * the voters, are never lost, and are the same on all nodes.
+ * Checks the invariants of the metadata quorum. Each epoch has at most one leader. Every committed record is on the
+ * disks of a majority of the voters, is never lost, and is the same on all nodes.
  */
 export class QuorumChecker implements Checker {
   readonly #world: World
@@ -59,9 +59,10 @@ export class QuorumChecker implements Checker {
   }
 
   /**
-   * Returns whether a voter may have all records below `end`. A node with a new disk is a different voter (KIP-853),
-   * but the leader may still receive fetches from before the disk was lost. For a node that is down the result is true,
-   * since the checker does not read its disk.
+   * Returns whether a voter may have all records below `end`. A node with a new disk is a different voter (KIP-853).
+   * The voter with the lost disk is judged by the records that it had before the loss, because the leader may still
+   * receive fetches that it sent before then. For a node that is down the result is true, since the checker does not
+   * read its disk.
    */
   #mayHave({ id, directoryId }: Voter, end: number): boolean {
     const node = this.#world.nodes.find((one) => one.id === id)

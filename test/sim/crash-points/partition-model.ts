@@ -101,7 +101,10 @@ function checkAborted(log: Log): void {
   }
 }
 
-/** Checks that an uncompacted log has no offset gaps up to its end. Skips a log that has itself detected a gap. */
+/**
+ * Checks that an uncompacted log has no offset gaps up to its end offset. The check is skipped if the log has already
+ * detected a gap and reports it in `holeOffset`.
+ */
 function checkGaps(log: Log): void {
   if (log.holeOffset !== undefined) return
   let next: number | undefined

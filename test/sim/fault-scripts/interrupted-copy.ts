@@ -9,8 +9,8 @@ const OFFSETS_MISSED = 10
 /**
  * This script tests that a follower with missing records does not join the ISR. The leader of a compacted partition
  * tells a follower to fetch the whole log again, and the follower crashes while it is emptying its own log. The
- * follower then gets a new leader. That leader asks for a full fetch only if it has removed tombstones or transaction
- * markers itself.
+ * follower then gets a new leader, which repeats that demand only if it has itself removed tombstones or transaction
+ * markers. So the follower cannot rely on the new leader to repair its half-emptied log.
  */
 export const interruptedCopy: FaultScript = function* (context) {
   const { world, random } = context

@@ -3,9 +3,9 @@ import type { SimNode } from '../sim-node.ts'
 import type { FaultScript, ScriptContext } from './script-context.ts'
 
 /**
- * A partition has the leader L and the followers A and B. A is killed. B loses power and its unsynced records, and
- * restarts. Before B has fetched again, L is killed. Although B was in the ISR until its restart, it must not become
- * leader (KIP-966): only L has all committed records.
+ * This script uses a partition with the leader L and the followers A and B. First A is killed. Then B loses power,
+ * which destroys its unsynced records, and restarts. Before B has fetched again, L is killed. Although B was in the ISR
+ * until its restart, it must not become leader (KIP-966), because only L has all committed records.
  */
 export const lostWrites: FaultScript = function* (context) {
   const roles = pickReplicas(context)
@@ -59,9 +59,10 @@ function pickReplicas(context: ScriptContext): Roles | undefined {
 }
 
 /**
- * Returns whether each partition on `restarted` has an in-sync replica on a node other than `restarted` and `third`.
- * Otherwise the unclean restarts of both nodes would leave no eligible replica. The controller would then elect the
- * last leader even if it has lost records, as Apache Kafka does.
+ * Returns whether each partition on the node `restarted` has an in-sync replica on a node other than `restarted` and
+ * `third`. These two nodes are the followers that the script restarts uncleanly. Without such a replica, the two
+ * restarts would leave no eligible leader replica. The controller would then elect the last leader even if it has lost
+ * records, as Apache Kafka does.
  */
 function hasOtherCopies({ controller }: ScriptContext, restarted: SimNode, third: SimNode): boolean {
   const topics = controller?.components?.loader.image.topics.byId

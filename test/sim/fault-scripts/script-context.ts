@@ -6,8 +6,8 @@ import type { SimNode } from '../sim-node.ts'
 import type { World } from '../world.ts'
 
 /**
- * A condition that a fault script waits for. The script continues once it returns true, and is aborted if that takes
- * too long.
+ * A condition that a fault script waits for. The script continues once this function returns true, and is aborted if it
+ * has to wait too long.
  */
 export type Condition = () => boolean
 
@@ -26,7 +26,10 @@ export class ScriptContext {
     this.random = random
   }
 
-  /** Returns the leader of the metadata quorum and the two other voters; undefined if it does not have three voters. */
+  /**
+   * Returns the leader of the metadata quorum and the two other voters. Returns undefined unless the quorum has exactly
+   * three voters and one of them is the leader.
+   */
   pickQuorum(): [leader: SimNode, one: SimNode, other: SimNode] | undefined {
     const leader = this.world.nodes.find(leads)
     const voters = quorumOf(leader)?.voters.map(({ id }) => this.world.nodes.find((node) => node.id === id)!) ?? []

@@ -9,8 +9,8 @@ const SILENCE_MS = 2500
 const ELECTION_MS = 1500
 
 /**
- * Sets up two candidates in the same epoch. The third voter elects the first candidate, is killed, and gets the second
- * candidate's request after its restart. It must remember its vote and refuse.
+ * Sets up two candidates in the same epoch. The third voter votes for the first candidate, and is then killed and
+ * restarted. When it receives the second candidate's request, it must remember its earlier vote and refuse.
  */
 export const twoCandidates: FaultScript = function* (context) {
   const roles = context.pickQuorum()

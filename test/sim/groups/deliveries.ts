@@ -26,8 +26,8 @@ export class Deliveries {
    * Checks a record that a member has just acquired. The record must not exceed the delivery limit, and must not have
    * been accepted or rejected before.
    *
-   * @param askedMs when the member sent its request; undefined if it went to a broker that may no longer lead the
-   *   partition, and therefore knows nothing of later acknowledgements
+   * @param askedMs the time at which the member sent its request. It is undefined if the request went to a broker that
+   *   may no longer lead the partition, since such a broker knows nothing of later acknowledgements.
    */
   acquired(delivery: Delivery, askedMs: number | undefined): void {
     const state = this.#stateOf(delivery)

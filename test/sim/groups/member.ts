@@ -44,8 +44,8 @@ export class Member {
   #assigned = NOTHING
   #owned = NOTHING
   /**
-   * The assignment that the member has last reported as owned. It is undefined if the coordinator may not have received
-   * it.
+   * The assignment that the member has last reported as owned. The field is undefined if that report may not have
+   * reached the coordinator.
    */
   #reported: Assignment | undefined
   #leaseEndMs = 0

@@ -4,8 +4,8 @@ import type { ClusterClient } from '../cluster-client.ts'
 import { GROUP_TOPICS } from './plan.ts'
 
 /**
- * The rebalance timeout is longer than a whole simulation run, so that no member is removed for being slow. Such a
- * member would not notice its removal, and would keep using its partitions.
+ * The rebalance timeout is longer than a whole simulation run, so that no member is removed for being slow. A member
+ * that was removed for that reason would not notice, and would keep using its partitions.
  */
 const REBALANCE_TIMEOUT_MS = 3_600_000
 
@@ -23,8 +23,8 @@ interface Heartbeat {
   readonly instanceId: string | null
   readonly memberEpoch: number
   /**
-   * Whether the heartbeat carries all fields, as it does at first and after an error. Other heartbeats leave out the
-   * fields that have not changed.
+   * Whether the heartbeat carries all fields. A member's first heartbeat does, and so does the first one after an
+   * error. Other heartbeats leave out the fields that have not changed.
    */
   readonly isFull: boolean
   readonly owned: Assignment | undefined
@@ -40,7 +40,10 @@ interface HeartbeatAnswer {
 /** Describes one kind of group (consumer, share or streams), and sends the heartbeat request of that kind. */
 export interface GroupProtocol {
   readonly groupId: string
-  /** True if a partition or an active task has at most one owner. Such groups also have static members. */
+  /**
+   * True if this kind of group gives a partition or an active task to at most one member. Only these kinds of group
+   * have static members in the simulation.
+   */
   readonly isExclusive: boolean
   readonly topics: readonly string[]
   heartbeat(client: ClusterClient, address: HostPort, heartbeat: Heartbeat): Promise<HeartbeatAnswer>

@@ -8,7 +8,10 @@ import type { Member } from './member.ts'
 import { SHARE_PROTOCOL, splitItem } from './protocols.ts'
 
 const { ACCEPT, RELEASE, REJECT } = ACKNOWLEDGEMENT
-/** The acknowledgements from which a member picks at random. Undefined means that it lets the record's lock expire. */
+/**
+ * The acknowledge types from which a member picks one at random. If the member picks `undefined`, it sends no
+ * acknowledgement and lets the record's lock expire.
+ */
 const OUTCOMES = [ACCEPT, ACCEPT, ACCEPT, ACCEPT, ACCEPT, ACCEPT, REJECT, RELEASE, RELEASE, undefined]
 const TOPIC = SHARE_PROTOCOL.topics[0]!
 
@@ -22,7 +25,10 @@ interface Session {
   pending: Acknowledgement[]
 }
 
-/** Fetches the partitions of a member of the share group, and acknowledges their records at random. */
+/**
+ * Acts for one member of the share group. It fetches records from the member's partitions, and acknowledges them with
+ * randomly chosen acknowledge types.
+ */
 export class ShareConsumer {
   readonly #world: World
   readonly #member: Member

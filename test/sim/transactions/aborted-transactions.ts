@@ -5,7 +5,10 @@ import { readRecords } from '../../../protocol/records/record.ts'
 
 type Aborted = NonNullable<FetchResponse['responses'][number]['partitions'][number]['abortedTransactions']>
 
-/** Tells which batches of a read_committed fetch belong to aborted transactions, as clients do (KIP-98). */
+/**
+ * Determines which batches in the response to a read_committed fetch belong to aborted transactions. It uses the same
+ * algorithm as Kafka clients (KIP-98).
+ */
 export class AbortedTransactions {
   /** The aborted transactions that start after the current batch, in the order of their first offsets. */
   readonly #upcoming: Aborted

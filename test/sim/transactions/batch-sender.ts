@@ -87,7 +87,10 @@ export class BatchSender {
     this.#sequences.set(partition, (this.#sequences.get(partition) ?? 0) + count)
   }
 
-  /** Sends one request to each leader. Returns a code for each batch, undefined if no response arrived. */
+  /**
+   * Sends one Produce request to each leader, and returns an error code for each batch. The code is undefined if no
+   * response arrived for that batch.
+   */
   async #sendOnce(
     producer: ProducerIdentity,
     writes: readonly PartitionWrite[],
@@ -166,7 +169,7 @@ function resultOf({ responses }: ProduceResponse, { topic, topicId, partition }:
 }
 
 /**
- * Returns whether to retry. That includes CONCURRENT_TRANSACTIONS, which means that the producer's previous transaction
- * is still ending.
+ * Returns whether a batch is sent again after this error. The retriable errors include CONCURRENT_TRANSACTIONS, which
+ * means that the producer's previous transaction is still ending.
  */
 const isRetriable = (code: ErrorCode): boolean => RETRIABLE.includes(code) || code === ErrorCode.CONCURRENT_TRANSACTIONS

@@ -103,7 +103,10 @@ export async function processRecords(
   }
 }
 
-/** Checks that there is one output record for each input record before the committed offset, and for no other. */
+/**
+ * Checks that each input record below the committed offset has exactly one output record, and that the other input
+ * records have none.
+ */
 export function verifyProcessed(
   source: CommittedRecords,
   committedOffset: number,

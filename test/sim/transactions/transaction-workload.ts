@@ -46,7 +46,10 @@ export interface TransactionWorkloadOptions {
   readonly history: History
   readonly partitions: readonly TopicPartition[]
   readonly newClient: (name: string) => ClusterClient
-  /** If true, there is only one writer, with the shortest timeout, so that abandoned transactions end soon. */
+  /**
+   * If true, there is only one transactional producer. It uses the shortest of the simulation's transaction timeouts,
+   * so that abandoned transactions end soon.
+   */
   readonly isBrief?: boolean
 }
 
@@ -81,7 +84,10 @@ export class TransactionWorkload {
     }
   }
 
-  /** Returns a function that checks the records of a read_committed consumer, which starts at offset 0. */
+  /**
+   * Returns a function that checks the records that one read_committed consumer receives. The consumer must start at
+   * offset 0.
+   */
   newConsumer(partition: TopicPartition): (offset: number, value: string) => void {
     if (isCleaned(partition.topic)) return (_, value) => this.#ledger.checkRead(nameOf(partition), value)
     return this.#recordsOf(partition).newConsumer()

@@ -35,8 +35,8 @@ export interface TransactionalClientOptions {
   readonly versions: ClientVersions
   readonly nowMs: () => number
   /**
-   * Returns whether a fencing error is legitimate at present. It is if another process may have taken over the
-   * transactional id, or if a former coordinator may still be answering requests.
+   * Returns true if a fencing error would be legitimate at present. That is the case if another process may have taken
+   * over the transactional id, or if a former coordinator may still be answering requests.
    */
   readonly mayBeFenced: () => boolean
 }
@@ -72,8 +72,8 @@ export class TransactionalClient {
   /** Wall-clock time at which the transaction began, before its first request. */
   #startMs = 0
   /**
-   * Whether the producer needs a new epoch. It does if a batch has an unknown outcome, since the next sequence number
-   * is then unknown too (KIP-360).
+   * Whether the producer needs a new epoch. It needs one after a batch with an unknown outcome, since the next sequence
+   * number is then unknown too (KIP-360).
    */
   #needsNewEpoch = false
 
@@ -86,7 +86,10 @@ export class TransactionalClient {
     this.#producer = { transactionalId, producerId: -1n, producerEpoch: -1 }
   }
 
-  /** Gets a new epoch. The first call aborts an open transaction of earlier processes, and fences them. */
+  /**
+   * Gets a new producer epoch. The first call fences all earlier processes with this transactional id, and aborts any
+   * transaction that they have left open.
+   */
   async init(): Promise<void> {
     const { timeoutMs: transactionTimeoutMs, versions, mayBeFenced } = this.#options
     const body = { ...this.#producer, transactionTimeoutMs }
@@ -106,8 +109,8 @@ export class TransactionalClient {
   }
 
   /**
-   * Runs a transaction. Commits it if `write` returns true; aborts it if that returns false or throws AbortableError.
-   * Returns whether it is committed. @throws FencedError
+   * Runs a transaction, and returns whether it was committed. The transaction is committed if `write` returns true, and
+   * aborted if `write` returns false or throws AbortableError. Throws FencedError if the producer is fenced.
    */
   async transact(
     transaction: ClientTransaction,

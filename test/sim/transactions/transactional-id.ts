@@ -52,7 +52,10 @@ export class TransactionalId {
     return this.#isStopped && this.#running.size === 0
   }
 
-  /** Makes the processes begin no further transactions. Some are killed at once, so that a transaction stays open. */
+  /**
+   * Stops the client processes from beginning new transactions. Some processes are killed at once, so that their
+   * transaction stays open.
+   */
   stop(): void {
     this.#isStopped = true
     for (const process of this.#running) if (this.#world.random.below(3) === 0) process.kill()
