@@ -1,8 +1,9 @@
-import { constants, deflateRawSync, gunzipSync } from 'node:zlib'
+import { constants, createGunzip, deflateRawSync, gunzipSync } from 'node:zlib'
 import type * as Pako from 'pako'
 import { crc32 } from '../checksum.ts'
 import { reasonOf, undecodable } from './failures.ts'
 import { loadPackage } from './packages.ts'
+import { type ZlibStream, zlibStream } from './zlib-stream.ts'
 
 /** The header that Java writes (RFC 1952): no time, no extra flags, operating system unknown. */
 const HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff])
@@ -28,6 +29,9 @@ const AFTER_EMPTY_MEMBER = Buffer.concat([Buffer.alloc(TRAILER_BYTES), HEADER.su
  * for each empty member, and overflows its stack after a few thousand.
  */
 const MAX_EMPTY_MEMBERS = 1000
+
+let reusedStream: ZlibStream | undefined
+let idleOutput: Buffer | undefined
 
 /**
  * Compresses all data into a single gzip stream. librdkafka would read only the first of several concatenated streams.
@@ -61,9 +65,40 @@ export class GzipEncoder {
 export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   // Strict mode must count the empty members (concatenated gzip streams), but Node's zlib does not report where a
   // member ends. So zlib is not used for data that may contain an empty member.
-  const whole = strict && data.includes(AFTER_EMPTY_MEMBER) ? undefined : inflateAtOnce(data)
-  if (whole !== undefined) yield whole
-  else yield* inflateInPieces(data, strict)
+  if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
+  // The buffer is taken out while the caller uses it, because other data may be decompressed in the meantime.
+  const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
+  idleOutput = undefined
+  try {
+    const whole = inflateInto(output, data) ?? inflateAtOnce(data)
+    if (whole !== undefined) yield whole
+    else yield* inflateInPieces(data, strict)
+  } finally {
+    idleOutput = output
+  }
+}
+
+/** Returns the decompressed size of the last member, which the last 4 bytes of gzip data declare. */
+function declaredBytes(data: Buffer): number {
+  if (data.length < HEADER.length + TRAILER_BYTES) throw undecodable('gzip', 'truncated member')
+  return data.readUInt32LE(data.length - 4)
+}
+
+/**
+ * Decompresses small data into `output`, with a zlib stream that is reused for every call. Returns undefined unless all
+ * of the data decompresses to exactly its declared size. The slower functions below then decode or refuse the data.
+ */
+function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
+  const declared = declaredBytes(data)
+  if (declared >= output.length) return undefined
+  if (reusedStream === undefined || reusedStream.destroyed) reusedStream = zlibStream(createGunzip())
+  const stream = reusedStream
+  if (typeof stream._handle?.writeSync !== 'function' || stream._writeState === undefined) return undefined
+  stream.reset()
+  // With room for one byte more than declared, zlib reaches the end of the data, and checks the checksum there.
+  stream._handle.writeSync(constants.Z_FINISH, data, 0, data.length, output, 0, declared + 1)
+  const [unusedOutput, unusedInput] = stream._writeState
+  return !stream.destroyed && unusedOutput === 1 && unusedInput === 0 ? output.subarray(0, declared) : undefined
 }
 
 /**
@@ -71,10 +106,8 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
  * MAX_BYTES_AT_ONCE, or if the output does not fit in the buffer that was allocated for the declared size.
  */
 function inflateAtOnce(data: Buffer): Buffer | undefined {
-  if (data.length < HEADER.length + TRAILER_BYTES) throw undecodable('gzip', 'truncated member')
-  // The last 4 bytes of gzip data declare the decompressed size of its last stream. That is only a hint, but it usually
-  // lets zlib allocate a single buffer of the right size.
-  const declared = Math.min(data.readUInt32LE(data.length - 4), data.length * MAX_EXPANSION)
+  // The declared size is only a hint, but it usually lets zlib allocate a single buffer of the right size.
+  const declared = Math.min(declaredBytes(data), data.length * MAX_EXPANSION)
   if (declared > MAX_BYTES_AT_ONCE) return undefined
   const chunkSize = Math.max(declared + 1, MIN_CHUNK_BYTES)
   try {

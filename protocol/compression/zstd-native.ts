@@ -1,24 +1,8 @@
 // This file decompresses a single zstd frame with the native libzstd in `node:zlib`, which exists from Node 22.15 on
 // (ADR 22).
 import * as zlib from 'node:zlib'
+import { type ZlibStream, zlibStream } from './zlib-stream.ts'
 import { INPUT_BYTES, isOneFrame, KEEP_MEMORY_BYTES, outputBytesAt, PIECE_BYTES } from './zstd-frame.ts'
-
-/**
- * The private properties of a zlib stream, which let this file reuse one decoder for many synchronous calls. Node's
- * public synchronous functions create a new decoder and buffer for each call. For a batch of 16 KiB, that takes as long
- * as the decoding itself.
- */
-interface ZlibStream {
-  readonly _handle: {
-    writeSync(flush: number, from: Buffer, at: number, bytes: number, to: Buffer, toAt: number, room: number): void
-  }
-  /** After `writeSync`, the numbers of unused bytes of the output and of the input. */
-  readonly _writeState: Uint32Array
-  /** True once the stream is unusable, as it is after an error of libzstd. */
-  readonly destroyed: boolean
-  on(event: 'error', listener: () => void): ZlibStream
-  destroy(): void
-}
 
 /**
  * The value of the flush mode `ZSTD_e_continue`. It tells Node that more input may follow, so the stream stays open.
@@ -61,7 +45,7 @@ function decodesSample(): boolean {
  * yielded before the error.
  */
 export function* nativePieces(frame: Buffer, strict: boolean): Generator<Buffer, number | undefined, void> {
-  const stream = idleStream ?? (zlib.createZstdDecompress() as unknown as ZlibStream).on('error', () => {})
+  const stream = idleStream ?? zlibStream(zlib.createZstdDecompress())
   const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
   idleStream = undefined
   idleOutput = undefined

@@ -1,0 +1,21 @@
+import type { Transform } from 'node:stream'
+
+/**
+ * A stream of `node:zlib`, with the private properties that let one decoder serve many synchronous calls (ADR 22).
+ * Node's public synchronous functions create a new decoder and buffer for each call. For a batch of 16 KiB, that takes
+ * about as long as the decoding itself.
+ */
+export interface ZlibStream {
+  readonly _handle: {
+    writeSync(flush: number, from: Buffer, at: number, bytes: number, to: Buffer, toAt: number, room: number): void
+  }
+  /** After `writeSync`, the numbers of unused bytes of the output and of the input. */
+  readonly _writeState: Uint32Array
+  /** True once the stream is unusable, as it is after damaged input. */
+  readonly destroyed: boolean
+  reset(): void
+  destroy(): void
+}
+
+/** Prepares a stream for synchronous use. Its error events are ignored, since the caller checks `destroyed` instead. */
+export const zlibStream = (stream: Transform): ZlibStream => stream.on('error', () => {}) as unknown as ZlibStream
