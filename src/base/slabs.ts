@@ -19,8 +19,11 @@ import { type Chunk, isFileRange } from './chunks.ts'
 
 /** Buffers below this size do not use slabs, because Node allocates them cheaply from a shared pool. */
 export const MIN_SLAB_BYTES = 8 * 1024
-/** Buffers above this size do not use slabs, because they are rare and too large to keep. */
-export const MAX_SLAB_BYTES = 4 * 1024 * 1024
+/**
+ * Buffers above this size do not use slabs, because they are rare and too large to keep. The limit has room for the
+ * largest Fetch response that a follower gets by default (replica.fetch.response.max.bytes).
+ */
+export const MAX_SLAB_BYTES = 12 * 1024 * 1024
 /** The maximum total size of the unused slabs (pooled buffers) that are kept for reuse. */
 const MAX_FREE_BYTES = 16 * 1024 * 1024
 /** The maximum total size of the slabs reserved for requests whose size prefix has arrived, but whose body has not. */

@@ -1,5 +1,5 @@
 import { type Disk, DiskError } from '../base/disk.ts'
-import { MAX_SLAB_BYTES, release, type SlabPool } from '../base/slabs.ts'
+import { release, type SlabPool } from '../base/slabs.ts'
 import type { Clock } from '../base/time.ts'
 import type { ReadStep } from './disk-reader.ts'
 import type { Segment } from './segment.ts'
@@ -14,6 +14,8 @@ export const MAX_AHEAD_BYTES = 32 * 1024 * 1024
  * memory limit.
  */
 export const MIN_AHEAD_BYTES = 128 * 1024
+/** The maximum size of a single prefetch. */
+const MAX_READ_BYTES = 4 * 1024 * 1024
 
 interface Ahead extends ReadStep {
   readonly segment: Segment
@@ -55,7 +57,7 @@ export class ReadAhead {
    * limits allow it.
    */
   maybeStart(segment: Segment, { position, length }: ReadStep): void {
-    if (length < MIN_AHEAD_BYTES || length > MAX_SLAB_BYTES || position + length > segment.writtenBytes) return
+    if (length < MIN_AHEAD_BYTES || length > MAX_READ_BYTES || position + length > segment.writtenBytes) return
     // Skip the prefetch if it would exceed the memory limit, or if disk reads are being throttled. Prefetching would
     // use up the CPU time that the throttling frees for other clients.
     if (this.#bytes + length > MAX_AHEAD_BYTES || this.#disk.isPacing?.()) return
