@@ -10,6 +10,8 @@ export interface FileRange extends ExternalBytes {
   /** The file, which stays open until `release`, even if it is renamed or deleted. */
   readonly file: DiskFile
   readonly position: number
+  /** If true, cached bytes are sent at full speed even while other clients are active. It is set for followers. */
+  isUrgent?: boolean
   /**
    * Tells the log that sending this file range has failed with a read error. The log then serves the client's next
    * request from buffers instead of a file range.

@@ -7,12 +7,11 @@ const MUNMAP: Signature = ['munmap', 'int', 'long', 'long']
 const [PROT_READ, MAP_SHARED] = [1, 1]
 
 /**
- * The number of bytes of a file that one mincore(2) call looks up in the page cache. It is enough for a batch header
- * and the 1 MiB of records after it.
+ * The number of bytes that one call of mincore checks. It covers four Fetch responses of 1 MiB and their batch headers.
  */
-const CHECKED_BYTES = 1280 * 1024
+const CHECKED_BYTES = 4352 * 1024
 /** The result of a check is used for this long. Later the kernel may have evicted the pages. */
-const VALID_MS = 10
+const VALID_MS = 50
 /**
  * Once a page was found missing from the page cache, the whole file is treated as uncached for this long. Even pages
  * that the kernel has just read ahead are unsafe: reading them starts the next read-ahead, which can block.

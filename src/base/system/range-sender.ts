@@ -60,12 +60,13 @@ export async function sendRange(
 
 /**
  * Sends a part of a file with sendfile(2), and returns the number of bytes sent. Bytes in the page cache are sent
- * synchronously unless that could delay other clients, because using the thread pool costs extra CPU time.
+ * synchronously, because using the thread pool costs extra CPU time. While other clients are active, that is done only
+ * for urgent ranges.
  */
-async function sendDirectly(fd: number | undefined, { file }: FileRange, position: number, length: number) {
+async function sendDirectly(fd: number | undefined, { file, isUrgent }: FileRange, position: number, length: number) {
   const { underlying } = file
   if (fd === undefined || !(underlying instanceof SystemFile) || !hasSendfile()) return 0
-  const isQuick = !isShared() && underlying.isCached(position, length)
+  const isQuick = (isUrgent || !isShared()) && underlying.isCached(position, length)
   const sent = await underlying.whileOpen(async (fileFd) => {
     const quickly = isQuick ? sendfileSync(fd, fileFd, position, length) : -1
     // If the synchronous sendfile was skipped or has failed, sendfile runs on the thread pool. Only that asynchronous
@@ -78,7 +79,8 @@ async function sendDirectly(fd: number | undefined, { file }: FileRange, positio
 
 async function read({ file }: FileRange, position: number, length: number): Promise<Buffer> {
   const piece = Buffer.allocUnsafe(length)
-  if ((await file.readAsync(position, piece)) === length) return piece
+  const isCached = file.underlying.isCached?.(position, length)
+  if ((isCached ? file.read(position, piece) : await file.readAsync(position, piece)) === length) return piece
   throw new DiskError('EDAMAGED', `${file.path} ends before position ${position + length}`)
 }
 

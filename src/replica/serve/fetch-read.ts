@@ -316,6 +316,7 @@ class ReadPass {
       const blank = slice.firstBatchIncomplete && this.#request.apiVersion >= SINCE.wholeBatch
       if (blank) giveBack(slice.records)
       result.records = blank ? [] : slice.records
+      if (isFollower(this.#request)) markUrgent(result.records)
       if (committed) result.abortedTransactions = blank ? null : (slice.abortedTransactions ?? [])
       return result
     }
@@ -388,6 +389,11 @@ class ReadPass {
     }
     return result
   }
+}
+
+/** Lets a follower get its file ranges from the page cache without the pauses that slow down consumers. */
+function markUrgent(records: FetchPartitionResult['records']): void {
+  for (const part of records) if (isFileRange(part)) part.isUrgent = true
 }
 
 function emptyResult(asked: FetchPartition, partition: Partition | undefined): FetchPartitionResult {
