@@ -105,6 +105,7 @@ export async function guard(settings: Settings): Promise<object> {
       if (speed.ratio < 1 - MAX_LOSS - speed.noise) lost.push(`${name}: throughput`)
       if (cpu.ratio > 1 + MAX_LOSS + cpu.noise) lost.push(`${name}: CPU time`)
       result[name] = { throughput: rounded(speed), cpuTime: rounded(cpu) }
+      process.stderr.write(`# ${name} after ${Math.round(process.uptime())} s: ${JSON.stringify(result[name])}\n`)
     }
   } finally {
     other.remove()

@@ -9,7 +9,7 @@ import { type Row, Testbed } from './testbed.ts'
  * The time limit for measuring one row of the comparison table, including the start and the warm-up of its brokers. A
  * row that takes longer counts as failed.
  */
-const ROW_WITHIN_MS = 600_000
+const ROW_WITHIN_MS = 1_200_000
 
 /**
  * Runs each workload alternately on Odradek and on another broker, with the same load generators, and prints one table

@@ -71,6 +71,15 @@ export const manySmallRequests: Workload = {
   },
 }
 
+/**
+ * Reads old records with thousands of Fetch requests. Their responses are just large enough for Odradek to send them
+ * with sendfile, so this warms up that path in both brokers. Smaller responses would warm it up only in Apache Kafka.
+ */
+export const manyOldFetches: Workload = {
+  ...javaConsume(1, 0.25),
+  measure: (run) => javaConsume(10, 0.25).measure({ ...run, javaConfig: ['max.partition.fetch.bytes=140000'] }),
+}
+
 /** Returns a workload of Java share consumers that together read and accept all records of a topic. */
 export const javaShare = (consumers: number, share: number): Workload => ({
   partitions: 1,

@@ -2,11 +2,11 @@ import { type Started, startBoth } from '../both-brokers.ts'
 import type { Settings } from '../main.ts'
 import type { Contender, Figures } from './contender.ts'
 import { JavaLoad } from './java-load.ts'
-import { manySmallRequests } from './java-workloads.ts'
+import { manyOldFetches, manySmallRequests } from './java-workloads.ts'
 import { startBesideKfake } from './kfake.ts'
 import { TLS_CONFIG } from './tls.ts'
 import { ValueFiles } from './values.ts'
-import { type Clients, warmUpWith } from './workload.ts'
+import { type Clients, type Workload, warmUpWith } from './workload.ts'
 
 /**
  * Settings for both kinds of broker. A deleted topic's files are removed at once, and not during a later measurement.
@@ -30,11 +30,11 @@ const PAIRS = {
 export type PairName = keyof typeof PAIRS
 type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Name]>>['contenders']
 
-/**
- * The pairs of compared brokers or clusters that get a warm-up load before their first measurement, so that Apache
- * Kafka's JVM has compiled its hot code.
- */
-const WARMED_UP: readonly PairName[] = ['one node', 'three nodes']
+/** The loads that a pair of brokers gets before its first measurement, so that the JVM and V8 compile their hot code. */
+const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
+  'one node': [manySmallRequests, manyOldFetches],
+  'three nodes': [manySmallRequests],
+}
 /**
  * After a pair of brokers has failed to start this many times, the remaining measurements that need it are given up.
  * Each failed start can take minutes.
@@ -77,7 +77,7 @@ export class Testbed {
     if (!this.#pairs.has(name)) {
       const pair = await this.#start(name)
       this.#pairs.set(name, pair)
-      if (WARMED_UP.includes(name)) await warmUpWith(manySmallRequests, pair.contenders, this.clients)
+      for (const workload of WARM_UPS[name] ?? []) await warmUpWith(workload, pair.contenders, this.clients)
     }
     return this.#pairs.get(name)!.contenders as ContendersOf<Name>
   }
