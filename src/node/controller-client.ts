@@ -68,7 +68,7 @@ export class ControllerClient {
     return channel
   }
 
-  /** Resolves when this many brokers are registered, or after `timeoutMs`. */
+  /** Resolves when at least `count` brokers are registered, or after `timeoutMs`. */
   async awaitBrokers(count: number, timeoutMs: number): Promise<void> {
     await this.#watch.until(({ cluster }) => cluster.brokers.size >= count, timeoutMs)
   }

@@ -44,7 +44,7 @@ interface Loaded {
 export interface NodeTlsOptions {
   readonly system: Pick<System, 'disk' | 'timers' | 'clock'>
   readonly logger: Logger
-  /** The static settings, from file, environment and flags. */
+  /** The static settings, which come from the configuration file, environment variables and command-line flags. */
   readonly given: Texts
   readonly uses: readonly TlsUse[]
 }

@@ -31,7 +31,7 @@ export interface ProcessOptions extends StartOptions {
    * standard input to stop the process.
    */
   readonly owned?: boolean
-  /** Directory with the files for clients that --tls and --sasl have written. */
+  /** The directory to which the options --tls and --sasl have written the files that clients need to connect. */
   readonly clientDir?: string
 }
 
@@ -126,7 +126,7 @@ export async function runNode(
   return { node: broker, openConsole }
 }
 
-/** Runs a cluster as this process. Each node has its own directory in the data directory. */
+/** Runs all nodes of a cluster in this process. Each node has its own subdirectory of the data directory. */
 export async function startClusterProcess(options: ProcessOptions & { brokers: number }): Promise<void> {
   const end = new ProcessShutdown(options)
   const { cluster, data, start } = await prepareCluster(options)
@@ -146,7 +146,7 @@ export async function startClusterProcess(options: ProcessOptions & { brokers: n
 export interface PreparedCluster {
   readonly cluster: Cluster
   readonly data: { readonly dataDirs: string[]; readonly temporary: boolean; readonly clientDir: string | undefined }
-  /** Resolves with the addresses of the nodes when they serve clients. */
+  /** Starts the nodes. Resolves with their addresses once they are ready to serve clients. */
   start(): Promise<NodeAddresses[]>
 }
 

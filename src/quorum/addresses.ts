@@ -3,7 +3,9 @@ import type { HostPort } from '../base/network.ts'
 import type { Voter, VoterSet } from '../raft/types.ts'
 import { QuorumError } from './quorum-error.ts'
 
-/** Assumed kraft.version range of a static voter, until it has sent UpdateRaftVoter. */
+/**
+ * The kraft.version range that a static voter is assumed to support until it reports its range with UpdateRaftVoter.
+ */
 const STATIC_KRAFT_VERSIONS = { minSupportedVersion: 0, maxSupportedVersion: 0 }
 const PORTS = 65535
 

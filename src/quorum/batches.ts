@@ -12,7 +12,7 @@ export type MetadataBatch = {
   readonly baseOffset: Offset
   readonly lastOffset: Offset
   readonly epoch: number
-  /** Time of the append, in ms. */
+  /** The time at which the batch was appended, in ms. */
   readonly timestamp: number
   readonly sizeInBytes: number
 } & (
@@ -23,7 +23,7 @@ export type MetadataBatch = {
 interface BatchPlace {
   readonly baseOffset?: Offset
   readonly leaderEpoch: number
-  /** Time of the append, in ms; the same for all records. */
+  /** The time at which the batch is appended, in ms. All records of the batch get this timestamp. */
   readonly timestamp: number
 }
 
@@ -56,7 +56,7 @@ export function* decodeBatches(bytes: Buffer): Generator<MetadataBatch, void, un
   }
 }
 
-/** Returns only the control batches; other batches are skipped without a check. */
+/** Decodes only the control batches. Other batches are skipped without being validated. */
 export function* decodeControls(bytes: Buffer): Generator<MetadataBatch & { control: true }, void, undefined> {
   for (const batch of batches(bytes)) {
     if (!batch.isControl) continue

@@ -164,7 +164,7 @@ export class MetadataLog implements LogView {
     return this.#voters.kraftVersion
   }
 
-  /** Returns the voters for a snapshot that ends at `endOffset`. */
+  /** Returns the voter set that belongs in a snapshot which ends at `endOffset`. */
   votersBelow(endOffset: Offset) {
     return this.#voters.below(endOffset)
   }

@@ -38,7 +38,7 @@ export interface QuorumOptions {
   /** Whether the node has the controller role. Other nodes only follow the log. */
   readonly isController: boolean
   readonly config: QuorumConfig
-  /** Controller listeners of this node; empty if only its own process needs the controller. */
+  /** This node's controller listeners. The list is empty if no other process needs to reach the controller. */
   readonly endpoints: readonly VoterEndpoint[]
   /** Connections to other nodes; undefined if there are none. */
   readonly peers: QuorumPeers | undefined

@@ -140,7 +140,9 @@ export class RaftDriver {
     })
   }
 
-  /** Resolves when the node can stop without hindering the next election. */
+  /**
+   * Begins Raft's graceful shutdown. Resolves when this node is no longer needed for the election of the next leader.
+   */
   shutdown(): Promise<void> {
     if (this.#raft === undefined || this.#isHalted) return Promise.resolve()
     return new Promise((resolve) => {

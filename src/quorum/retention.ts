@@ -67,7 +67,7 @@ function newStart(log: MetadataLog, config: RetentionConfig, nowMs: number): Sna
   return kept.length < snapshots.ids.length ? kept[0] : undefined
 }
 
-/** Returns the size of the segments that stay if the log starts at `offset`. */
+/** Returns the total size of the segments that would remain if the log start offset were moved to `offset`. */
 const bytesFrom = ({ log: { segments } }: MetadataLog, offset: number): number =>
   segments.reduce((sum, { sizeBytes }, index) => {
     const goes = (segments[index + 1]?.baseOffset ?? Number.POSITIVE_INFINITY) <= offset

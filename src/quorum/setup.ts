@@ -76,7 +76,7 @@ const LAST_EPOCH = 2 ** 31 - 1
 interface Found {
   /** The epoch in the quorum-state file or the last epoch of the log, whichever is higher. */
   readonly epoch: number
-  /** Voters in the log; undefined under kraft.version 0. */
+  /** The voter set that is recorded in the metadata log. It is undefined under kraft.version 0. */
   readonly logged: VoterSet | undefined
   readonly configured: VoterSet
   readonly bootstrapServers: readonly HostPort[]

@@ -58,7 +58,7 @@ export class SnapshotStore {
     this.#ids = listSnapshots(disk, dir)
   }
 
-  /** Lists the directory again, after formatting has added a file. */
+  /** Reloads the list of snapshots. This is needed after formatting the storage has added a snapshot file. */
   refresh(): void {
     this.#ids = listSnapshots(this.#disk, this.#dir)
   }

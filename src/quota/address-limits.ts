@@ -19,7 +19,7 @@ export class AddressLimits implements MapIndex<ReadonlyMap<string, number>> {
     return this.#limits.size === 0
   }
 
-  /** Returns the lowest limit for an address. */
+  /** Returns the connection rate limit of an IP address. If several quotas name the address, the lowest one applies. */
   of(address: string | null): number | undefined {
     const limits = this.#limits.get(address)
     return limits && Math.min(...limits.values())

@@ -35,7 +35,7 @@ type Part = string | null | undefined
  */
 export function limitsOf(quotas: SecurityImage['quotas'], user: string, clientId: string): Limits | undefined {
   let limits: Partial<Record<QuotaName, Limit>> | undefined
-  // As in Apache Kafka, an empty client id matches no quota of client ids, not even the default.
+  // As in Apache Kafka, an empty client id matches no client-id quota, not even the default client-id quota.
   const idParts: Part[] = clientId === '' ? [undefined] : [clientId, null, undefined]
   for (const userPart of [user, null, undefined]) {
     for (const idPart of idParts) {

@@ -6,9 +6,9 @@ export interface Windows {
   readonly sizeMs: number
 }
 
-/** Measures what a client, or a group of clients, uses of one quota. */
+/** Measures how much of one quota is used by a client, or by a group of clients that share the quota. */
 export class RateMeter {
-  /** Throttle times that clients of this meter were given. */
+  /** The recent throttle times of the clients whose usage this meter measures. */
   readonly throttleTimes = new RecentValues()
   readonly #rate: WindowedRate
 

@@ -50,7 +50,7 @@ export class RequestUsage {
     this.#workBeganMs = clock.monotonicMs()
   }
 
-  /** Time for which the client must pause because of what was charged so far. */
+  /** How long the client must pause, given the usage that this request has counted against its quotas so far. */
   get throttleMs(): number {
     return this.#throttleMs
   }
@@ -60,7 +60,10 @@ export class RequestUsage {
     this.#limits = {}
   }
 
-  /** Charges a Produce request. Its records are stored even if it exceeds the quota. */
+  /**
+   * Counts the bytes of a Produce request against the client's quota. The records are stored even if the request
+   * exceeds the quota.
+   */
   produced(bytes: number): void {
     const limit = this.#limits.producer_byte_rate
     if (limit !== undefined) this.#charge(this.#meters.produce, limit, bytes)

@@ -37,7 +37,10 @@ export class Candidate implements RoleState {
     return isUpToDate
   }
 
-  /** A candidate that has lost waits for its election timeout, without a backoff. */
+  /**
+   * Advances the election. If this candidate has lost, it tries again as soon as its election timeout expires, with no
+   * additional backoff.
+   */
   poll(quorum: QuorumState): number {
     if (this.election.isWon) quorum.becomeLeader(this)
     else if (this.electionAtMs <= quorum.nowMs) quorum.becomeProspective()

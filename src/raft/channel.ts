@@ -67,7 +67,10 @@ export class Channel {
     this.#backoffUntilMs.set(id, this.#clock.monotonicMs() + pauseMs)
   }
 
-  /** Drops all requests and backoffs after a change of role: their responses no longer matter. */
+  /**
+   * Forgets all pending requests and backoffs. It is called when the node changes its role, because the responses to
+   * earlier requests no longer matter.
+   */
   reset(): void {
     this.#inFlight.clear()
     this.#backoffUntilMs.clear()

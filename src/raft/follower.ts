@@ -29,7 +29,7 @@ export class Follower implements RoleState {
    * response.
    */
   attempts = 0
-  /** True if this leader has accepted an UpdateRaftVoter request. */
+  /** True once the current leader has accepted an UpdateRaftVoter request from this follower. */
   hasReported = false
   /** The snapshot that is being downloaded, and the byte position from which to fetch next. */
   download: { readonly id: SnapshotId; readonly position: number } | undefined
@@ -110,7 +110,7 @@ export class Follower implements RoleState {
     this.advance(Math.min(quorum.log.endOffset, this.#leaderHighWatermark), quorum)
   }
 
-  /** Whether this node has everything below the high watermark in the leader's last response. */
+  /** Whether this node has all records below the high watermark that the leader reported in its last response. */
   get hasAllCommitted(): boolean {
     return this.#leaderHighWatermark !== UNKNOWN_OFFSET && this.highWatermark >= this.#leaderHighWatermark
   }

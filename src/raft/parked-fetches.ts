@@ -48,7 +48,7 @@ export class ParkedFetches {
     this.#fetches.push({ call, key, offset, untilMs })
   }
 
-  /** Removes and returns the earlier fetch of this replica. */
+  /** Removes and returns any waiting fetch that the given replica has sent. */
   takeOf(key: ReplicaKey): FetchCall[] {
     return this.#take((fetch) => key.id >= 0 && sameKey(fetch.key, key))
   }

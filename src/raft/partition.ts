@@ -17,7 +17,10 @@ export function onlyPartition<P>(
   return partitions.length === 1 && isMetadata(partitions[0]!) ? partitions[0] : undefined
 }
 
-/** Like `onlyPartition`, for requests that name the topic. */
+/**
+ * Returns the partition of a request that identifies its topic by name. Returns undefined unless the request addresses
+ * the metadata partition and no other.
+ */
 export const metadataPartition = <P extends { readonly partitionIndex: number }>(
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],
 ): P | undefined =>

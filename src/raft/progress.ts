@@ -94,7 +94,7 @@ export class Replicas {
     return this.#observers.find((progress) => sameKey(progress.key, key))
   }
 
-  /** Returns the progress of an observer that is fetching now. */
+  /** Marks an observer as the one that fetched most recently, adding it if it is new, and returns its progress. */
   recordObserver(key: ReplicaKey, nowMs: number): Progress {
     const progress = this.observer(key) ?? unknownProgress(key)
     this.forgetSilent(nowMs)

@@ -155,7 +155,7 @@ export class QuorumState {
     return received.length > 0 ? received : (voterOf(this.voters, id)?.endpoints ?? [])
   }
 
-  /** Returns the leader's endpoint for clients of this listener. */
+  /** Returns the leader's endpoint that has the given listener name. */
   leaderEndpoint(listener: string): VoterEndpoint | undefined {
     return endpointOf(this.role.leaderEndpoints, listener)
   }

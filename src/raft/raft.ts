@@ -44,7 +44,7 @@ export class Raft {
     const quorum = new QuorumState(options)
     this.#quorum = quorum
     const { name } = quorum.role
-    // The only voter need not wait for an election timeout.
+    // If this node is the only voter, it does not need to wait for an election timeout.
     if (quorum.isSoleVoter && quorum.mayStartElection && name !== 'candidate') quorum.becomeProspective()
     this.#poll()
   }
@@ -56,7 +56,7 @@ export class Raft {
     this.#poll()
   }
 
-  /** Handles the response to a request of this node, or its failure. */
+  /** Handles the outcome of a request that this node has sent, which is either a response or a failure. */
   handleResult(answer: RequestResult): void {
     const quorum = this.#quorum
     const request = quorum.channel.settle(answer.requestId)
@@ -145,7 +145,7 @@ export class Raft {
     return this.#quorum.isShutDown
   }
 
-  /** Monotonic time at which to call `tick`; Infinity if only another input can change anything. */
+  /** The monotonic time at which `tick` must be called next. It is Infinity if no timeout is pending. */
   get nextDeadlineMs(): number {
     return this.#nextMs
   }
@@ -168,7 +168,10 @@ export class Raft {
     return this.#quorum.role.highWatermark
   }
 
-  /** Whether the log has everything below the high watermark that a leader has sent since startup. */
+  /**
+   * Whether this node knows that it has all committed records. A follower knows this once it has reached the high
+   * watermark that its leader last reported. A leader knows it once its own high watermark is known.
+   */
   get hasAllCommitted(): boolean {
     const { role } = this.#quorum
     return role.name === 'leader'

@@ -51,7 +51,10 @@ export interface Voter extends ReplicaKey {
   readonly kRaftVersionFeature: KRaftVersionRange
 }
 
-/** The voters: from the configuration under kraft.version 0, from the log under kraft.version 1. */
+/**
+ * The voters of the quorum. They come from the configuration under kraft.version 0, and from the metadata log under
+ * kraft.version 1.
+ */
 export type VoterSet = readonly Voter[]
 
 /** End offset (exclusive) of a snapshot and epoch of its last record (KIP-630). */
@@ -288,7 +291,7 @@ export interface Leadership {
   readonly epoch: number
   /** The node id of the leader, or -1 if it is unknown. */
   readonly leaderId: number
-  /** The leader's controller listeners, as far as known. */
+  /** The leader's controller listeners, as far as this node knows them. */
   readonly endpoints: readonly VoterEndpoint[]
   /**
    * The first offset of the current epoch, or undefined if this node is not the leader. The controller may become
@@ -310,7 +313,10 @@ export interface Ready {
    * snapshot.
    */
   readonly highWatermark: Offset | undefined
-  /** Set if the leader has changed. Pending appends fail when this node loses leadership. */
+  /**
+   * The new leadership, or undefined if it has not changed. If this node is no longer the leader, its pending appends
+   * must fail.
+   */
   readonly leadership: Leadership | undefined
   /**
    * The offset to which the log must be truncated. Voter sets and kraft.version levels in the removed records are

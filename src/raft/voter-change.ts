@@ -24,7 +24,7 @@ export const changeResult = (errorCode: ErrorCode, message = errorMessage(errorC
  * a majority of the new set commits it.
  */
 export class VoterChange {
-  /** The new voter set; undefined until the ApiVersions response of an added voter has arrived. */
+  /** The new voter set. When a voter is being added, this is undefined until that voter has answered ApiVersions. */
   voters: VoterSet | undefined
   readonly untilMs: number
   readonly #reply: (result: ChangeResult) => void

@@ -28,7 +28,7 @@ export const votersRecord = (voters: VoterSet): ControlRecord => ({
   },
 })
 
-/** Returns the newest voter set in control records, or undefined. */
+/** Returns the newest voter set in the given control records, or undefined if they contain none. */
 export function votersIn(records: readonly ControlRecord[]): VoterSet | undefined {
   for (const { type, value } of records.toReversed()) {
     if (type !== ControlType.KRAFT_VOTERS) continue

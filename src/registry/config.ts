@@ -50,7 +50,7 @@ export const registryConfig = configTable({
 })
 export type RegistryConfig = ConfigOf<typeof registryConfig>
 
-/** Parses the list of logins. Returns undefined unless each entry has a user and a password. */
+/** Parses a comma-separated list of `user:password` entries. Returns undefined if an entry lacks either part. */
 export function parseLogins(text: string): Login[] | undefined {
   const entries = text.split(',').map((entry) => /^([^:]+):(.+)$/.exec(entry.trim()))
   return entries.includes(null) ? undefined : entries.map((entry) => ({ user: entry![1]!, password: entry![2]! }))

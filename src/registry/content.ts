@@ -71,7 +71,7 @@ function mergedPair(base: unknown, layer: unknown): unknown {
   return Object.fromEntries(entries)
 }
 
-/** Returns a property of the metadata, such as `owner`. */
+/** Returns a property, such as `owner`, from the metadata that is attached to a schema. */
 export function propertyOf({ metadata }: Contract, key: string): unknown {
   const properties = metadata?.properties
   return isObject(properties) && Object.hasOwn(properties, key) ? properties[key] : undefined

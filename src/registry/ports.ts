@@ -23,7 +23,7 @@ export interface SchemasTopic {
    * because the node then knows the offset without asking another broker.
    */
   readonly knownEnd: number | undefined
-  /** Whether the registries of other nodes may write too. */
+  /** Whether the registries of other nodes may also write to the `_schemas` topic. */
   readonly isShared: boolean
   /** Creates the topic if it is missing, and checks that it has one partition and `cleanup.policy=compact`. */
   prepare(): Promise<void>

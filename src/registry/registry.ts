@@ -21,7 +21,7 @@ export interface RegistryOptions {
   readonly logger: Logger
   readonly topic: SchemasTopic
   readonly thread: JobThread
-  /** Refuses the requests for which the node is not ready. */
+  /** Rejects HTTP requests that the node is not ready to serve. */
   readonly guard: Guard
 }
 

@@ -34,7 +34,7 @@ export function setConfig(state: RegistryState, subject: string | null, change: 
   return { records: [configRecord(subject, after)], result: undefined }
 }
 
-/** Deletes a config, and returns the former config as the result. */
+/** Deletes the config of a subject, or the global config if `subject` is null. The result is the former config. */
 export function deleteConfig(state: RegistryState, subject: string | null): Decision<Settings> {
   checkWritable(state, subject)
   return { records: [configRecord(subject, null)], result: configOf(state, subject) }
@@ -55,7 +55,7 @@ export function setMode(state: RegistryState, subject: string | null, mode: Mode
   return { records: [modeRecord(subject, mode)], result: mode }
 }
 
-/** Deletes a mode, and returns the former mode as the result. */
+/** Deletes the mode of a subject, or the global mode if `subject` is null. The result is the former mode. */
 export const deleteMode = (state: RegistryState, subject: string | null): Decision<Mode> => ({
   records: [modeRecord(subject, null)],
   result: modeOf(state, subject),

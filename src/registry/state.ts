@@ -13,7 +13,10 @@ export interface Version extends Content {
   readonly guid: string
   /** A hash of the schema's content. It equals the schema's GUID, unless another registry has written the record. */
   readonly fingerprint: string
-  /** True if another registry has written the record. That registry may have reordered the schema. */
+  /**
+   * True if another registry implementation wrote this version to `_schemas`. That registry may have stored the parts
+   * of the schema in a different order.
+   */
   readonly isForeign: boolean
   /**
    * False if the registry that wrote this record may have rounded the numbers in the schema text. See `roundedText`.
@@ -92,7 +95,7 @@ const placeOf = ({ subject, version }: Omit<SchemaReference, 'name'>): string =>
  */
 const BYTES_PER_VERSION = 1024
 
-/** Estimates the memory of a version from the value of its record. */
+/** Estimates how much memory a schema version takes, given the parsed value of its record in `_schemas`. */
 export const memoryOfVersion = (stored: object): number => BYTES_PER_VERSION + memoryOf(stored)
 
 /**
@@ -170,7 +173,7 @@ export class RegistryState {
     else all.set(subject, value)
   }
 
-  /** The highest id that was ever given, even if its schema has been deleted. */
+  /** The highest schema id that was ever assigned, even if that schema has since been deleted. */
   get highestId(): number {
     return this.#highestId
   }
@@ -249,7 +252,7 @@ export class RegistryState {
     throw new RegistryError(CODE.VERSION_NOT_FOUND, `Version ${name} not found.`)
   }
 
-  /** Returns a version with this id, if possible in the context of `subject`. */
+  /** Returns a version that has this schema id. It prefers one in the schema context (namespace) of `subject`. */
   byId(id: number, subject = ''): Version | undefined {
     return this.#ids.find(id, inContextOf(subject)) ?? this.#ids.find(id)
   }
@@ -258,12 +261,12 @@ export class RegistryState {
     return this.#guids.find(guid.toLowerCase())
   }
 
-  /** Returns any version with this content in the context of `subject`. */
+  /** Returns any version that has this content hash and is in the same schema context (namespace) as `subject`. */
   byFingerprint(fingerprint: string, subject: string): Version | undefined {
     return this.#fingerprints.find(fingerprint, inContextOf(subject))
   }
 
-  /** Returns the versions of all subjects that have the id of this version. */
+  /** Returns all versions, under any subject, that have the same schema id and schema context as the given version. */
   usesOf({ id, subject }: Version, withDeleted = false): Version[] {
     return this.#ids
       .all(id)
@@ -295,7 +298,9 @@ export class RegistryState {
     return isStored ? subject : subject.replace(/^:\.:(?=.)/, '')
   }
 
-  /** Returns the subject that a name in a request stands for, which may be an alias. */
+  /**
+   * Resolves a subject name from a request. If the name is an alias, it returns the subject that the alias points to.
+   */
   resolve(name: string): string {
     const subject = this.unqualified(name)
     return this.unqualified(this.configs.get(subject)?.alias || subject)

@@ -40,7 +40,7 @@ interface Write<T> {
   readonly unanswered: Map<string, T>
   /** The result of the change. It is set when a batch that got no response turns out to be in the log. */
   found?: { readonly result: T }
-  /** Why the last attempt has failed. */
+  /** The reason why the last attempt to write the change failed. */
   problem: string
 }
 
@@ -113,7 +113,10 @@ export class Store {
     return this.#changes.run('all', () => this.#write(write))
   }
 
-  /** Announces that the topic is about to be deleted on purpose, so that ids begin again at 1. */
+  /**
+   * Tells the store that `_schemas` is about to be deleted on purpose. After such a deletion, schema ids start again at
+   * 1.
+   */
   expectDeletion(): void {
     this.#copy.expectDeletion()
   }

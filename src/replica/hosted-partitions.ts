@@ -208,7 +208,7 @@ export class HostedPartitions {
   logFailed(partition: Partition, error: DiskError): void {
     if (partition.state === 'offline' || partition.state === 'deleted') return
     this.#logs.failDir(partition.log.dir, error)
-    // The log manager reports the directory failure too; this replica stops serving in any case.
+    // Take this replica offline now, without relying on the log manager's own report of the failed directory.
     this.#offline(partition)
   }
 

@@ -17,7 +17,7 @@ import { LeaderState } from './leader-state.ts'
  */
 export type PartitionState = 'new' | 'leader' | 'follower' | 'offline' | 'deleted'
 
-/** State of the broker and of the metadata image that a partition depends on. */
+/** Gives a partition the information that it needs from the broker and from the metadata image. */
 export interface PartitionContext {
   readonly brokerId: number
   /** How long a follower may lag before it is removed from the ISR (`replica.lag.time.max.ms`). */
@@ -43,13 +43,13 @@ export const partitionKey = ({ topicId, index }: { topicId: string; index: numbe
  */
 export interface FutureCopy {
   readonly logStartOffset: Offset
-  /** Called when the current log was truncated to `offset`. */
+  /** Called when the log that is being copied has been truncated to `offset`. */
   truncated(offset: Offset): void
-  /** Called when the current log or the partition's metadata changed. */
+  /** Called when the log that is being copied, or the partition's metadata, has changed. */
   wake(): void
 }
 
-/** Waits for a write of the log. One of the two methods is called, once. */
+/** Receives the outcome of a write to the log. Either `written` or `failed` is called, exactly once. */
 export interface WriteWaiter {
   written(partition: Partition): void
   failed(partition: Partition): void
@@ -71,7 +71,7 @@ export class Partition {
   config: TopicConfig
   /** The copy of the log in another log directory. It is set only while the replica is being moved there. */
   future: FutureCopy | undefined
-  /** The offset below which the records were in the log already when this broker started. */
+  /** All records below this offset were already in the log when this broker started. */
   loadedEnd: Offset
   #log: Log
   /**

@@ -71,7 +71,9 @@ export interface ReplicaManagerOptions {
    * the broker makes new Fetch responses. If this option is omitted, the size counts as 0.
    */
   unsentBytes?: () => number
-  /** Returns the limit for the producer ids of all partitions together. Default: no limit. */
+  /**
+   * Returns the maximum number of producer ids that all partitions together may track. By default there is no limit.
+   */
   maxProducers?: () => number
   /**
    * Returns the object that reports the log directories of replicas to the controller. It is called each time that
@@ -364,7 +366,10 @@ export class ReplicaManager {
     return countReplicas(this.#hosted.all(), this.#hosted.unavailable)
   }
 
-  /** Returns the leader for an error response (KIP-951); undefined if the partition is unknown. */
+  /**
+   * Returns the current leader, to be reported in an error response (KIP-951). Returns undefined if the partition is
+   * unknown.
+   */
   currentLeader({ topic, topicId, partition }: PartitionName): CurrentLeader | undefined {
     const { byId, byName } = this.#image.topics
     const known = topicId === ZERO_UUID ? byName.get(topic) : byId.get(topicId)

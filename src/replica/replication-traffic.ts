@@ -28,7 +28,7 @@ export class ReplicationTraffic {
     this.followerQuota = new FollowerQuota(options)
   }
 
-  /** Counts bytes appended here as a follower. */
+  /** Counts bytes that this broker has appended as a follower. */
   received(partition: Partition, bytes: number): void {
     this.bytesIn += bytes
     if (partition.adding.includes(this.#brokerId)) this.reassignmentBytesIn += bytes

@@ -31,7 +31,9 @@ interface Rule {
   readonly acl: Acl
   readonly name: string
   readonly isPrefix: boolean
-  /** An IP address, a range or `*`. Any other text matches no client. */
+  /**
+   * The hosts to which the ACL applies: an IP address, a range of addresses, or `*`. Any other text matches no client.
+   */
   readonly host: string
   /** The parsed address range if `host` is a range such as 10.0.0.0/8 (KIP-1276), or else undefined. */
   readonly range: AddressRange | undefined
@@ -151,7 +153,10 @@ export class AclIndex implements MapIndex<Acl> {
     return this.#types.get(resourceType)?.literal.has(WILDCARD) !== true
   }
 
-  /** Returns whether the operation is allowed on any possible resource of this type (KIP-679). */
+  /**
+   * Returns whether the operation is allowed on at least one resource of this type, whether or not that resource exists
+   * (KIP-679).
+   */
   isAllowedSomewhere({ principals, host }: AclClient, operation: number, resourceType: number): boolean {
     const byPrincipal = this.#types.get(resourceType)?.byPrincipal
     const rules = principals

@@ -29,7 +29,7 @@ export interface JaasFile {
   /** The name by which error messages refer to the file. */
   readonly name: string
   readonly sections: ReadonlyMap<string, readonly JaasEntry[]>
-  /** Says why the file cannot be used. Such a file has no sections. */
+  /** If the file cannot be used, this is the reason, and `sections` is empty. */
   readonly problem?: string
 }
 

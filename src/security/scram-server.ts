@@ -24,7 +24,9 @@ const CLIENT_FINAL = new RegExp(`^(c=${BASE64},r=(${PRINTABLE})${EXTENSIONS}),p=
 
 export interface ScramServerOptions {
   readonly mechanism: ScramMechanism
-  /** Random key of this process, from which the salts of unknown users are derived. */
+  /**
+   * A random secret that this process generates. The server derives from it the salts that it sends for unknown users.
+   */
   readonly saltSecret: Buffer
   /** Returns the server's part of the nonce. */
   nonce(): string

@@ -78,7 +78,10 @@ export class ManualTime implements Clock, Timers {
     this.#elapsedMs = untilMs
   }
 
-  /** Like `advance`, but lets all promises settle after each task. */
+  /**
+   * Moves the clock forward by `ms` and runs the timers that become due. Unlike `advance`, it also runs pending promise
+   * callbacks after each timer.
+   */
   async run(ms: number): Promise<void> {
     const untilMs = this.#elapsedMs + ms
     await this.settle()
@@ -96,7 +99,10 @@ export class ManualTime implements Clock, Timers {
     return true
   }
 
-  /** Runs `soon` tasks and promise reactions until none is left. The clock does not move. */
+  /**
+   * Runs the tasks that were scheduled with `soon`, and pending promise callbacks, until none is left. The clock does
+   * not move.
+   */
   async settle(): Promise<void> {
     do {
       this.#drainSoon()

@@ -89,7 +89,7 @@ class WatchedBroker {
    * address, or it may lead to another machine.
    */
   #wasReached = false
-  /** Monotonic time of the first refused attempt since the last connection. */
+  /** The monotonic time at which the broker first refused a connection since it was last connected. */
   #refusedSinceMs: number | undefined
   #isClosed = false
 

@@ -83,7 +83,7 @@ function controllerRole({ resources, measurements }: ControllerPartOptions): Con
         counters: measurements.controller,
         rules: configRules({ topic: topicConfig, broker: brokerConfig }, live.effective),
         ignoresCase: logs.ignoresCase,
-        // Static configs of this node, for keys without a value in the metadata.
+        // The controller falls back on this node's static config for any key that the cluster metadata does not set.
         config: setup.config.values,
         system,
         logger,

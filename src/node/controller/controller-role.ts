@@ -24,7 +24,7 @@ export interface ControllerRoleOptions {
  */
 export class ControllerRole {
   readonly #options: ControllerRoleOptions
-  /** How often this node has become the active controller since it started. */
+  /** The number of times that this node has become the active controller since it started. */
   claims = 0
   #controller: Controller | undefined
   #rebalancing: { stop(): void } | undefined

@@ -30,7 +30,7 @@ async function isUnserved(system: Pick<System, 'network' | 'timers'>, address: H
     throw error
   }
   try {
-    // No login is needed: any response proves that a broker listens.
+    // The connection needs no authentication, because any response proves that a broker is listening at the address.
     const options = { clientId: 'controller-registration', connectTimeoutMs: CONNECT_MS, requestTimeoutMs: ANSWER_MS }
     const peer = await new Connector(system).connect(address, options)
     peer.close()

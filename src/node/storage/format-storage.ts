@@ -24,7 +24,7 @@ import { isController, nodeListeners } from '../config/listeners.ts'
  */
 const CLUSTER_ID = /^[\w-]{22}$/
 
-/** The first voters of a quorum without `controller.quorum.voters` (KIP-853). */
+/** Specifies the initial voters of a dynamic quorum, which does not use `controller.quorum.voters` (KIP-853). */
 export type FirstVoters =
   | { readonly kind: 'standalone' }
   | { readonly kind: 'none' }
@@ -34,7 +34,7 @@ export interface FormatOptions {
   readonly config: BrokerConfig
   readonly clusterId: string
   readonly firstVoters: FirstVoters | undefined
-  /** The first SCRAM users, each in the form of `--add-scram` (KIP-900). */
+  /** The cluster's initial SCRAM users. Each entry has the syntax of an `--add-scram` argument (KIP-900). */
   readonly scramUsers?: readonly string[]
   /** If true, directories that are already formatted are skipped. If false, such a directory causes an error. */
   readonly ignoreFormatted: boolean
@@ -57,7 +57,7 @@ export function storageDirs(config: BrokerConfig): string[] {
 export const metadataDir = (config: BrokerConfig): string =>
   config['metadata.log.dir'] ?? String((config['log.dirs'] ?? [config['log.dir']])[0])
 
-/** Returns the records with the feature levels of a new cluster. */
+/** Returns the metadata records that set the initial feature levels of a new cluster. */
 export const firstFeatures = (config: BrokerConfig): MetadataRecord[] =>
   freshFeatureRecords(config['odradek.as.version'])
 

@@ -13,9 +13,9 @@ export const MAX_DEPTH = 200
  * Avro and Protobuf, and subschemas count in JSON Schema.
  */
 export const MAX_DECLARATIONS = 10_000
-/** Limit for the steps that comparing two schemas takes. */
+/** The maximum number of steps that a comparison of two schemas may take. */
 export const MAX_COMPARISON_STEPS = 200_000
-/** Limit for the steps that decoding, encoding or validating one value takes. */
+/** The maximum number of steps that decoding, encoding or validating one value may take. */
 export const MAX_VALUE_STEPS = 1_000_000
 /**
  * The maximum number of characters in the JSON text of a value. Without this limit, long field names in a schema could

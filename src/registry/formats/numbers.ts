@@ -62,7 +62,8 @@ export function wholeOf(json: Json | undefined): number | bigint | undefined {
 export function fitsDouble(number: JsonNumber): boolean {
   if (typeof number === 'number') return true
   const text = String(number)
-  // A double holds any 15 digits, except near the ends of its range.
+  // A decimal number of up to 15 digits survives conversion to a double, unless its exponent is very large or very
+  // small.
   if (text.length <= 15 && !/e/i.test(text)) return true
   const double = Number(text)
   if (double === 0) return !/^[^e]*[1-9]/i.test(text)

@@ -11,7 +11,7 @@ export interface SchemaReference {
   readonly version: number
 }
 
-/** A schema as the REST API carries it. */
+/** A schema in the form in which it appears in requests and responses of the REST API. */
 export interface SchemaSource {
   /** The format of the schema. The default is AVRO. */
   readonly schemaType?: SchemaType | undefined

@@ -18,7 +18,7 @@ export const valueBudget = (): Budget =>
  */
 const MAX_SAMPLE_STEPS = 20_000
 
-/** Below this depth of nested records, an example leaves optional fields and lists empty. */
+/** A generated example leaves optional fields and lists empty in records that are nested deeper than this. */
 export const MAX_SAMPLE_DEPTH = 4
 
 export const sampleBudget = (): Budget =>

@@ -14,7 +14,7 @@ export interface Printed {
    * the function `roundedText`.
    */
   readonly roundedText: string
-  /** The reason why the schema must not be registered as a new version, or undefined if it may be. */
+  /** The reason why the schema must not be registered as a new version, or undefined if there is no such reason. */
   readonly objection: string | undefined
   readonly hasShiftedIndexes: boolean
 }

@@ -37,7 +37,9 @@ function isSmall({ input }: Job): boolean {
   return bytes <= MAX_SMALL_BYTES && schemas.every(({ type }) => type === 'AVRO')
 }
 
-/** Returns a schema with the stored schemas that it refers to. @throws RegistryError */
+/**
+ * Returns the text of a schema together with the texts of the stored schemas that it refers to. @throws RegistryError
+ */
 export function textsIn(state: RegistryState, source: SchemaSource): SchemaTexts {
   try {
     return textsOf(source, ({ subject, version }) => state.find(subject, version, true))

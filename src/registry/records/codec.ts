@@ -10,7 +10,7 @@ import { memoryOf, SizedCache } from '../memory.ts'
 import { describeName, frame, type RecordPart, type SchemaName, schemaHeader, unframe } from './framing.ts'
 import type { RegisteredSchema, SchemaLookup, StoredSchema } from './lookup.ts'
 
-/** Limit for the memory of the parsed schemas that a codec keeps. */
+/** The maximum amount of memory that a codec may use to cache parsed schemas. */
 const MAX_PARSED_BYTES = 16 * 1024 * 1024
 
 export interface Decoded {

@@ -25,6 +25,6 @@ export interface SchemaLookup {
    * Returns a version of a subject. A version number also finds a soft-deleted version, since references may name it.
    */
   byVersion(subject: string, version: number | 'latest'): Found<RegisteredSchema>
-  /** The subjects that have this schema as a version that is not deleted. */
+  /** Returns the subjects under which this schema is registered. Deleted versions do not count. */
   subjectsOf(schema: { readonly id: number } | { readonly guid: string }): Found<readonly string[]>
 }

@@ -18,7 +18,7 @@ export interface BatchRefusal {
   readonly recordErrors: { batchIndex: number; message: string }[]
 }
 
-/** Checks that the values for some topics fit a schema of the subject `TOPIC-value`. */
+/** Checks that the record values of selected topics match a schema that is registered under `<topic>-value`. */
 export class ValueCheck {
   readonly #system: Pick<System, 'clock' | 'timers'>
   readonly #lookup: SchemaLookup

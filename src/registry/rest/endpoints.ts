@@ -39,7 +39,7 @@ const subjectIn = (state: RegistryState, { path }: Call): string => state.resolv
 const versionIn = (state: RegistryState, call: Call): Version =>
   state.get(subjectIn(state, call), versionOf(call.path.version!), flag(call.query, 'deleted'))
 
-/** Finds a schema by the id or the GUID in the path. */
+/** Finds the schema whose id or GUID is given in the request's URL path. */
 function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Version {
   const found = guid ? state.byGuid(guid) : /^\d+$/.test(id!) && state.byId(Number(id), query.get('subject') ?? '')
   if (!found) throw schemaNotFound(guid ?? id!)

@@ -12,7 +12,7 @@ import type { Settings, VersionName } from '../state.ts'
 import { isReference, MODES, type Mode } from '../topic-records.ts'
 
 const MAX_SUBJECT_LENGTH = 1000
-/** The limits for a schema's metadata, and separately for its rule set. */
+/** The maximum size and nesting depth of a schema's metadata. The same limits apply separately to its rule set. */
 const MAX_CONTRACT = { bytes: 100_000, depth: 10 }
 
 /** Reads a boolean query parameter. Case is ignored, since Python clients send `True`. */
@@ -80,7 +80,7 @@ const isDeeper = (json: unknown, levels: number): boolean =>
   json !== null &&
   (levels === 0 || Object.values(json).some((part) => isDeeper(part, levels - 1)))
 
-/** Returns the settings that a request changes. */
+/** Parses the body of a config update, and returns the settings that it specifies. */
 export function settingsOf(body: JsonObject): Settings {
   const level = body.compatibility ?? undefined
   const settings = {

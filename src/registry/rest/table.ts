@@ -25,7 +25,7 @@ export interface RestOptions {
   readonly jobs: JobRunner
   readonly config: RegistryConfig
   readonly logger: Logger
-  /** Refuses requests for which the node is not ready. It runs after the login is checked. */
+  /** Rejects HTTP requests that the node is not ready to serve. It runs after authentication. */
   readonly guard: Guard
 }
 

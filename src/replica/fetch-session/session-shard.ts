@@ -16,7 +16,7 @@ import {
 /** A session that has been unused for longer than this may be evicted for any new session. */
 export const SESSION_IDLE_MS = 120_000
 
-/** One shard of the session cache, with its own range of ids and its own limit of sessions. */
+/** One shard of the fetch session cache. Each shard has its own range of session ids and its own capacity. */
 export class SessionShard {
   readonly sessions = new Map<number, Session>()
   evictions = 0

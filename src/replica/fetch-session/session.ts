@@ -32,7 +32,10 @@ export interface SessionRequest {
   nameOf?: ((topicId: string) => string) | undefined
 }
 
-/** The fields of a partition's result that the session compares with the last response. */
+/**
+ * The fields of a partition's fetch result that are used to decide whether the partition has changed since the
+ * session's last response.
+ */
 export interface SessionResult {
   topic: string
   topicId: string
@@ -103,7 +106,7 @@ export interface Session {
   readonly byTopicId: boolean
   readonly createdMs: number
   usedMs: number
-  /** Number of partitions when the session was last used; larger sessions are evicted later. */
+  /** The number of partitions that the session had when it was last used. Smaller sessions are evicted first. */
   size: number
   /**
    * How many extra partitions this session counts for in the cache's limit, because its long topic names take more

@@ -185,7 +185,7 @@ export class Fetcher {
     return waitMs
   }
 
-  /** Waits until a partition is added, or the first backoff ends. */
+  /** Waits until a partition is added to this fetcher, or until the earliest backoff of any partition expires. */
   #pause(waitMs: number): Promise<void> {
     const { timers } = this.#context
     return new Promise((resolve) => {

@@ -5,7 +5,10 @@ import type { LeaderLink } from '../ports.ts'
 import { SPECIAL_TIMESTAMP } from '../serve/list-offsets.ts'
 import { listOffsetsVersion } from './inter-broker-versions.ts'
 
-/** Returns the leader's log start and end offset after OFFSET_OUT_OF_RANGE, or an error code. */
+/**
+ * Asks the leader for its log start offset and log end offset, which a follower needs after OFFSET_OUT_OF_RANGE.
+ * Returns an error code if the request fails.
+ */
 export async function leaderRange(
   link: LeaderLink | undefined,
   partition: Partition,

@@ -182,7 +182,9 @@ export class FutureReplica implements FutureCopy, FetchTarget {
     return this.#state
   }
 
-  /** Truncates the copy where it differs from the current log. Returns false if nothing differs. */
+  /**
+   * Truncates the future log where it diverges from the replica's current log. Returns false if they do not diverge.
+   */
   #truncate(state: FetchState<FutureReplica>): boolean {
     const { log } = this.partition
     const diverging = divergence(this.partition, state)

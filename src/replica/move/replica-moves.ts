@@ -198,7 +198,7 @@ export class ReplicaMoves {
     return directory === undefined || this.#options.reports() === undefined || partition.directory === directory
   }
 
-  /** Syncs the copy, then asks the controller to assign the target directory. */
+  /** Syncs the copied log to disk, and then asks the controller to assign the replica to the target directory. */
   async #requestAssignment(move: FutureReplica): Promise<void> {
     await move.log.flush()
     if (move.hasEnded) return

@@ -53,7 +53,7 @@ function resultOf(entry: ProduceEntry, errorCode: ErrorCode, message: string | n
   }
 }
 
-/** Errors whose results have no log start offset, as in Apache Kafka. */
+/** As in Apache Kafka, a partition that fails with one of these errors reports no log start offset in the response. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,

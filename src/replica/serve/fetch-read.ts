@@ -131,7 +131,7 @@ class ReadPass {
    */
   #minOneBatch: boolean
   readonly #conversion: ConversionBudget = { bytes: REQUEST_LIMITS.convertedBytes }
-  /** Bytes reserved in the fetch memory for reads from disk. */
+  /** The bytes of the broker's memory budget for fetches that this read has reserved for records from disk. */
   #takenBytes = 0
 
   constructor(manager: ReplicaManager, request: FetchRequest, asked: readonly FetchPartition[], noteFollower: boolean) {

@@ -24,7 +24,7 @@ export class PartitionWait<Entry extends PendingEntry> implements DelayedOperati
     this.#resolve = resolve
   }
 
-  /** Resolves at once if all entries are done, else waits in the purgatory. */
+  /** Completes the request at once if all its partitions have a final result. Otherwise parks it in the purgatory. */
   start(purgatory: Purgatory<Partition>, timeoutMs: number): void {
     this.#entries = this.#entries.filter((entry) => !this.#isDone(entry))
     if (this.#entries.length === 0) this.#resolve()

@@ -12,7 +12,7 @@ export interface LogBatch extends OffsetRange {
 export interface Demand {
   readonly memberId: string
   readonly maxRecords: number
-  /** Preferred size of the ranges in the response. */
+  /** The preferred number of records in each acquired offset range of the response. */
   readonly batchSize: number
   /** Whether `maxRecords` is exact (KIP-1206). Otherwise the member also gets the rest of the last batch. */
   readonly isStrict: boolean

@@ -50,7 +50,7 @@ export class LogBatches {
     for (const buffer of buffersOf(records)) {
       this.#lent.push(buffer)
       for (const view of batches(buffer)) {
-        // A compressed message of the old formats does not state its first offset.
+        // A compressed message with magic 0 or 1 does not state its first offset.
         const firstOffset = view.magic === 2 ? view.baseOffset : this.nextOffset
         this.batches.push({ firstOffset, lastOffset: view.lastOffset, isAborted: aborted?.has(view) ?? false, view })
         this.nextOffset = view.nextOffset

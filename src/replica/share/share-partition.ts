@@ -175,7 +175,10 @@ export class SharePartition {
     return isReadCommitted ? this.partition.lastStableOffset : this.partition.highWatermark
   }
 
-  /** Locks records of the batches that were read at `fetchOffset`. */
+  /**
+   * Acquires records for a member from the batches that were read at `fetchOffset`, and returns the locked offset
+   * ranges.
+   */
   acquire(fetchOffset: number, batches: readonly LogBatch[], demand: Demand, settings: ShareSettings): AcquiredRange[] {
     if (!this.#records || this.ended) return []
     const lockedUntilMs = this.#context.clock.monotonicMs() + settings.lockMs
@@ -221,7 +224,10 @@ export class SharePartition {
     return this.#commit(records, changed)
   }
 
-  /** Returns whether the limits allow the state of `added` more offset ranges to be tracked. */
+  /**
+   * Returns whether `added` more offset ranges can be tracked without exceeding the limits on ranges per share
+   * partition and per broker. If necessary, it first merges ranges of finished records to make room.
+   */
   #makeRoom(records: InFlightRecords, added: number): boolean {
     const { ofPartition, ofBroker, guaranteed } = STATE_RANGES
     if (added === 0 || this.runCount + added <= guaranteed) return true

@@ -17,7 +17,7 @@ export interface KeySourcePorts {
   readonly readUrl: ReadUrl
 }
 
-/** How long a login waits for newer keys before it uses the old ones. */
+/** How long an authentication waits for the issuer's signing keys to be refreshed before it uses the cached keys. */
 const MAX_REFRESH_WAIT_MS = 1000
 /**
  * The minimum time between two reloads of the key set that are caused by unknown key ids. It is needed because any
@@ -48,13 +48,14 @@ export class KeySource<Keys> {
     this.#parse = parse
   }
 
-  /** Returns the current keys. Rejects if no key set could be read so far. */
+  /** Returns the issuer's current signing keys. Rejects if no attempt to read them has succeeded yet. */
   async current(): Promise<Keys> {
     const { clock, timers } = this.#ports
     if (clock.monotonicMs() >= this.#nextReadMs) {
       const reading = this.#read()
       await new Promise<void>((resolve) => {
-        // After a failed read, logins go on with the old keys and do not wait for the next attempt.
+        // If the last attempt to read the signing keys failed, authentication uses the cached keys and does not wait
+        // for the new attempt.
         const waitMs = this.#failures === 0 ? MAX_REFRESH_WAIT_MS : 0
         const timer = this.#keys === undefined ? undefined : timers.after(waitMs, resolve)
         void reading.then(resolve).then(() => timer?.cancel())

@@ -1,6 +1,6 @@
 /** What a validator returns for a token that it accepts. */
 export interface AcceptedToken {
-  /** Name of the user: `alice` has the principal `User:alice`. */
+  /** The user name without a principal type, such as `alice` for the principal `User:alice`. */
   readonly user: string
   /**
    * The time at which the client must authenticate again, as a Date or in milliseconds since 1970. By default the login

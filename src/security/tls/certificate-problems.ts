@@ -16,7 +16,7 @@ const WEAK_SIGNATURES: Readonly<Record<string, string>> = {
   '1.3.14.3.2.29': 'SHA-1',
 }
 const RSA_PSS = '1.2.840.113549.1.1.10'
-/** The least size of RSA and DSA keys that all supported versions of Node accept. */
+/** The smallest RSA or DSA key size that all supported versions of Node accept. */
 const MIN_KEY_BITS = 2048
 const USAGE = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const
 const FOR_TESTS = 'or in a test set-up set odradek.ssl.allow.weak.certificates=true'

@@ -20,7 +20,7 @@ const KEYWORDS: Readonly<Record<string, string>> = {
  */
 export const subjectOf = (certificate: Buffer): string => nameText(signedFields(certificate).subject)
 
-/** Returns the name of a certificate's issuer, in the form of `subjectOf`. */
+/** Returns the distinguished name of a certificate's issuer, in the same format that `subjectOf` uses. */
 export const issuerOf = (certificate: Buffer): string => nameText(signedFields(certificate).issuer)
 
 /** Returns the fields of a certificate that Node does not show (RFC 5280, section 4.1). */

@@ -22,7 +22,7 @@ const OID = {
   certBag: '1.2.840.113549.1.12.10.1.3',
   friendlyName: '1.2.840.113549.1.9.20',
   localKeyId: '1.2.840.113549.1.9.21',
-  /** With this attribute keytool marks a certificate that was imported as trusted. */
+  /** Java's keytool sets this attribute on a certificate that was imported as a trusted certificate. */
   trustedByJava: '2.16.840.1.113894.746875.1.1',
 } as const
 

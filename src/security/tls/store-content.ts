@@ -2,7 +2,7 @@
 // written to follow the words "The store cannot be read: ".
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 
-/** A private key with the certificates that are sent to peers, byte for byte as they are stored. */
+/** A private key and its certificate chain. The certificates are sent to peers exactly as they are stored. */
 export interface Identity {
   /** The name by which error messages refer to this key, such as `the key "localhost"`. */
   readonly name: string

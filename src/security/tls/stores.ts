@@ -97,7 +97,10 @@ export class StoreReader {
     return store?.trusted
   }
 
-  /** Returns the content of a store and its name for messages; undefined if none is set. */
+  /**
+   * Reads a key store or trust store. Returns its content and the name by which error messages refer to it, or
+   * undefined if no such store is configured.
+   */
   #store(config: TlsConfig, kind: StoreAccess['kind'], text: string | null, textKey: string) {
     const problem = problemOfKeys(config, kind, text === null ? undefined : textKey)
     if (problem !== undefined) throw new TlsConfigError(problem)

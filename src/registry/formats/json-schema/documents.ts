@@ -13,7 +13,7 @@ const VOCABULARY = /^https?:\/\/json-schema\.org\/draft\/[\d-]+\/meta\//
 interface Context {
   readonly base: string
   readonly draft: Draft
-  /** The name of the referenced schema that contains this place. It is empty for the main schema. */
+  /** The name of the referenced schema that contains this subschema. It is empty within the main schema. */
   readonly document: string
 }
 
@@ -22,7 +22,7 @@ interface Resource extends Context {
   readonly json: Json
 }
 
-/** A `$ref`, with the subschema that has it. */
+/** A `$ref` keyword, together with the subschema in which it appears. */
 interface Reference extends Resource {
   readonly node: Node
   readonly url: string

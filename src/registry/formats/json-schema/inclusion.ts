@@ -44,7 +44,7 @@ class Inclusion {
     this.#same = new Sameness(budget)
   }
 
-  /** Returns why `reader` may refuse a value that matches all subschemas in `written`. */
+  /** Returns the reasons why the schema `reader` may reject a value that matches all the subschemas in `written`. */
   problems(reader: Node, written: readonly Node[]): Problems {
     if (this.#isAmong(reader, written)) return []
     const check = () => {

@@ -105,7 +105,7 @@ function dependentsOf(json: JsonObject, draft: Draft, subschema: Subschema): Nod
   return dependents.size === 0 ? undefined : dependents
 }
 
-/** Checks the length and the syntax of a subschema's patterns. @param place begins each message */
+/** Checks the length and the syntax of a subschema's regular expressions. Each error message begins with `place`. */
 export function checkPatterns({ pattern: own, patternProperties }: Node, place: string): void {
   for (const pattern of [own ?? [], ...(patternProperties?.keys() ?? [])].flat()) {
     const invalid = (problem: string) => new SchemaError(`${place}the pattern ${shown(pattern)} ${problem}`)

@@ -72,7 +72,7 @@ function withInterpreter(pattern: string, budget: Budget): Matcher {
 function withUnicodeSpaces(pattern: string): string {
   return pattern.replace(/\[(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\./gs, (token) => {
     if (!token.startsWith('[')) return token in SPACES ? `[${SPACES[token]}]` : token
-    // A hyphen after a class such as `\s` is the character itself, and begins no range.
+    // A hyphen that follows a character class such as `\s` is a literal hyphen and does not denote a range.
     return token.replace(/(\\.)(-?)/gs, (all, name: string, hyphen: string) =>
       name in SPACES ? SPACES[name] + (hyphen && '\\-') : all,
     )

@@ -22,7 +22,7 @@ export const VISIBILITIES = ['', 'local', 'export']
 
 export const MAX_FIELD_NUMBER = 2 ** 29 - 1
 export const MAX_ENUM_NUMBER = 2 ** 31 - 1
-/** Limit for the levels of nested messages, which protoc has too. */
+/** The maximum nesting depth of message declarations. protoc also limits this depth. */
 export const MAX_MESSAGE_NESTING = 32
 
 export interface HasOptions {

@@ -85,7 +85,7 @@ class Files {
     return loaded ?? this.#import(META_FILE, [])[0]!
   }
 
-  /** Adds a file with its imports, and returns the files whose declarations it can use. */
+  /** Adds a file and its imports. Returns the paths of the files whose declarations are visible in the added file. */
   add(path: string, parsed: ParsedFile, chain: readonly string[]): string[] {
     try {
       return this.#add(path, parsed, chain)

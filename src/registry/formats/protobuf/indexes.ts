@@ -41,7 +41,10 @@ export function writeIndexes(indexes: readonly number[]): Uint8Array {
   return writer.finish()
 }
 
-/** Returns the indexes at the start of a payload, and the bytes of the message after them. */
+/**
+ * Splits a payload into the leading message indexes, which identify the message type within the schema, and the encoded
+ * message that follows them.
+ */
 export function readIndexes(payload: Buffer): { indexes: number[]; bytes: Buffer } {
   const reader = new (pb().BinaryReader)(payload)
   const next = () => {

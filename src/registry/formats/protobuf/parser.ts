@@ -118,7 +118,7 @@ class Parser {
     return this.#tokens.identifier(`the name of ${what}`)
   }
 
-  /** Reads a message, an enum or an `extend`, if one follows. */
+  /** Reads a message, an enum or an `extend` block, if one begins at the current token. */
   #type(scope: Scope): boolean {
     const tokens = this.#tokens
     const word = VISIBILITIES.indexOf(tokens.current)
@@ -245,7 +245,7 @@ class Parser {
     return items
   }
 
-  /** Reads ranges of numbers, whose ends are inclusive. */
+  /** Reads a list of number ranges. Each range includes its end. */
   #ranges(least: number, most: number): { start: number; end: number }[] {
     const tokens = this.#tokens
     return this.#list(() => {

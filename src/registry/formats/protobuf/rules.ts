@@ -18,7 +18,7 @@ interface Side {
   readonly registry: Registry
 }
 
-/** The type of a field, of its items, or of a map's key or value. */
+/** The type of a singular field, of the items of a repeated field, or of the keys or values of a map field. */
 interface ValueType {
   readonly scalar?: number | undefined
   readonly message?: DescMessage | undefined

@@ -84,7 +84,7 @@ function wireOf(scalar: string): number {
 const UNKNOWN: Layout = { typeName: '', slots: new Map(), required: [] }
 
 class Walk {
-  /** False once a field is unknown, or a bool is neither 0 nor 1. */
+  /** Becomes false if the payload has a field that the message type does not declare, or a bool other than 0 or 1. */
   isExact = true
   readonly #bytes: Buffer
   readonly #budget: Budget
