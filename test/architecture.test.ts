@@ -52,11 +52,14 @@ function wrongReferences(text: string): string[] {
   return found
 }
 
-t.test('ARCHITECTURE.md names files that exist, and functions that they declare', async (t) => {
-  const text = read('ARCHITECTURE.md')
-  t.ok([...text.matchAll(/\.ts`\s`/g)].length > 50, 'functions are named after their files')
-  t.same(wrongReferences(text), [])
-})
+t.test(
+  'every file that ARCHITECTURE.md names exists, and every function that it names is declared in the stated file',
+  async (t) => {
+    const text = read('ARCHITECTURE.md')
+    t.ok([...text.matchAll(/\.ts`\s`/g)].length > 50, 'functions are named after their files')
+    t.same(wrongReferences(text), [])
+  },
+)
 
 t.test('the check of ARCHITECTURE.md reports file and function names that were made wrong on purpose', async (t) => {
   const partition = '`src/replica/partition.ts`'

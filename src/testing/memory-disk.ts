@@ -8,7 +8,7 @@ import { type DirEntry, type Disk, DiskError, type DiskFile, type FileStat } fro
 export interface DiskOperation {
   kind: 'create' | 'write' | 'truncate' | 'sync' | 'rename' | 'remove' | 'makeDir' | 'syncDir' | 'lock'
   path: string
-  /** Number of bytes of a write. */
+  /** The number of bytes to write, if the operation is a write. */
   bytes: number
 }
 
@@ -54,7 +54,7 @@ export interface Volume {
   readonly durable: ReadonlyMap<string, Node>
 }
 
-/** Default host of a lock holder. */
+/** The host on which the process that takes a lock is assumed to run, unless the caller names another host. */
 const LOCAL_HOST = 'localhost'
 
 /**
@@ -62,11 +62,14 @@ const LOCAL_HOST = 'localhost'
  * crash would lose, invalidates open file handles, and releases locks.
  */
 export class MemoryDisk implements Disk {
-  /** Called before every change. */
+  /** The disk calls this function before every operation that changes it. Its result can make the operation fail. */
   hook: DiskHook | undefined
-  /** Called before every change, and before `hook`. It cannot make the change fail. */
+  /**
+   * The disk calls this function before every operation that changes it, and before it calls `hook`. Unlike `hook`, it
+   * cannot make the operation fail.
+   */
   observer: ((operation: DiskOperation) => void) | undefined
-  /** Files and directories by path, as programs see them. */
+  /** The current files and directories by path, including those that have not been synced yet. */
   #entries = new Map<string, Node>()
   /**
    * The files and directories that would survive a power failure. Their `Node` objects are shared with the live files.
@@ -86,7 +89,7 @@ export class MemoryDisk implements Disk {
   #changes = 0
   /** Number of crashes; file handles from before the last one are invalid. */
   life = 0
-  /** If true, names that differ only in case are the same, as on macOS and Windows. */
+  /** If true, paths that differ only in case refer to the same file, as on macOS and Windows. */
   ignoresCase = false
   /** If true, an open file cannot be replaced, and its directory cannot be renamed or removed, as on Windows. */
   locksOpenFiles = false
@@ -156,7 +159,7 @@ export class MemoryDisk implements Disk {
     return { entries: takeBelow(this.#entries, prefix), durable: takeBelow(this.#durable, prefix) }
   }
 
-  /** Restores the content that `unmount` removed. Anything written there meanwhile is lost. */
+  /** Restores the content that `unmount` removed from `path`. Anything written under `path` since then is lost. */
   mount(path: string, { entries, durable }: Volume): void {
     this.removeTree(path)
     this.makeDir(path)
@@ -340,7 +343,7 @@ export class MemoryDisk implements Disk {
     }
   }
 
-  /** Calls the hook and throws the error that it returns. */
+  /** Reports an operation to `observer` and `hook`. If `hook` returns an error, this method throws it. */
   apply(operation: DiskOperation): void {
     this.observer?.(operation)
     const verdict = this.hook?.(operation)
@@ -421,7 +424,7 @@ class FileNode {
   #cutAt = Number.POSITIVE_INFINITY
   /** The sequence number, among all changes of the disk, of this file's first truncation since its last sync. */
   #cutChange = Number.POSITIVE_INFINITY
-  /** Range of bytes changed since the last sync. */
+  /** The bytes from `#dirtyFrom` up to `#dirtyTo` have changed since the last sync. */
   #dirtyFrom = 0
   #dirtyTo = 0
   readonly handles = new Set<MemoryFile>()
@@ -609,7 +612,7 @@ export class MemoryFile implements DiskFile {
 
 /** Returns the path with slashes as separators and none at the end; the root is the empty string. */
 function normal(path: string): string {
-  // On Windows `path.resolve` adds a drive letter.
+  // The drive letter, which `path.resolve` adds on Windows, is removed.
   return path
     .replace(/^[A-Z]:/i, '')
     .replaceAll('\\', '/')

@@ -11,7 +11,7 @@ import {
 import type { Timers } from '../base/time.ts'
 import { QueuedWrite } from './queued-write.ts'
 
-/** Limit of bytes in transit or unread by the peer, like a TCP window. */
+/** The maximum number of bytes that may be in transit or waiting for the peer to read them, like a TCP window. */
 const WINDOW_BYTES = 65536
 /** A socket's `write` returns false when more than this many bytes are queued, as in Node. */
 const QUEUED_BYTES_MARK = 16384
@@ -21,7 +21,7 @@ const LAST_PORT = 65535
 
 export interface MemoryNetworkOptions {
   timers: Timers
-  /** Latency between two hosts; it never reorders bytes of a connection. */
+  /** Returns the latency between two hosts. The bytes of a connection arrive in order even if the latency varies. */
   latencyMs?: (from: string, to: string) => number
   /**
    * Returns how many of the `available` bytes are delivered as the next chunk. The result must be at least 1. By
@@ -82,7 +82,7 @@ export class MemoryNetwork {
     this.cutOneWay(b, a)
   }
 
-  /** Holds back bytes in one direction only. */
+  /** Cuts the link in one direction only: the bytes that `from` sends to `to` are held back until `heal` is called. */
   cutOneWay(from: string, to: string): void {
     const receivers = this.#cut.get(from)
     if (receivers === undefined) this.#cut.set(from, new Set([to]))
@@ -294,7 +294,7 @@ class Pipe {
   readonly #line: (Buffer | null)[] = []
   readonly #arrived: Buffer[] = []
   #unreadBytes = 0
-  /** The number of deliveries that became due while the link was cut. */
+  /** The number of chunks that would have arrived by now but are held back because the link is cut. */
   #stalled = 0
   #ending = false
   #endSent = false
@@ -319,7 +319,7 @@ class Pipe {
     this.#send()
   }
 
-  /** Ends the stream after the queued bytes. */
+  /** Ends the stream once the queued bytes have been sent. */
   end(): void {
     this.#ending = true
     this.#send()
@@ -406,7 +406,7 @@ class Pipe {
     this.deliver()
   }
 
-  /** Passes received bytes to the reader until it pauses. */
+  /** Passes received bytes to the socket's reader until none are left or the reader pauses the socket. */
   readonly deliver = (): void => {
     while (this.#arrived.length > 0 && this.#sink.takesData) {
       const first = this.#arrived[0]!

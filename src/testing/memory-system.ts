@@ -10,7 +10,7 @@ import { SeededRandom } from './seeded-random.ts'
  */
 export interface MemorySystem extends System {
   time: ManualTime
-  /** Network of all hosts; `network` is the view of the host `localhost`. */
+  /** The simulated network that connects all hosts. The `network` property accesses it as the host `localhost`. */
   wires: MemoryNetwork
   disk: MemoryDisk
   random: SeededRandom

@@ -32,7 +32,7 @@ export class QueuedWrite {
     return part
   }
 
-  /** Copies up to `limit` bytes of the buffers before the next file range. */
+  /** Returns a copy of up to `limit` bytes, taken from the buffers that precede the first file range in the queue. */
   #copy(limit: number): Buffer {
     const range = this.#chunks.findIndex(isFileRange)
     const buffers = buffersOf(range < 0 ? this.#chunks : this.#chunks.slice(0, range))

@@ -10,7 +10,7 @@ import { batchOf, requestBytes, TestBroker, valuesOf, versionsOf } from './harne
 
 const UNKNOWN_ID = 'aaaaaaaaaaaaaaaaaaaaaA'
 
-/** Returns a batch with a changed header and a matching CRC. */
+/** Builds a batch, lets `change` modify its header, and recomputes the CRC so that it matches again. */
 function changed(change: (batch: Buffer) => void, values = ['v']): Buffer {
   const batch = batchOf(values)
   change(batch)
@@ -60,7 +60,7 @@ t.test('Produce: acks, topics and partitions', async (t) => {
   })
 
   t.test(
-    'unknown topics and partitions fail without affecting the rest of the request, and are not created',
+    'a write to an unknown topic or partition fails, does not create it, and does not affect the rest of the request',
     async (t) => {
       const topicData = [
         { name: 'missing', partitionData: [{ index: 0, records: batchOf(['v']) }] },
@@ -110,7 +110,7 @@ t.test('Produce: acks, topics and partitions', async (t) => {
     t.equal(lastStableOffset, highWatermark)
   })
 
-  t.test('v13 names topics by id', async (t) => {
+  t.test('v13 identifies topics by id', async (t) => {
     const partitionData = [{ index: 0, records: batchOf(['v']) }]
     for (const topicId of [UNKNOWN_ID, ZERO_UUID]) {
       const topicData = [{ topicId, partitionData }]
@@ -145,7 +145,7 @@ t.test('Produce: acks, topics and partitions', async (t) => {
     t.ok(await broker.isResponding())
   })
 
-  t.test('responses keep the order of requests with different acks', async (t) => {
+  t.test('responses are sent in the order of the requests, even if the requests have different acks', async (t) => {
     const wire = await broker.connect()
     const answers = await Promise.all(
       Array.from({ length: 50 }, (_, index) =>
@@ -351,14 +351,14 @@ t.test('Produce: idempotent producers', async (t) => {
   })
 
   t.test(
-    'a retried batch fails if it is older than the last five batches, or if its sequence range differs',
+    'a retried batch fails if it is older than the last five batches, or if its sequence range differs from that of the first attempt',
     async (t) => {
       t.equal((await send(idempotent(1, 0))).errorCode, OUT_OF_ORDER_SEQUENCE_NUMBER)
       t.equal((await send(idempotent(1, 6, 0, ['a', 'b']))).errorCode, OUT_OF_ORDER_SEQUENCE_NUMBER)
     },
   )
 
-  t.test('a gap in the sequence numbers fails', async (t) => {
+  t.test('a batch that skips a sequence number is refused', async (t) => {
     t.equal((await send(idempotent(1, 8))).errorCode, OUT_OF_ORDER_SEQUENCE_NUMBER)
     t.equal((await send(idempotent(1, 7))).errorCode, NONE)
   })

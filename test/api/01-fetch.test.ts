@@ -46,10 +46,13 @@ t.test('Fetch: sizes and waiting', async (t) => {
   await broker.produce('t', 1, batchOf(['d'.repeat(1000)]))
   const one = batchOf(['a'.repeat(1000)]).length
 
-  t.test('the first partition returns one whole batch, even if it exceeds all limits', async (t) => {
-    const { records } = await broker.fetch('t', 0, 0, { maxBytes: 1 })
-    t.equal(records?.length, one)
-  })
+  t.test(
+    'the first partition returns one whole batch, even if the batch exceeds the size limits of the request',
+    async (t) => {
+      const { records } = await broker.fetch('t', 0, 0, { maxBytes: 1 })
+      t.equal(records?.length, one)
+    },
+  )
 
   t.test('a partition returns no records once earlier partitions of the request have used up max_bytes', async (t) => {
     const partitions = [0, 1].map((partition) => ({ partition, fetchOffset: 0, partitionMaxBytes: 1 << 20 }))
@@ -133,7 +136,7 @@ t.test('Fetch: offsets, epochs and ids', async (t) => {
     return (await broker.send(API_KEY.FETCH, version, body)).responses[0]!.partitions[0]!
   }
 
-  t.test('an offset beyond the end fails with OFFSET_OUT_OF_RANGE', async (t) => {
+  t.test('a fetch beyond the log end offset fails with OFFSET_OUT_OF_RANGE', async (t) => {
     for (const fetchOffset of [2, 100]) {
       t.match(await broker.fetch('t', 0, fetchOffset), {
         errorCode: ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -168,7 +171,7 @@ t.test('Fetch: offsets, epochs and ids', async (t) => {
     t.match(answer.divergingEpoch, { epoch: -1, endOffset: -1 })
   })
 
-  t.test('unknown topic names, topic ids and partitions fail', async (t) => {
+  t.test('a fetch fails for an unknown topic name, topic id or partition', async (t) => {
     t.equal((await one(12, { topic: 'missing' }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     t.equal((await one(12, { topic: 't' }, { partition: 3 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     t.equal((await one(13, { topicId: UNKNOWN_ID }, {})).errorCode, ErrorCode.UNKNOWN_TOPIC_ID)
@@ -235,7 +238,7 @@ t.test('Fetch: sessions', async (t) => {
     t.strictSame(partitionsOf(await ask(sessionId, 4, [], { forget: [0] })), [], 'forgotten')
   })
 
-  t.test('an unknown session id or a wrong session epoch fails', async (t) => {
+  t.test('a fetch with an unknown session id or a wrong session epoch fails', async (t) => {
     t.match(await ask(123456, 1, []), {
       errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
       sessionId: 0,

@@ -44,12 +44,12 @@ t.test('ListOffsets', async (t) => {
     }
   })
 
-  t.test('the last offset for READ_COMMITTED is the last stable offset', async (t) => {
+  t.test('with READ_COMMITTED, a request for the latest offset returns the last stable offset', async (t) => {
     t.equal((await ask(5, LATEST, { isolationLevel: 1 })).offset, 3)
   })
 
   t.test(
-    'without tiered storage the earliest local offset is the log start, and the tiered offsets are -1',
+    'without tiered storage, the earliest local offset is the log start offset, and the latest tiered offset and the earliest offset pending upload are -1',
     async (t) => {
       t.match(await ask(8, EARLIEST_LOCAL), { errorCode: 0, offset: 0 })
       t.match(await ask(9, LATEST_TIERED), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
@@ -62,14 +62,17 @@ t.test('ListOffsets', async (t) => {
     t.match(await ask(7, MAX_TIMESTAMP, { topic: 'empty' }), { errorCode: 0, offset: -1, timestamp: -1 })
   })
 
-  t.test('special timestamps fail in versions that do not have them', async (t) => {
-    const { UNSUPPORTED_VERSION } = ErrorCode
-    t.equal((await ask(6, MAX_TIMESTAMP)).errorCode, UNSUPPORTED_VERSION)
-    t.equal((await ask(7, EARLIEST_LOCAL)).errorCode, UNSUPPORTED_VERSION)
-    t.equal((await ask(8, LATEST_TIERED)).errorCode, UNSUPPORTED_VERSION)
-    t.equal((await ask(10, EARLIEST_PENDING_UPLOAD)).errorCode, UNSUPPORTED_VERSION)
-    t.equal((await ask(11, -7)).errorCode, UNSUPPORTED_VERSION)
-  })
+  t.test(
+    'a request with a special timestamp, such as MAX_TIMESTAMP, fails if its version does not define that timestamp',
+    async (t) => {
+      const { UNSUPPORTED_VERSION } = ErrorCode
+      t.equal((await ask(6, MAX_TIMESTAMP)).errorCode, UNSUPPORTED_VERSION)
+      t.equal((await ask(7, EARLIEST_LOCAL)).errorCode, UNSUPPORTED_VERSION)
+      t.equal((await ask(8, LATEST_TIERED)).errorCode, UNSUPPORTED_VERSION)
+      t.equal((await ask(10, EARLIEST_PENDING_UPLOAD)).errorCode, UNSUPPORTED_VERSION)
+      t.equal((await ask(11, -7)).errorCode, UNSUPPORTED_VERSION)
+    },
+  )
 
   t.test('a lookup by timestamp finds the first record at or after that timestamp', async (t) => {
     t.match(await ask(1, 0), { errorCode: 0, offset: 0, timestamp: base })
@@ -77,9 +80,12 @@ t.test('ListOffsets', async (t) => {
     t.match(await ask(5, base + 2001), { errorCode: 0, offset: -1, timestamp: -1 })
   })
 
-  t.test('unknown topics, unknown partitions and newer leader epochs fail', async (t) => {
-    t.equal((await ask(5, LATEST, { topic: 'none' })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    t.equal((await ask(5, LATEST, { partition: 9 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    t.equal((await ask(5, LATEST, { currentLeaderEpoch: 3 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
-  })
+  t.test(
+    'a request fails for an unknown topic, for an unknown partition, and for a leader epoch newer than that of the broker',
+    async (t) => {
+      t.equal((await ask(5, LATEST, { topic: 'none' })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      t.equal((await ask(5, LATEST, { partition: 9 })).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      t.equal((await ask(5, LATEST, { currentLeaderEpoch: 3 })).errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH)
+    },
+  )
 })

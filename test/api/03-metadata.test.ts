@@ -43,7 +43,7 @@ t.test('Metadata', async (t) => {
     t.equal(topics.length, 1)
   })
 
-  t.test('v11 refuses topic ids, although its requests have the field', async (t) => {
+  t.test('v11 refuses a lookup by topic id, although the v11 request has a topic id field', async (t) => {
     for (const topic of [{ name: null }, { name: 'known', topicId: UNKNOWN_ID }]) {
       const { brokers, topics } = await broker.send(API_KEY.METADATA, 11, { topics: [topic] })
       t.strictSame(brokers, [])
@@ -70,16 +70,19 @@ t.test('Metadata', async (t) => {
     t.strictSame(await names(13, null), ['known'])
   })
 
-  t.test('a missing topic is created, and the same response has its leader', async (t) => {
-    for (const version of versionsOf(API_KEY.METADATA)) {
-      const topic = await ask(version, `created-by-v${version}`)
-      t.match(
-        topic,
-        { errorCode: 0, partitions: [{ errorCode: 0, partitionIndex: 0, leaderId: nodeId }] },
-        `v${version}`,
-      )
-    }
-  })
+  t.test(
+    'a request for a missing topic creates it, and the response already names the leader of its partition',
+    async (t) => {
+      for (const version of versionsOf(API_KEY.METADATA)) {
+        const topic = await ask(version, `created-by-v${version}`)
+        t.match(
+          topic,
+          { errorCode: 0, partitions: [{ errorCode: 0, partitionIndex: 0, leaderId: nodeId }] },
+          `v${version}`,
+        )
+      }
+    },
+  )
 
   t.test('simultaneous requests for a missing topic all return it', async (t) => {
     const wires = await Promise.all(Array.from({ length: 5 }, () => broker.connect()))

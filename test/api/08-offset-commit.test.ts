@@ -60,7 +60,7 @@ t.test('OffsetCommit', async (t) => {
     t.equal((await committed('alone')).committedOffset, 5)
   })
 
-  t.test('metadata longer than offset.metadata.max.bytes fails', async (t) => {
+  t.test('a commit fails if its metadata is longer than offset.metadata.max.bytes', async (t) => {
     t.equal(await commit(8, 'm', { metadata: 'x'.repeat(4097) }), ErrorCode.OFFSET_METADATA_TOO_LARGE)
     t.equal(await commit(8, 'm', { metadata: 'x'.repeat(4096) }), ErrorCode.NONE)
   })

@@ -59,25 +59,28 @@ t.test('FindCoordinator', async (t) => {
     })
   })
 
-  t.test('a share coordinator is found only for a valid share partition key, and unknown key types fail', async (t) => {
-    const share = 'g:aaaaaaaaaaaaaaaaaaaaaA:0'
-    const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 6, { keyType: 2, coordinatorKeys: [share] })
-    t.match(coordinators, [{ key: share, errorCode: ErrorCode.NONE, port: broker.port }])
-    t.equal(
-      (await broker.send(API_KEY.FIND_COORDINATOR, 1, { key: 'k', keyType: 9 })).errorCode,
-      ErrorCode.INVALID_REQUEST,
-    )
-    for (const [version, key] of [
-      [5, 'g:aaaaaaaaaaaaaaaaaaaaaA:0'],
-      [6, 'no share partition'],
-    ] as const) {
-      const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, version, {
-        keyType: 2,
-        coordinatorKeys: [key],
-      })
-      t.equal(coordinators[0]?.errorCode, ErrorCode.INVALID_REQUEST, `v${version}: ${key}`)
-    }
-  })
+  t.test(
+    'a share coordinator is found only for a valid share partition key, and a request with an unknown key type fails',
+    async (t) => {
+      const share = 'g:aaaaaaaaaaaaaaaaaaaaaA:0'
+      const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, 6, { keyType: 2, coordinatorKeys: [share] })
+      t.match(coordinators, [{ key: share, errorCode: ErrorCode.NONE, port: broker.port }])
+      t.equal(
+        (await broker.send(API_KEY.FIND_COORDINATOR, 1, { key: 'k', keyType: 9 })).errorCode,
+        ErrorCode.INVALID_REQUEST,
+      )
+      for (const [version, key] of [
+        [5, 'g:aaaaaaaaaaaaaaaaaaaaaA:0'],
+        [6, 'no share partition'],
+      ] as const) {
+        const { coordinators } = await broker.send(API_KEY.FIND_COORDINATOR, version, {
+          keyType: 2,
+          coordinatorKeys: [key],
+        })
+        t.equal(coordinators[0]?.errorCode, ErrorCode.INVALID_REQUEST, `v${version}: ${key}`)
+      }
+    },
+  )
 
   t.test(
     'a successful response has the error message "NONE" in v3 and an empty message in v4, as in Apache Kafka',

@@ -24,22 +24,25 @@ t.test('JoinGroup', async (t) => {
     }
   })
 
-  t.test('a group id or instance id that is too long to store closes only the connection that sent it', async (t) => {
-    const tooLong = await broker.connect()
-    // The request has a group id of 32768 bytes. It is built by hand, because Writer refuses to write such a long
-    // string.
-    tooLong.write(rawRequest(API_KEY.JOIN_GROUP, 9, 1, Buffer.from(`00818002${'78'.repeat(32768)}`, 'hex')))
-    await tooLong.closed
-    // The member id would consist of this instance id and a UUID. Such a member id is too long for a string field in
-    // the group's metadata record or in a response.
-    const body = { ...JOIN, groupId: 'long', groupInstanceId: 'x'.repeat(32767) }
-    for (const metadata of ['one', 'other']) {
-      const wire = await broker.connect()
-      const protocols = [{ name: 'range', metadata: Buffer.from(metadata) }]
-      await t.rejects(wire.send(API_KEY.JOIN_GROUP, 9, { ...body, protocols }), { message: /closed the connection/ })
-    }
-    t.ok(await broker.isResponding())
-  })
+  t.test(
+    'if a group id or instance id is too long to be stored, the broker closes only the connection that sent it',
+    async (t) => {
+      const tooLong = await broker.connect()
+      // The request has a group id of 32768 bytes. It is built by hand, because Writer refuses to write such a long
+      // string.
+      tooLong.write(rawRequest(API_KEY.JOIN_GROUP, 9, 1, Buffer.from(`00818002${'78'.repeat(32768)}`, 'hex')))
+      await tooLong.closed
+      // The member id would consist of this instance id and a UUID. Such a member id is too long for a string field in
+      // the group's metadata record or in a response.
+      const body = { ...JOIN, groupId: 'long', groupInstanceId: 'x'.repeat(32767) }
+      for (const metadata of ['one', 'other']) {
+        const wire = await broker.connect()
+        const protocols = [{ name: 'range', metadata: Buffer.from(metadata) }]
+        await t.rejects(wire.send(API_KEY.JOIN_GROUP, 9, { ...body, protocols }), { message: /closed the connection/ })
+      }
+      t.ok(await broker.isResponding())
+    },
+  )
 
   t.test('a request with an invalid group id, session timeout, member id or protocol is refused', async (t) => {
     const code = async (body: Partial<typeof JOIN> & { groupId?: string; groupInstanceId?: string }, version = 5) =>
@@ -57,7 +60,7 @@ t.test('JoinGroup', async (t) => {
     )
   })
 
-  t.test('a failed response has an empty protocol name before v7, and null since', async (t) => {
+  t.test('the protocol name in an error response is empty before v7, and null from v7 on', async (t) => {
     const ask = (version: number) => broker.send(API_KEY.JOIN_GROUP, version, { ...JOIN, groupId: '' })
     t.equal((await ask(6)).protocolName, '')
     t.equal((await ask(7)).protocolName, null)

@@ -10,22 +10,25 @@ t.test('SyncGroup', async (t) => {
   const NAMES = { protocolType: 'consumer', protocolName: 'range' }
 
   for (const version of versionsOf(API_KEY.SYNC_GROUP)) {
-    t.test(`v${version} returns the leader's assignment, and returns it again in a stable group`, async (t) => {
-      const groupId = `group-${version}`
-      const { memberId, generationId } = await broker.send(API_KEY.JOIN_GROUP, 3, { ...JOIN, groupId })
-      const sync = (assignment: string) =>
-        broker.send(API_KEY.SYNC_GROUP, version, {
-          groupId,
-          generationId,
-          memberId,
-          ...(version >= 5 ? NAMES : {}),
-          assignments: [{ memberId, assignment: Buffer.from(assignment) }],
-        })
-      t.match(await sync('first'), { errorCode: 0, assignment: Buffer.from('first') })
-      const again = await sync('second')
-      t.match(again, { errorCode: 0, assignment: Buffer.from('first') })
-      if (version >= 5) t.match(again, NAMES)
-    })
+    t.test(
+      `v${version} returns the assignment that the leader sent, and returns the same assignment once the group is stable`,
+      async (t) => {
+        const groupId = `group-${version}`
+        const { memberId, generationId } = await broker.send(API_KEY.JOIN_GROUP, 3, { ...JOIN, groupId })
+        const sync = (assignment: string) =>
+          broker.send(API_KEY.SYNC_GROUP, version, {
+            groupId,
+            generationId,
+            memberId,
+            ...(version >= 5 ? NAMES : {}),
+            assignments: [{ memberId, assignment: Buffer.from(assignment) }],
+          })
+        t.match(await sync('first'), { errorCode: 0, assignment: Buffer.from('first') })
+        const again = await sync('second')
+        t.match(again, { errorCode: 0, assignment: Buffer.from('first') })
+        if (version >= 5) t.match(again, NAMES)
+      },
+    )
   }
 
   t.test('a request with a wrong group id, member id, generation or protocol is refused', async (t) => {

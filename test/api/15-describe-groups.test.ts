@@ -8,28 +8,31 @@ t.test('DescribeGroups', async (t) => {
   const broker = await TestBroker.start(t)
   const { memberId } = await joined(broker, 'g')
   for (const version of versionsOf(API_KEY.DESCRIBE_GROUPS)) {
-    t.test(`v${version} describes members, and groups that do not exist`, async (t) => {
-      const { groups } = await broker.send(API_KEY.DESCRIBE_GROUPS, version, { groups: ['g', 'unknown'] })
-      t.match(groups[0], {
-        errorCode: 0,
-        groupId: 'g',
-        groupState: 'Stable',
-        protocolType: 'consumer',
-        protocolData: 'range',
-      })
-      t.match(groups[0]?.members, [
-        {
-          memberId,
-          clientId: 'test',
-          clientHost: '/127.0.0.1',
-          memberMetadata: Buffer.from('subscription'),
-          memberAssignment: Buffer.from('all'),
-        },
-      ])
-      const errorCode = version < 6 ? ErrorCode.NONE : ErrorCode.GROUP_ID_NOT_FOUND
-      t.match(groups[1], { errorCode, groupId: 'unknown', groupState: 'Dead', members: [] }, 'KIP-1043')
-      if (version >= 6) t.ok(groups[1]?.errorMessage)
-    })
+    t.test(
+      `v${version} describes an existing group with its members, and also answers for a group that does not exist`,
+      async (t) => {
+        const { groups } = await broker.send(API_KEY.DESCRIBE_GROUPS, version, { groups: ['g', 'unknown'] })
+        t.match(groups[0], {
+          errorCode: 0,
+          groupId: 'g',
+          groupState: 'Stable',
+          protocolType: 'consumer',
+          protocolData: 'range',
+        })
+        t.match(groups[0]?.members, [
+          {
+            memberId,
+            clientId: 'test',
+            clientHost: '/127.0.0.1',
+            memberMetadata: Buffer.from('subscription'),
+            memberAssignment: Buffer.from('all'),
+          },
+        ])
+        const errorCode = version < 6 ? ErrorCode.NONE : ErrorCode.GROUP_ID_NOT_FOUND
+        t.match(groups[1], { errorCode, groupId: 'unknown', groupState: 'Dead', members: [] }, 'KIP-1043')
+        if (version >= 6) t.ok(groups[1]?.errorMessage)
+      },
+    )
   }
 
   t.test('from v6 on, a group that does not exist is described without authorized operations', async (t) => {

@@ -39,7 +39,7 @@ t.test('ApiVersions', async (t) => {
     t.ok(older.supportedFeatures.every(({ minVersion }) => minVersion > 0))
   })
 
-  t.test('an invalid client software name fails', async (t) => {
+  t.test('a request with an invalid client software name fails', async (t) => {
     for (const name of ['', '-x', 'x-', 'a b', 'ü', 'x'.repeat(300)]) {
       const body = { clientSoftwareName: name, clientSoftwareVersion: '1' }
       const answer = await broker.send(API_KEY.API_VERSIONS, 3, body)

@@ -26,7 +26,7 @@ t.test('CreateTopics', async (t) => {
   }
   const codeOf = async (topic: Topic) => (await create(7, [topic]))[0]!.errorCode
 
-  t.test('every version creates a topic that takes records at once', async (t) => {
+  t.test('every version creates a topic that accepts records immediately', async (t) => {
     for (const version of versionsOf(API_KEY.CREATE_TOPICS)) {
       const name = `created-${version}`
       const configs = configEntries({ 'max.message.bytes': '5000' })
@@ -54,15 +54,18 @@ t.test('CreateTopics', async (t) => {
     t.match(topic, { errorCode: 0, numPartitions: 2, replicationFactor: 1 })
   })
 
-  t.test('invalid, colliding and reserved names fail', async (t) => {
-    for (const name of ['', '.', '..', 'a b', 'ä', 'a/b', 'x'.repeat(250)]) {
-      t.equal(await codeOf({ name }), ErrorCode.INVALID_TOPIC_EXCEPTION, name)
-    }
-    t.equal(await codeOf({ name: 'x'.repeat(249) }), ErrorCode.NONE)
-    t.equal(await codeOf({ name: 'with.dot' }), ErrorCode.NONE)
-    t.equal(await codeOf({ name: 'with_dot' }), ErrorCode.INVALID_TOPIC_EXCEPTION)
-    t.equal(await codeOf({ name: '__cluster_metadata' }), ErrorCode.INVALID_REQUEST)
-  })
+  t.test(
+    'a topic name is refused if it is invalid, is reserved, or differs from an existing name only in dots and underscores',
+    async (t) => {
+      for (const name of ['', '.', '..', 'a b', 'ä', 'a/b', 'x'.repeat(250)]) {
+        t.equal(await codeOf({ name }), ErrorCode.INVALID_TOPIC_EXCEPTION, name)
+      }
+      t.equal(await codeOf({ name: 'x'.repeat(249) }), ErrorCode.NONE)
+      t.equal(await codeOf({ name: 'with.dot' }), ErrorCode.NONE)
+      t.equal(await codeOf({ name: 'with_dot' }), ErrorCode.INVALID_TOPIC_EXCEPTION)
+      t.equal(await codeOf({ name: '__cluster_metadata' }), ErrorCode.INVALID_REQUEST)
+    },
+  )
 
   t.test('creating a topic fails if the topic exists, or if the request names it twice', async (t) => {
     t.equal(await codeOf({ name: 'defaults' }), ErrorCode.TOPIC_ALREADY_EXISTS)
@@ -71,7 +74,7 @@ t.test('CreateTopics', async (t) => {
     t.equal(twice.find(({ name }) => name === 'once')?.errorCode, ErrorCode.NONE)
   })
 
-  t.test('invalid numbers of partitions and replicas fail', async (t) => {
+  t.test('an invalid partition count or replication factor is refused', async (t) => {
     for (const replicationFactor of [0, -2, 2]) {
       t.equal(await codeOf({ name: 'n', replicationFactor }), ErrorCode.INVALID_REPLICATION_FACTOR)
     }
@@ -96,7 +99,7 @@ t.test('CreateTopics', async (t) => {
     },
   )
 
-  t.test('unknown configs and invalid values fail', async (t) => {
+  t.test('unknown config keys and invalid config values are refused', async (t) => {
     const of = (name: string, value: string | null) => codeOf({ name: 'configured', configs: [{ name, value }] })
     t.equal(await of('no.such.config', '1'), ErrorCode.INVALID_CONFIG)
     const [unknown] = await create(7, [{ name: 'hint', configs: [{ name: 'retension.ms', value: '1' }] }])

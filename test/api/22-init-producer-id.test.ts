@@ -27,13 +27,13 @@ t.test('InitProducerId', async (t) => {
     t.equal(ids.size, versionsOf(API_KEY.INIT_PRODUCER_ID).length)
   })
 
-  t.test('producer ids stay unique across blocks of ids', async (t) => {
+  t.test('producer ids stay unique when the broker needs several blocks of ids from the controller', async (t) => {
     const answers = await Promise.all(Array.from({ length: 2500 }, () => ask(4)))
     t.equal(new Set(answers.map(({ producerId }) => producerId)).size, 2500)
   })
 
   t.test(
-    'a request fails with an empty transactional id, with only one of producer id and epoch, or without a coordinator',
+    'a request fails if its transactional id is empty, if it sets only one of producer id and epoch, or if the broker is not the coordinator',
     async (t) => {
       t.match(await ask(4, { transactionalId: '' }), {
         errorCode: ErrorCode.INVALID_REQUEST,

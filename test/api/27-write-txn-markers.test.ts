@@ -86,7 +86,7 @@ t.test('WriteTxnMarkers', async (t) => {
     },
   )
 
-  await t.test('the response has one element for each producer', async (t) => {
+  await t.test('the response merges the results of markers with the same producer id into one entry', async (t) => {
     const answer = await mark(1, markerOf(9, 't', [0]), markerOf(9, 't', [1]), markerOf(10, 't', [0]))
     t.match(answer, [
       { producerId: 9n, topics: [{ partitions: [{ partitionIndex: 0 }, { partitionIndex: 1 }] }] },

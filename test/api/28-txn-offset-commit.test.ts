@@ -80,18 +80,21 @@ t.test('TxnOffsetCommit', async (t) => {
     await end(false)
   })
 
-  await t.test('an unknown group or member, a wrong generation and a fenced producer fail', async (t) => {
-    t.strictSame(await commit(4, 1, { groupId: '' }), [ErrorCode.INVALID_GROUP_ID])
-    const unknown = { groupId: 'unknown', generationIdOrMemberEpoch: 1, memberId: 'm' }
-    t.strictSame(await commit(4, 1, unknown), [ErrorCode.ILLEGAL_GENERATION])
-    const { memberId, generationId } = await joined(broker, 'h')
-    const member = { groupId: 'h', memberId, generationIdOrMemberEpoch: generationId }
-    t.strictSame(await commit(4, 1, member), [NONE])
-    t.strictSame(await commit(4, 1, { ...member, memberId: 'other' }), [ErrorCode.UNKNOWN_MEMBER_ID])
-    t.strictSame(await commit(4, 1, { ...member, generationIdOrMemberEpoch: 9 }), [ErrorCode.ILLEGAL_GENERATION])
-    t.strictSame(await commit(4, 1, { producerEpoch: 1 }), [NONE])
-    t.strictSame(await commit(4, 1), [ErrorCode.INVALID_PRODUCER_EPOCH])
-  })
+  await t.test(
+    'a commit fails if the group or member is unknown, if the generation is wrong, or if the producer is fenced',
+    async (t) => {
+      t.strictSame(await commit(4, 1, { groupId: '' }), [ErrorCode.INVALID_GROUP_ID])
+      const unknown = { groupId: 'unknown', generationIdOrMemberEpoch: 1, memberId: 'm' }
+      t.strictSame(await commit(4, 1, unknown), [ErrorCode.ILLEGAL_GENERATION])
+      const { memberId, generationId } = await joined(broker, 'h')
+      const member = { groupId: 'h', memberId, generationIdOrMemberEpoch: generationId }
+      t.strictSame(await commit(4, 1, member), [NONE])
+      t.strictSame(await commit(4, 1, { ...member, memberId: 'other' }), [ErrorCode.UNKNOWN_MEMBER_ID])
+      t.strictSame(await commit(4, 1, { ...member, generationIdOrMemberEpoch: 9 }), [ErrorCode.ILLEGAL_GENERATION])
+      t.strictSame(await commit(4, 1, { producerEpoch: 1 }), [NONE])
+      t.strictSame(await commit(4, 1), [ErrorCode.INVALID_PRODUCER_EPOCH])
+    },
+  )
 })
 
 t.test('TxnOffsetCommit and the transaction coordinator', async (t) => {
@@ -119,7 +122,7 @@ t.test('TxnOffsetCommit and the transaction coordinator', async (t) => {
     }
   }
 
-  await t.test('clients before v5 must have added the group to the transaction', async (t) => {
+  await t.test('before v5, a commit fails unless the client has added the group to the transaction', async (t) => {
     const producer = await TestProducer.start(broker, 'older')
     t.equal(await commit(producer, 3), ErrorCode.INVALID_TXN_STATE)
     t.equal(await commit(producer, 4), ErrorCode.TRANSACTION_ABORTABLE)
@@ -138,7 +141,7 @@ t.test('TxnOffsetCommit and the transaction coordinator', async (t) => {
     t.equal(await committed(), 7)
   })
 
-  await t.test('v6 names topics by id', async (t) => {
+  await t.test('v6 identifies topics by id', async (t) => {
     const producer = await TestProducer.start(broker, 'newest')
     const unknown = 'aaaaaaaaaaaaaaaaaaaaaA'
     const missing = [{ ...partitions[0]!, partitionIndex: 9 }]

@@ -3,7 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { TestBroker, versionsOf } from './harness.ts'
 
-t.test('DescribeAcls fails with SECURITY_DISABLED without an authorizer', async (t) => {
+t.test('without an authorizer, DescribeAcls fails with SECURITY_DISABLED', async (t) => {
   const broker = await TestBroker.start(t)
   for (const version of versionsOf(API_KEY.DESCRIBE_ACLS)) {
     const answer = await broker.send(API_KEY.DESCRIBE_ACLS, version, {

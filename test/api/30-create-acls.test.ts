@@ -3,7 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { TestBroker, versionsOf } from './harness.ts'
 
-t.test('CreateAcls fails with SECURITY_DISABLED for each ACL without an authorizer', async (t) => {
+t.test('without an authorizer, CreateAcls fails with SECURITY_DISABLED for each ACL', async (t) => {
   const broker = await TestBroker.start(t)
   const acl = { resourceType: 2, resourceName: 't', principal: 'User:a', host: '*', operation: 3, permissionType: 3 }
   for (const version of versionsOf(API_KEY.CREATE_ACLS)) {

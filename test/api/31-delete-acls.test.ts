@@ -3,7 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { TestBroker, versionsOf } from './harness.ts'
 
-t.test('DeleteAcls fails with SECURITY_DISABLED for each filter without an authorizer', async (t) => {
+t.test('without an authorizer, DeleteAcls fails with SECURITY_DISABLED for each filter', async (t) => {
   const broker = await TestBroker.start(t)
   const none = { resourceNameFilter: null, principalFilter: null, hostFilter: null }
   const filter = { ...none, resourceTypeFilter: 1, operation: 1, permissionType: 1 }

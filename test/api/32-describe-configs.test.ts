@@ -47,27 +47,30 @@ t.test('DescribeConfigs', async (t) => {
     }
   })
 
-  t.test('the keys, types and flags are those of Apache Kafka 4.4', async (t) => {
-    const known = new Map((await ask(4, BROKER, nodeId)).configs.map((config) => [config.name, config]))
-    for (const { name, type, update } of keysOf(BROKER_KEYS)) {
-      const expected = {
-        readOnly: update === 'read-only',
-        isSensitive: type === 'password',
-        configType: CONFIG_TYPE[type as ConfigType],
+  t.test(
+    'the config keys, their types, and their read-only and sensitive flags match those of Apache Kafka 4.4',
+    async (t) => {
+      const known = new Map((await ask(4, BROKER, nodeId)).configs.map((config) => [config.name, config]))
+      for (const { name, type, update } of keysOf(BROKER_KEYS)) {
+        const expected = {
+          readOnly: update === 'read-only',
+          isSensitive: type === 'password',
+          configType: CONFIG_TYPE[type as ConfigType],
+        }
+        t.match(known.get(name) ?? {}, expected, name)
       }
-      t.match(known.get(name) ?? {}, expected, name)
-    }
-    t.match(known.get('broker.id'), { value: nodeId, readOnly: true, configSource: 4 })
-    t.match(known.get('num.io.threads'), { value: '12', configSource: 4 }, 'value of the file')
-    t.match(known.get('background.threads'), { value: '10', configSource: 5 }, 'default')
-    t.match(known.get('ssl.key.password'), { value: null, configSource: 4 }, 'passwords are hidden')
-    t.notOk(known.has('super.users'), 'listed only if it is set')
-    const ofTopic = (await ask(4, TOPIC, 't')).configs.map(({ name }) => name)
-    t.strictSame(
-      ofTopic.sort(),
-      keysOf(TOPIC_KEYS).map(({ name }) => name),
-    )
-  })
+      t.match(known.get('broker.id'), { value: nodeId, readOnly: true, configSource: 4 })
+      t.match(known.get('num.io.threads'), { value: '12', configSource: 4 }, 'value of the file')
+      t.match(known.get('background.threads'), { value: '10', configSource: 5 }, 'default')
+      t.match(known.get('ssl.key.password'), { value: null, configSource: 4 }, 'passwords are hidden')
+      t.notOk(known.has('super.users'), 'listed only if it is set')
+      const ofTopic = (await ask(4, TOPIC, 't')).configs.map(({ name }) => name)
+      t.strictSame(
+        ofTopic.sort(),
+        keysOf(TOPIC_KEYS).map(({ name }) => name),
+      )
+    },
+  )
 
   t.test('only the requested keys are returned, and null or an empty list requests all keys', async (t) => {
     t.strictSame(
@@ -109,7 +112,7 @@ t.test('DescribeConfigs', async (t) => {
     t.equal(named(own, 'node.id')?.readOnly, true)
   })
 
-  t.test('unknown topics, brokers and resource types fail', async (t) => {
+  t.test('describing an unknown topic, broker or resource type fails', async (t) => {
     t.match(await ask(1, TOPIC, 'missing'), { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, configs: [] })
     t.equal((await ask(1, TOPIC, 'a b')).errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION)
     t.equal((await ask(1, BROKER, '4711')).errorCode, ErrorCode.INVALID_REQUEST)

@@ -37,19 +37,25 @@ t.test('AlterConfigs', async (t) => {
     t.strictSame(await own(TOPIC, 't', 1), {})
   })
 
-  t.test("with eligible leader replicas, the cluster's min.insync.replicas cannot be removed", async (t) => {
-    t.match(await alter(BROKER, '', { 'log.retention.ms': '9' }), { errorCode: ErrorCode.INVALID_CONFIG })
-    t.match(await alter(BROKER, '', { 'log.retention.ms': '9', 'min.insync.replicas': '1' }), { errorCode: 0 })
-    t.strictSame(await own(BROKER, '', 3), { 'log.retention.ms': '9', 'min.insync.replicas': '1' })
-  })
+  t.test(
+    'while eligible leader replicas are enabled, the cluster-wide min.insync.replicas cannot be removed',
+    async (t) => {
+      t.match(await alter(BROKER, '', { 'log.retention.ms': '9' }), { errorCode: ErrorCode.INVALID_CONFIG })
+      t.match(await alter(BROKER, '', { 'log.retention.ms': '9', 'min.insync.replicas': '1' }), { errorCode: 0 })
+      t.strictSame(await own(BROKER, '', 3), { 'log.retention.ms': '9', 'min.insync.replicas': '1' })
+    },
+  )
 
-  t.test('invalid values, read-only configs and unknown resources fail', async (t) => {
-    const code = async (...request: Parameters<typeof alter>) => (await alter(...request)).errorCode
-    t.equal(await code(TOPIC, 't', { 'retention.ms': null }), ErrorCode.INVALID_REQUEST)
-    t.equal(await code(TOPIC, 't', { 'retention.ms': 'x' }), ErrorCode.INVALID_CONFIG)
-    t.equal(await code(TOPIC, 'nope', {}), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    t.equal(await code(BROKER, '2', {}), ErrorCode.INVALID_REQUEST)
-    t.equal(await code(BROKER, '1', { 'node.id': '1' }), ErrorCode.INVALID_REQUEST)
-    t.equal(await code(8, '1', {}), ErrorCode.INVALID_REQUEST)
-  })
+  t.test(
+    'a change is refused if the value is invalid, the config is read-only, or the resource is unknown',
+    async (t) => {
+      const code = async (...request: Parameters<typeof alter>) => (await alter(...request)).errorCode
+      t.equal(await code(TOPIC, 't', { 'retention.ms': null }), ErrorCode.INVALID_REQUEST)
+      t.equal(await code(TOPIC, 't', { 'retention.ms': 'x' }), ErrorCode.INVALID_CONFIG)
+      t.equal(await code(TOPIC, 'nope', {}), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      t.equal(await code(BROKER, '2', {}), ErrorCode.INVALID_REQUEST)
+      t.equal(await code(BROKER, '1', { 'node.id': '1' }), ErrorCode.INVALID_REQUEST)
+      t.equal(await code(8, '1', {}), ErrorCode.INVALID_REQUEST)
+    },
+  )
 })

@@ -70,7 +70,7 @@ t.test('DescribeLogDirs', async (t) => {
     t.strictSame(partitionsOf(none), [])
   })
 
-  t.test('a cordoned directory is marked at once and gets no new replicas (KIP-1066)', async (t) => {
+  t.test('a cordoned directory is immediately reported as cordoned, and gets no new replicas (KIP-1066)', async (t) => {
     const cordon = async (value: string) => {
       const configs = [{ name: 'cordoned.log.dirs', configOperation: 0, value }]
       const resources = [{ resourceType: 4, resourceName: '1', configs }]

@@ -10,7 +10,7 @@ t.test('CreatePartitions', async (t) => {
     return (await broker.send(API_KEY.CREATE_PARTITIONS, version, { topics, timeoutMs: 10_000, validateOnly })).results
   }
 
-  t.test('every version adds partitions that take records at once', async (t) => {
+  t.test('every version adds partitions that accept records immediately', async (t) => {
     for (const version of versionsOf(API_KEY.CREATE_PARTITIONS)) {
       const name = `topic-${version}`
       await broker.createTopic(name, 1)
@@ -20,7 +20,7 @@ t.test('CreatePartitions', async (t) => {
   })
 
   t.test(
-    'a partition count that is not above the current count fails, and validateOnly adds no partitions',
+    'a partition count that is not above the current count is refused, and validateOnly adds no partitions',
     async (t) => {
       await broker.createTopic('two', 2)
       t.match(await grow(3, 'two', 2), [{ errorCode: ErrorCode.INVALID_PARTITIONS }])

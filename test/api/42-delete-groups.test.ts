@@ -8,7 +8,7 @@ t.test('DeleteGroups', async (t) => {
   const broker = await TestBroker.start(t, { topics: { t: {} } })
   await joined(broker, 'full')
   for (const version of versionsOf(API_KEY.DELETE_GROUPS)) {
-    t.test(`v${version} deletes a group without members, and its offsets`, async (t) => {
+    t.test(`v${version} deletes a group that has no members, together with its offsets`, async (t) => {
       await coordinator(broker, 'empty')
       const partitions = [{ partitionIndex: 0, committedOffset: 4, committedMetadata: null }]
       await broker.send(API_KEY.OFFSET_COMMIT, 8, {

@@ -32,12 +32,15 @@ t.test('ElectLeaders makes the preferred replica leader', async (t) => {
   t.equal(partitionIn(controller.image).leader, 2)
 })
 
-t.test('ElectLeaders repeats a request-wide error for each partition, and from v1 on at top level', async (t) => {
-  const { send, versionsOf } = controllerApi(clusterOf(1), { active: false })
-  for (const version of versionsOf(API_KEY.ELECT_LEADERS)) {
-    const { errorCode, replicaElectionResults } = await send(API_KEY.ELECT_LEADERS, version, { topicPartitions })
-    t.equal(errorCode, version >= 1 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE)
-    const partitionResult = [0, 1].map((partitionId) => ({ partitionId, errorCode: ErrorCode.NOT_CONTROLLER }))
-    t.match(replicaElectionResults, [{ topic: TOPIC.name, partitionResult }])
-  }
-})
+t.test(
+  'if a whole ElectLeaders request fails, the error is reported for each partition, and from v1 on also at the top level of the response',
+  async (t) => {
+    const { send, versionsOf } = controllerApi(clusterOf(1), { active: false })
+    for (const version of versionsOf(API_KEY.ELECT_LEADERS)) {
+      const { errorCode, replicaElectionResults } = await send(API_KEY.ELECT_LEADERS, version, { topicPartitions })
+      t.equal(errorCode, version >= 1 ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE)
+      const partitionResult = [0, 1].map((partitionId) => ({ partitionId, errorCode: ErrorCode.NOT_CONTROLLER }))
+      t.match(replicaElectionResults, [{ topic: TOPIC.name, partitionResult }])
+    }
+  },
+)

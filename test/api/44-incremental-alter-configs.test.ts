@@ -40,7 +40,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
   })
   const { resource, send, alter, describe } = clientOf(broker)
 
-  t.test('every version sets, deletes and appends configs', async (t) => {
+  t.test('every version supports the SET, DELETE and APPEND operations', async (t) => {
     for (const version of versionsOf(API_KEY.INCREMENTAL_ALTER_CONFIGS)) {
       const answer = await send([resource(TOPIC, 't', ['retention.ms', SET, `${version + 1000}`])], { version })
       t.strictSame(answer, [{ errorCode: NONE, errorMessage: null, resourceType: TOPIC, resourceName: 't' }])
@@ -53,22 +53,25 @@ t.test('IncrementalAlterConfigs', async (t) => {
     await alter(TOPIC, 't', ['cleanup.policy', DELETE, null])
   })
 
-  t.test('each resource succeeds or fails on its own, in the order of the request', async (t) => {
-    const mixed = [
-      resource(TOPIC, 'nope', ['retention.ms', SET, '1']),
-      resource(BROKER, '99', ['log.retention.ms', SET, '1']),
-      resource(TOPIC, 'u', ['retention.ms', SET, '12345']),
-    ]
-    const expected = [
-      { errorCode: UNKNOWN_TOPIC_OR_PARTITION, resourceName: 'nope' },
-      { errorCode: INVALID_REQUEST, resourceName: '99' },
-      { errorCode: NONE, resourceName: 'u' },
-    ]
-    t.match(await send(mixed, { validateOnly: true }), expected)
-    t.strictSame(await describe(TOPIC, 'u', 'retention.ms'), ['604800000', 5])
-    t.match(await send(mixed), expected)
-    t.strictSame(await describe(TOPIC, 'u', 'retention.ms'), ['12345', 1])
-  })
+  t.test(
+    'the change of each resource succeeds or fails independently, and the results are in the order of the request',
+    async (t) => {
+      const mixed = [
+        resource(TOPIC, 'nope', ['retention.ms', SET, '1']),
+        resource(BROKER, '99', ['log.retention.ms', SET, '1']),
+        resource(TOPIC, 'u', ['retention.ms', SET, '12345']),
+      ]
+      const expected = [
+        { errorCode: UNKNOWN_TOPIC_OR_PARTITION, resourceName: 'nope' },
+        { errorCode: INVALID_REQUEST, resourceName: '99' },
+        { errorCode: NONE, resourceName: 'u' },
+      ]
+      t.match(await send(mixed, { validateOnly: true }), expected)
+      t.strictSame(await describe(TOPIC, 'u', 'retention.ms'), ['604800000', 5])
+      t.match(await send(mixed), expected)
+      t.strictSame(await describe(TOPIC, 'u', 'retention.ms'), ['12345', 1])
+    },
+  )
 
   t.test(
     'duplicate resources or keys, null values, invalid broker ids and unknown resource types are refused',
@@ -130,7 +133,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
   })
 
   t.test(
-    'precedence is topic config, broker config, cluster-wide default, then properties file (scenario F39)',
+    'a topic config overrides a broker config, which overrides the cluster-wide default, which overrides the properties file (scenario F39)',
     async (t) => {
       const steps: [type: number, name: string, key: string, value: string, source: number][] = [
         [BROKER, '', 'log.segment.bytes', '3145728', 3],
@@ -239,7 +242,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
     ])
   })
 
-  t.test('remote.storage.enable=true fails with the message of Apache Kafka', async (t) => {
+  t.test('setting remote.storage.enable=true fails with the same error message as in Apache Kafka', async (t) => {
     const message =
       'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.'
     const refused = { errorCode: INVALID_CONFIG, errorMessage: message }
@@ -251,7 +254,7 @@ t.test('IncrementalAlterConfigs', async (t) => {
     t.match(created.topics[0], refused)
   })
 
-  t.test('an unknown broker config is stored, and its value is hidden', async (t) => {
+  t.test('an unknown broker config is stored, but DescribeConfigs does not reveal its value', async (t) => {
     await alter(BROKER, '', ['plugin.secret', SET, 'abc'])
     t.strictSame(await describe(BROKER, '', 'plugin.secret'), [null, 3])
     t.strictSame(await describe(BROKER, '1', 'plugin.secret'), [null, 3])

@@ -3,7 +3,7 @@ import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { TestBroker } from './harness.ts'
 
-t.test('ListPartitionReassignments returns nothing without reassignments', async (t) => {
+t.test('ListPartitionReassignments returns an empty list if no reassignment is in progress', async (t) => {
   const broker = await TestBroker.start(t)
   await broker.createTopic('orders', 2)
   const wanted = [

@@ -50,7 +50,7 @@ t.test('AlterClientQuotas and DescribeClientQuotas', async (t) => {
   })
 
   t.test(
-    'a filter selects quota entities by exact name, as the default entity, or by entity type (KIP-546)',
+    'a filter can select the quota entity with a given name, the default entity, or all entities of a type (KIP-546)',
     async (t) => {
       const rate = { producer_byte_rate: 1 }
       const entities = [
@@ -75,7 +75,7 @@ t.test('AlterClientQuotas and DescribeClientQuotas', async (t) => {
     },
   )
 
-  t.test('invalid filters fail', async (t) => {
+  t.test('invalid filters are refused', async (t) => {
     const { INVALID_REQUEST, UNSUPPORTED_VERSION } = ErrorCode
     t.equal(await describe([['', ANY]]), INVALID_REQUEST)
     t.equal(

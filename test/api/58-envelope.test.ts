@@ -47,32 +47,35 @@ const deletes = {
   }),
 }
 
-t.test('the response to a forwarded request has the header and version of the client', async (t) => {
-  const seen: unknown[] = []
-  const controller = node('controller', { isActiveController: () => true, controller: deletes as never })
-  const broker = node('broker', {
-    isActiveController: () => false,
-    forward: async (requestData, client) => {
-      seen.push(client.remote.host)
-      const requestPrincipal = encodePrincipal(client.principal)
-      const body = { requestData, requestPrincipal, clientHostAddress: Buffer.from([10, 1, 2, 3]) }
-      const reply = await controller.dispatch(incoming(API_KEY.ENVELOPE, 0, body))
-      if (reply.kind !== 'reply') throw new Error(`the controller gave ${reply.kind}`)
-      const envelope = decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body
-      return envelope.responseData ?? (envelope.errorCode as ErrorCode)
-    },
-  })
-  const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
-  if (reply.kind !== 'reply') return t.fail(reply.kind)
-  const { correlationId, body } = decoded(
-    API_KEY.DELETE_TOPICS,
-    DELETION_VERSION,
-    Buffer.concat(buffersOf(reply.chunks)),
-  )
-  t.equal(correlationId, 77)
-  t.match(body, { responses: [{ name: 'orders', errorCode: ErrorCode.NONE }] })
-  t.same(seen, ['10.1.2.3'])
-})
+t.test(
+  "the response to a forwarded request has the correlation id and the API version of the client's request",
+  async (t) => {
+    const seen: unknown[] = []
+    const controller = node('controller', { isActiveController: () => true, controller: deletes as never })
+    const broker = node('broker', {
+      isActiveController: () => false,
+      forward: async (requestData, client) => {
+        seen.push(client.remote.host)
+        const requestPrincipal = encodePrincipal(client.principal)
+        const body = { requestData, requestPrincipal, clientHostAddress: Buffer.from([10, 1, 2, 3]) }
+        const reply = await controller.dispatch(incoming(API_KEY.ENVELOPE, 0, body))
+        if (reply.kind !== 'reply') throw new Error(`the controller gave ${reply.kind}`)
+        const envelope = decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body
+        return envelope.responseData ?? (envelope.errorCode as ErrorCode)
+      },
+    })
+    const reply = await broker.dispatch(incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion))
+    if (reply.kind !== 'reply') return t.fail(reply.kind)
+    const { correlationId, body } = decoded(
+      API_KEY.DELETE_TOPICS,
+      DELETION_VERSION,
+      Buffer.concat(buffersOf(reply.chunks)),
+    )
+    t.equal(correlationId, 77)
+    t.match(body, { responses: [{ name: 'orders', errorCode: ErrorCode.NONE }] })
+    t.same(seen, ['10.1.2.3'])
+  },
+)
 
 t.test(
   'if no controller answers a forwarded request, the client gets a normal response with REQUEST_TIMED_OUT',
@@ -88,39 +91,42 @@ t.test(
   },
 )
 
-t.test('Envelope fails on an inactive controller, and for an invalid address, principal or request', async (t) => {
-  const ask = async (
-    active: boolean,
-    requestData: Buffer,
-    controller: unknown = deletes,
-    { addressBytes = 4, requestPrincipal = encodePrincipal(ANONYMOUS) as Buffer | null } = {},
-  ) => {
-    const api = node('controller', { isActiveController: () => active, controller: controller as never })
-    const reply = await api.dispatch(
-      incoming(API_KEY.ENVELOPE, 0, { requestData, requestPrincipal, clientHostAddress: Buffer.alloc(addressBytes) }),
-    )
-    if (reply.kind !== 'reply') throw new Error(reply.kind)
-    return decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body.errorCode
-  }
-  const frame = incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion).frame
-  t.equal(await ask(true, frame), ErrorCode.NONE)
-  t.equal(await ask(false, frame), ErrorCode.NOT_CONTROLLER, 'another node is the controller')
-  t.equal(await ask(true, frame, deletes, { addressBytes: 16 }), ErrorCode.NONE)
-  for (const addressBytes of [0, 3, 17, 60_001])
-    t.equal(await ask(true, frame, deletes, { addressBytes }), ErrorCode.INVALID_REQUEST, `${addressBytes} bytes`)
-  for (const requestPrincipal of [null, Buffer.from('User:alice')])
-    t.equal(await ask(true, frame, deletes, { requestPrincipal }), ErrorCode.PRINCIPAL_DESERIALIZATION_FAILURE)
-  const loses = {
-    deleteTopics: async () => {
-      throw new ProtocolError(ErrorCode.NOT_CONTROLLER)
-    },
-  }
-  t.equal(await ask(true, frame, loses), ErrorCode.NOT_CONTROLLER, 'leadership was lost during the request')
-  const notForwarded = incoming(API_KEY.API_VERSIONS, 0, {}).frame
-  t.equal(await ask(true, notForwarded), ErrorCode.INVALID_REQUEST, 'an API that no broker forwards')
-  t.equal(await ask(true, frame.subarray(0, frame.length - 3)), ErrorCode.UNSUPPORTED_VERSION, 'truncated')
-  t.equal(await ask(true, Buffer.from([1])), ErrorCode.UNSUPPORTED_VERSION, 'no header')
-})
+t.test(
+  'Envelope fails if the controller is inactive, or if the client address, the principal or the embedded request is invalid',
+  async (t) => {
+    const ask = async (
+      active: boolean,
+      requestData: Buffer,
+      controller: unknown = deletes,
+      { addressBytes = 4, requestPrincipal = encodePrincipal(ANONYMOUS) as Buffer | null } = {},
+    ) => {
+      const api = node('controller', { isActiveController: () => active, controller: controller as never })
+      const reply = await api.dispatch(
+        incoming(API_KEY.ENVELOPE, 0, { requestData, requestPrincipal, clientHostAddress: Buffer.alloc(addressBytes) }),
+      )
+      if (reply.kind !== 'reply') throw new Error(reply.kind)
+      return decoded(API_KEY.ENVELOPE, 0, Buffer.concat(buffersOf(reply.chunks))).body.errorCode
+    }
+    const frame = incoming(API_KEY.DELETE_TOPICS, DELETION_VERSION, deletion).frame
+    t.equal(await ask(true, frame), ErrorCode.NONE)
+    t.equal(await ask(false, frame), ErrorCode.NOT_CONTROLLER, 'another node is the controller')
+    t.equal(await ask(true, frame, deletes, { addressBytes: 16 }), ErrorCode.NONE)
+    for (const addressBytes of [0, 3, 17, 60_001])
+      t.equal(await ask(true, frame, deletes, { addressBytes }), ErrorCode.INVALID_REQUEST, `${addressBytes} bytes`)
+    for (const requestPrincipal of [null, Buffer.from('User:alice')])
+      t.equal(await ask(true, frame, deletes, { requestPrincipal }), ErrorCode.PRINCIPAL_DESERIALIZATION_FAILURE)
+    const loses = {
+      deleteTopics: async () => {
+        throw new ProtocolError(ErrorCode.NOT_CONTROLLER)
+      },
+    }
+    t.equal(await ask(true, frame, loses), ErrorCode.NOT_CONTROLLER, 'leadership was lost during the request')
+    const notForwarded = incoming(API_KEY.API_VERSIONS, 0, {}).frame
+    t.equal(await ask(true, notForwarded), ErrorCode.INVALID_REQUEST, 'an API that no broker forwards')
+    t.equal(await ask(true, frame.subarray(0, frame.length - 3)), ErrorCode.UNSUPPORTED_VERSION, 'truncated')
+    t.equal(await ask(true, Buffer.from([1])), ErrorCode.UNSUPPORTED_VERSION, 'no header')
+  },
+)
 
 t.test('the controller sees the principal and address of the client, not of the broker (scenario F38)', async (t) => {
   const api = node('controller', { isActiveController: () => true, controller: deletes as never })

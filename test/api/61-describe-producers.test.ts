@@ -26,23 +26,26 @@ t.test('DescribeProducers', async (t) => {
     t.match(responses[0]!.partitionResponses, [{ errorCode: ErrorCode.NONE }])
   }
 
-  await t.test('shows sequence, epochs and the open transaction of each producer', async (t) => {
-    await send(1, 0, null)
-    await send(2, 0, 'mine')
-    const producer = { producerEpoch: 3, lastSequence: 1, lastTimestamp: 5, coordinatorEpoch: -1 }
-    t.strictSame(await describe('t', 0, 1), [
-      {
-        partitionIndex: 0,
-        errorCode: ErrorCode.NONE,
-        errorMessage: null,
-        activeProducers: [
-          { producerId: 1n, ...producer, currentTxnStartOffset: -1 },
-          { producerId: 2n, ...producer, currentTxnStartOffset: 2 },
-        ],
-      },
-      { partitionIndex: 1, errorCode: ErrorCode.NONE, errorMessage: null, activeProducers: [] },
-    ])
-  })
+  await t.test(
+    'shows the last sequence number, producer epoch, coordinator epoch and open transaction of each producer',
+    async (t) => {
+      await send(1, 0, null)
+      await send(2, 0, 'mine')
+      const producer = { producerEpoch: 3, lastSequence: 1, lastTimestamp: 5, coordinatorEpoch: -1 }
+      t.strictSame(await describe('t', 0, 1), [
+        {
+          partitionIndex: 0,
+          errorCode: ErrorCode.NONE,
+          errorMessage: null,
+          activeProducers: [
+            { producerId: 1n, ...producer, currentTxnStartOffset: -1 },
+            { producerId: 2n, ...producer, currentTxnStartOffset: 2 },
+          ],
+        },
+        { partitionIndex: 1, errorCode: ErrorCode.NONE, errorMessage: null, activeProducers: [] },
+      ])
+    },
+  )
 
   await t.test('shows the coordinator epoch after the transaction has ended', async (t) => {
     const topics = [{ name: 't', partitionIndexes: [0] }]

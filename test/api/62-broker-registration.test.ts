@@ -5,7 +5,7 @@ import { clusterOf, registrationOf } from '../controller/harness.ts'
 import { controllerApi, isServedToClients } from './controller-api.ts'
 
 t.test(
-  'BrokerRegistration succeeds from v2 on, and fails in older versions, which have no log directories',
+  'BrokerRegistration succeeds from v2 on, and fails in older versions, whose requests cannot list log directories',
   async (t) => {
     t.notOk(isServedToClients(API_KEY.BROKER_REGISTRATION))
     for (const version of controllerApi(clusterOf()).versionsOf(API_KEY.BROKER_REGISTRATION)) {

@@ -20,8 +20,11 @@ t.test('every version of BrokerHeartbeat unfences a broker that has caught up', 
   }
 })
 
-t.test('BrokerHeartbeat reports cordoned directories since v2 (KIP-1066)', async (t) => {
-  const { send, controller } = controllerApi(clusterOf(1))
-  await send(API_KEY.BROKER_HEARTBEAT, 2, { ...heartbeatOf(1, 1n, 1000), cordonedLogDirs: [directoryOf(1)] })
-  t.strictSame(controller.image.cluster.brokers.get(1)!.cordonedLogDirs, [directoryOf(1)])
-})
+t.test(
+  'from v2 on, the controller stores the cordoned directories that a BrokerHeartbeat reports (KIP-1066)',
+  async (t) => {
+    const { send, controller } = controllerApi(clusterOf(1))
+    await send(API_KEY.BROKER_HEARTBEAT, 2, { ...heartbeatOf(1, 1n, 1000), cordonedLogDirs: [directoryOf(1)] })
+    t.strictSame(controller.image.cluster.brokers.get(1)!.cordonedLogDirs, [directoryOf(1)])
+  },
+)

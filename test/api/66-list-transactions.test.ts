@@ -33,7 +33,7 @@ t.test('ListTransactions', async (t) => {
     t.match(await list(0, { stateFilters: ['Ongoing', 'Open'] }), { ids: ['orders-2'], unknownStateFilters: ['Open'] })
   })
 
-  await t.test('a pattern has to match the whole id', async (t) => {
+  await t.test('the regular expression in a request must match the whole transactional id', async (t) => {
     t.strictSame((await list(2, { transactionalIdPattern: 'orders-.' })).ids, ['orders-1', 'orders-2'])
     t.strictSame((await list(2, { transactionalIdPattern: 'orders|x' })).ids, [])
     t.strictSame((await list(2, { transactionalIdPattern: '' })).ids, ['billing', 'orders-1', 'orders-2'])

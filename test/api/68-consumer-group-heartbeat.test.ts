@@ -4,7 +4,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { compareTranscripts } from './consumer-group-player.ts'
 import { TestBroker } from './harness.ts'
 
-t.test('responses and stored records of consumer groups match transcripts of Apache Kafka', (t) =>
+t.test('the responses and stored records of consumer groups match those recorded from Apache Kafka', (t) =>
   compareTranscripts(
     t,
     'consumer-group-transcripts',

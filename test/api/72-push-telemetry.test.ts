@@ -11,7 +11,7 @@ const { NONE, THROTTLING_QUOTA_EXCEEDED, UNKNOWN_SUBSCRIPTION_ID, INVALID_RECORD
 
 const varint = (value: number): number[] => (value < 128 ? [value] : [(value & 127) | 128, ...varint(value >> 7)])
 
-/** Encodes a field of a protocol buffer that holds text or other fields. */
+/** Encodes a length-delimited Protobuf field, whose content is text or nested fields. */
 function field(number: number, ...parts: (Buffer | string)[]): Buffer {
   const bytes = Buffer.concat(parts.map((part) => Buffer.from(part)))
   return Buffer.concat([Buffer.from([number * 8 + 2, ...varint(bytes.length)]), bytes])
@@ -89,26 +89,29 @@ t.test('client telemetry', async (t) => {
     t.strictSame((await connect('probe')).subscription.requestedMetrics, ['org.apache.kafka.producer.', 'probed'])
   })
 
-  await t.test('the broker exposes the subscribed metrics, labelled with their client', async (t) => {
-    const { subscription, push } = await connect('orders-2')
-    const metrics = report(
-      sum('org.apache.kafka.producer.record.send.total', point(7, { topic: 'a"b', client_id: 'forged' })),
-      gauge('app.queue-size', point(-1.5, { 'node.id': '1', __name__: 'up' }), point(Number.NaN), point(1 / 0)),
-      gauge('org.apache.kafka.consumer.lag', point(1)),
-    )
-    t.equal(await push(compress(Codec.ZSTD, metrics), { compressionType: Codec.ZSTD }), NONE)
-    const client = `client_id="orders-2",client_instance_id="${subscription.clientInstanceId}"`
-    t.strictSame(await shown(), [
-      '# TYPE odradek_telemetry_clients gauge',
-      'odradek_telemetry_clients 1',
-      '# TYPE odradek_telemetry_dropped_series_total counter',
-      'odradek_telemetry_dropped_series_total 1',
-      '# TYPE org_apache_kafka_producer_record_send_total counter',
-      `org_apache_kafka_producer_record_send_total{topic="a\\"b",${client}} 7`,
-      '# TYPE client_app_queue_size gauge',
-      `client_app_queue_size{node_id="1",${client}} -1.5`,
-    ])
-  })
+  await t.test(
+    'the broker exposes pushed metrics in Prometheus format if they match a subscription, with labels that identify the client',
+    async (t) => {
+      const { subscription, push } = await connect('orders-2')
+      const metrics = report(
+        sum('org.apache.kafka.producer.record.send.total', point(7, { topic: 'a"b', client_id: 'forged' })),
+        gauge('app.queue-size', point(-1.5, { 'node.id': '1', __name__: 'up' }), point(Number.NaN), point(1 / 0)),
+        gauge('org.apache.kafka.consumer.lag', point(1)),
+      )
+      t.equal(await push(compress(Codec.ZSTD, metrics), { compressionType: Codec.ZSTD }), NONE)
+      const client = `client_id="orders-2",client_instance_id="${subscription.clientInstanceId}"`
+      t.strictSame(await shown(), [
+        '# TYPE odradek_telemetry_clients gauge',
+        'odradek_telemetry_clients 1',
+        '# TYPE odradek_telemetry_dropped_series_total counter',
+        'odradek_telemetry_dropped_series_total 1',
+        '# TYPE org_apache_kafka_producer_record_send_total counter',
+        `org_apache_kafka_producer_record_send_total{topic="a\\"b",${client}} 7`,
+        '# TYPE client_app_queue_size gauge',
+        `client_app_queue_size{node_id="1",${client}} -1.5`,
+      ])
+    },
+  )
 
   await t.test(
     'a second metrics push within the push interval is throttled, unless the client is terminating',

@@ -22,7 +22,7 @@ t.test('DescribeTopicPartitions', async (t) => {
   const shape = ({ topics }: Awaited<ReturnType<typeof ask>>) =>
     topics.map(({ name, partitions }) => [name, partitions.map(({ partitionIndex }) => partitionIndex)])
 
-  t.test('a cursor fails if its topic is not requested', async (t) => {
+  t.test('a request fails if its cursor names a topic that is not in its topic list', async (t) => {
     const { topics } = await ask(['a', 'c'], 2, { topicName: 'b', partitionIndex: 0 })
     t.strictSame(
       topics.map(({ name, errorCode }) => [name, errorCode]),
@@ -59,14 +59,17 @@ t.test('DescribeTopicPartitions', async (t) => {
     ])
   })
 
-  t.test('max.request.partition.size.limit also limits a page', async (t) => {
-    const page = await ask(['c', 'b', 'a'], 1000)
-    t.strictSame(shape(page), [
-      ['a', [0, 1, 2]],
-      ['b', [0]],
-    ])
-    t.strictSame(page.nextCursor, { topicName: 'c', partitionIndex: 0 })
-  })
+  t.test(
+    'a page has at most max.request.partition.size.limit partitions, even if the request allows more',
+    async (t) => {
+      const page = await ask(['c', 'b', 'a'], 1000)
+      t.strictSame(shape(page), [
+        ['a', [0, 1, 2]],
+        ['b', [0]],
+      ])
+      t.strictSame(page.nextCursor, { topicName: 'c', partitionIndex: 0 })
+    },
+  )
 
   t.test('each partition is described with its leader and replicas, and a missing topic gets an error', async (t) => {
     const { topics } = await ask(['b', 'missing', 'a b'], 100)
@@ -91,7 +94,7 @@ t.test('DescribeTopicPartitions', async (t) => {
     t.equal(topics.find(({ name }) => name === 'a b')?.errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION)
   })
 
-  t.test('a cursor with a negative partition fails', async (t) => {
+  t.test('a request fails if its cursor has a negative partition index', async (t) => {
     const { topics } = await ask(['a'], 10, { topicName: 'a', partitionIndex: -1 })
     t.equal(topics[0]?.errorCode, ErrorCode.INVALID_REQUEST)
   })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { compareTranscripts } from './consumer-group-player.ts'
 import { shareCommands } from './share-commands.ts'
 
-t.test('responses and stored records of share groups match transcripts of Apache Kafka', (t) =>
+t.test('the responses and stored records of share groups match those recorded from Apache Kafka', (t) =>
   compareTranscripts(t, 'share-group-transcripts', shareCommands(), {
     'group.share.assignment.interval.ms': 0,
     'group.share.heartbeat.interval.ms': 5000,

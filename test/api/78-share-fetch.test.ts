@@ -240,21 +240,24 @@ t.test('a member needs READ on the topic to fetch and to acknowledge', async (t)
   t.match(responses, [{ partitions: [{ errorCode, acknowledgeErrorCode: errorCode }] }])
 })
 
-t.test('share groups are refused while share.version is 0, and with odradek.as.version=4.0', async (t) => {
-  const { test } = await setUp(t)
-  const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }]
-  await test.send(API_KEY.UPDATE_FEATURES, 2, { featureUpdates })
-  t.match(await new ShareConsumer(test.wire, 'a').heartbeat(), {
-    errorCode: ErrorCode.UNSUPPORTED_VERSION,
-    errorMessage: /features set share.version=2/,
-  })
-  const answers = { '4.0': /closed/, '4.1': ErrorCode.UNSUPPORTED_VERSION, '4.2': ErrorCode.NOT_COORDINATOR } as const
-  for (const [asVersion, expected] of Object.entries(answers)) {
-    const old = await TestBroker.start(t, { asVersion: asVersion as '4.0', logLevel: 'error' })
-    const answer = await new ShareConsumer(old.wire, 'a').heartbeat().then(({ errorCode }) => errorCode, String)
-    t.match(answer, expected, asVersion)
-  }
-})
+t.test(
+  'share group requests are refused if share.version is 0, or if the broker imitates Kafka 4.0 (odradek.as.version=4.0)',
+  async (t) => {
+    const { test } = await setUp(t)
+    const featureUpdates = [{ feature: 'share.version', maxVersionLevel: 0, upgradeType: 2 }]
+    await test.send(API_KEY.UPDATE_FEATURES, 2, { featureUpdates })
+    t.match(await new ShareConsumer(test.wire, 'a').heartbeat(), {
+      errorCode: ErrorCode.UNSUPPORTED_VERSION,
+      errorMessage: /features set share.version=2/,
+    })
+    const answers = { '4.0': /closed/, '4.1': ErrorCode.UNSUPPORTED_VERSION, '4.2': ErrorCode.NOT_COORDINATOR } as const
+    for (const [asVersion, expected] of Object.entries(answers)) {
+      const old = await TestBroker.start(t, { asVersion: asVersion as '4.0', logLevel: 'error' })
+      const answer = await new ShareConsumer(old.wire, 'a').heartbeat().then(({ errorCode }) => errorCode, String)
+      t.match(answer, expected, asVersion)
+    }
+  },
+)
 
 t.test(
   'share group state survives pruning of __share_group_state, and failover of the leader and the coordinators',

@@ -6,7 +6,7 @@ import { compareTranscripts } from './consumer-group-player.ts'
 import { type RequestOf, TestBroker } from './harness.ts'
 import { joinOf, STREAMS_COMMANDS } from './streams-commands.ts'
 
-t.test('responses and stored records of streams groups match transcripts of Apache Kafka', (t) =>
+t.test('the responses and stored records of streams groups match those recorded from Apache Kafka', (t) =>
   compareTranscripts(t, 'streams-group-transcripts', STREAMS_COMMANDS, {
     'group.streams.assignment.interval.ms': 0,
     'group.streams.initial.rebalance.delay.ms': 0,

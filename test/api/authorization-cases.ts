@@ -133,7 +133,7 @@ const FEATURE = { minSupportedVersion: 0, maxSupportedVersion: 1 }
 const registration = { incarnationId: ZERO_UUID, listeners: [], features: [] }
 const read = (group: string, topic: string): Grant[] => [onGroup('READ', group), onTopic('READ', topic)]
 
-/** Cases for every API, on each listener that serves it. */
+/** The authorization test cases. There is a case for every API on each listener that serves it. */
 export const CASES: readonly Case[] = [
   of(API_KEY.PRODUCE, 12, produced, { refusal: TOPIC, grants: [[onTopic('WRITE', 't')]] }),
   of(

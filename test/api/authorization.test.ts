@@ -91,7 +91,7 @@ const bits = (...operations: (keyof typeof ACL_CODES.OPERATION)[]): number =>
   operations.reduce((sum, operation) => sum + 2 ** ACL_CODES.OPERATION[operation], 0)
 
 t.test(
-  'Metadata returns the topics that a client may describe, with its authorized operations (KIP-430)',
+  'Metadata returns the topics that a client may describe, and the operations that the client may perform on them (KIP-430)',
   async (t) => {
     const { node, ids } = await seenAndHidden(t)
     const all = await node.ask(API_KEY.METADATA, 10, {
@@ -349,7 +349,7 @@ t.test('ACLs can be created, described and deleted, and the controller listener 
 })
 
 t.test(
-  'an unsupported authorizer or principal builder, or an invalid super user, is rejected at the start',
+  'the broker refuses to start with an unsupported authorizer, an unsupported principal builder or an invalid super user',
   async (t) => {
     const start = (config: Readonly<Record<string, string>>) => () => setUp({ flags: config, dataDir: '/nowhere' })
     t.throws(start({ 'authorizer.class.name': 'com.example.Authorizer' }), {

@@ -25,7 +25,7 @@ export const onTopic = (operation: Operation, name: string): Grant => [operation
 export const onTransactionalId = (operation: Operation, id: string): Grant => [operation, 'TRANSACTIONAL_ID', id]
 export const onGroup = (operation: Operation, name: string): Grant => [operation, 'GROUP', name]
 
-/** Returns an entry of CreateAcls, by default for unauthenticated clients on any host. */
+/** Returns an ALLOW ACL for a CreateAcls request. By default it applies to unauthenticated clients on any host. */
 export const aclOf = ([operation, type, resourceName]: Entry, principal = 'User:ANONYMOUS', host = '*') => ({
   resourceType: RESOURCE_TYPE[type],
   resourceName,
@@ -54,7 +54,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
 ])
 
-/** Returns the authorization errors in a response, at any depth. */
+/** Returns the authorization error codes in a response, including those in nested structures. */
 export function refusalsIn(answer: unknown): number[] {
   const found = new Set<number>()
   const look = (value: unknown): void => {
@@ -68,7 +68,7 @@ export function refusalsIn(answer: unknown): number[] {
   return [...found].sort((one, other) => one - other)
 }
 
-/** A node with an authorizer, without super users, where all clients are User:ANONYMOUS. */
+/** A node that has an authorizer and no super users. Every client of this node is User:ANONYMOUS. */
 export class GuardedNode {
   readonly broker: Node
   readonly #wires: Wire[] = []
@@ -105,7 +105,7 @@ export class GuardedNode {
     return this.broker.components!.controller!.role.controller.settings
   }
 
-  /** Adds ACLs through the controller object, which needs no permission. */
+  /** Adds ACLs by calling the controller directly, so that no permission is needed. */
   async allow(...grants: readonly Grant[]): Promise<void> {
     await this.settings.createAcls({ creations: grants.map((grant) => aclOf(grant)) })
   }

@@ -23,9 +23,12 @@ async function askedFor(t: Test, { brokers, known }: { brokers: number; known: n
   return asked
 }
 
-t.test("an internal topic gets its full replica count even if this broker's metadata is behind", async (t) => {
-  t.same(await askedFor(t, { brokers: 5, known: 1 }), [3])
-  t.same(await askedFor(t, { brokers: 2, known: 2 }), [3, 2])
-  t.same(await askedFor(t, { brokers: 1, known: 1 }), [3, 1])
-  t.same(await askedFor(t, { brokers: 1, known: 9 }), [3, 2, 1])
-})
+t.test(
+  "an internal topic gets the highest replication factor that the cluster allows, up to the configured one, even if this broker's list of brokers is out of date",
+  async (t) => {
+    t.same(await askedFor(t, { brokers: 5, known: 1 }), [3])
+    t.same(await askedFor(t, { brokers: 2, known: 2 }), [3, 2])
+    t.same(await askedFor(t, { brokers: 1, known: 1 }), [3, 1])
+    t.same(await askedFor(t, { brokers: 1, known: 9 }), [3, 2, 1])
+  },
+)

@@ -197,7 +197,7 @@ class ConsumerGroupPlayer {
     await this.#afterTopicChange()
   }
 
-  /** Waits for a topic that the broker creates. */
+  /** Waits until the broker has created a topic, and returns its partition count. */
   async #awaitTopic(name: string): Promise<{ partitions: number }> {
     for (let tries = 0; tries < 20_000; tries++) {
       const { topics } = await this.#send(API_KEY.METADATA, 12, { topics: [{ name }], allowAutoTopicCreation: false })
@@ -324,7 +324,7 @@ function partitionsOf(text = ''): { topic: string; partitions: number[] }[] {
     .map((entry) => ({ topic: entry.split(':')[0]!, partitions: entry.split(':')[1]!.split(',').map(Number) }))
 }
 
-/** Encodes a subscription or an assignment of a classic consumer, in version 1. */
+/** Encodes a subscription or an assignment in version 1 of the classic consumer protocol. */
 function embedded<M extends AnyMessage>(message: M, value: M['Input']): Buffer {
   const writer = new Writer()
   writer.int16(1)

@@ -3,9 +3,9 @@ import { buildBatch } from '../../protocol/records/build.ts'
 import type { AnyMessage } from '../../protocol/schema/message.ts'
 import { defaultOf, isPresent, type StructType, type Type } from '../../protocol/schema/types.ts'
 
-/** Builds requests from the message definitions, with one long array or with extreme numbers. */
+/** This module uses the message definitions to build requests that contain one long array or extreme numbers. */
 
-/** The name of a topic, a group and a transactional id that exist on the broker. */
+/** A topic, a group and a transactional id with this name exist on the broker. */
 export const KNOWN = 'known'
 
 const EXTREMES: Partial<Record<Type['kind'], readonly unknown[]>> = {
@@ -42,7 +42,7 @@ export interface Shape {
   readonly choose?: (count: number) => number
 }
 
-/** Returns the paths of all arrays of a request. */
+/** Returns the dotted field paths, such as `topics.partitions`, of all arrays in a request. */
 export function arraysOf(struct: StructType, version: number, prefix = ''): string[] {
   return struct.fields.flatMap(([name, spec]) => {
     if (!isPresent(spec, version)) return []

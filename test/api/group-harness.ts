@@ -31,7 +31,7 @@ export interface Member {
   generationId: number
 }
 
-/** Joins a group as its only member and assigns everything to it, so that the group is stable. */
+/** Joins a group as its only member and sends the assignment with SyncGroup, so that the group becomes stable. */
 export async function joined(
   broker: TestBroker,
   groupId: string,

@@ -142,7 +142,7 @@ export class Wire {
     })
   }
 
-  /** Returns the next response, without its size. Rejects if the connection closes first. */
+  /** Returns the next response without its size prefix. Rejects if the connection closes first. */
   frame(): Promise<Buffer> {
     const arrived = this.#arrived.shift()
     if (arrived) return Promise.resolve(arrived)
@@ -154,7 +154,7 @@ export class Wire {
     for (const chunk of chunks) this.socket.write(chunk)
   }
 
-  /** Sends a request and decodes its response. Rejects if bytes are left after the response. */
+  /** Sends a request and decodes its response. Rejects if decoding does not consume all bytes of the response. */
   async send<Key extends ApiKey>(
     key: Key,
     version: number,
@@ -309,7 +309,7 @@ export const SOFTWARE = { clientSoftwareName: 'test', clientSoftwareVersion: '1'
 export const configEntries = (configs: Readonly<Record<string, string>>) =>
   Object.entries(configs).map(([name, value]) => ({ name, value }))
 
-/** Returns a batch with one record for each value, by default with the current time. */
+/** Returns a batch with one record for each value. By default the records have the current time as their timestamp. */
 export function batchOf(
   values: readonly (string | null)[],
   options: Partial<BatchInput> & { timestamp?: number } = {},

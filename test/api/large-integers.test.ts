@@ -21,30 +21,33 @@ t.test('each request with an int64 beyond 2^53 is answered', async (t) => {
   }
 })
 
-t.test('fetching at an offset beyond 2^53 is out of range, but committing it keeps the exact value', async (t) => {
-  const options = { config, topics: ['a'], dataDir: t.testdir() }
-  const first = await TestBroker.start(t, options)
-  await first.produce('a', 0, batchOf(['value']))
-  t.equal((await first.fetch('a', 0, 2 ** 60)).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
-  const deleting = { topics: [{ name: 'a', partitions: [{ partitionIndex: 0, offset: 2 ** 60 }] }], timeoutMs: 1000 }
-  const deleted = await first.send(API_KEY.DELETE_RECORDS, 2, deleting)
-  t.equal(deleted.topics[0]!.partitions[0]!.errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
+t.test(
+  'a fetch at an offset beyond 2^53 fails with OFFSET_OUT_OF_RANGE, but a commit of such an offset stores the exact value',
+  async (t) => {
+    const options = { config, topics: ['a'], dataDir: t.testdir() }
+    const first = await TestBroker.start(t, options)
+    await first.produce('a', 0, batchOf(['value']))
+    t.equal((await first.fetch('a', 0, 2 ** 60)).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
+    const deleting = { topics: [{ name: 'a', partitions: [{ partitionIndex: 0, offset: 2 ** 60 }] }], timeoutMs: 1000 }
+    const deleted = await first.send(API_KEY.DELETE_RECORDS, 2, deleting)
+    t.equal(deleted.topics[0]!.partitions[0]!.errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
 
-  await first.send(API_KEY.FIND_COORDINATOR, 4, { keyType: 0, coordinatorKeys: ['g'] })
-  const partitions = [{ partitionIndex: 0, committedOffset: LARGE, committedMetadata: '' }]
-  const commit = { groupId: 'g', topics: [{ name: 'a', partitions }] }
-  t.equal((await first.send(API_KEY.OFFSET_COMMIT, 2, commit)).topics[0]!.partitions[0]!.errorCode, 0)
-  await first.stop()
+    await first.send(API_KEY.FIND_COORDINATOR, 4, { keyType: 0, coordinatorKeys: ['g'] })
+    const partitions = [{ partitionIndex: 0, committedOffset: LARGE, committedMetadata: '' }]
+    const commit = { groupId: 'g', topics: [{ name: 'a', partitions }] }
+    t.equal((await first.send(API_KEY.OFFSET_COMMIT, 2, commit)).topics[0]!.partitions[0]!.errorCode, 0)
+    await first.stop()
 
-  const second = await TestBroker.start(t, options)
-  const { wire } = second
-  const asking = { groupId: 'g', topics: [{ name: 'a', partitionIndexes: [0] }] }
-  let frame: Buffer
-  do {
-    wire.write(requestBytes(API_KEY.OFFSET_FETCH, 1, asking))
-    frame = await wire.frame()
-  } while (frame.readInt16BE(frame.length - 2) !== ErrorCode.NONE)
-  // The response ends with the offset, empty metadata and the error code.
-  t.equal(frame.readBigInt64BE(frame.length - 12), LARGE)
-  await second.stop()
-})
+    const second = await TestBroker.start(t, options)
+    const { wire } = second
+    const asking = { groupId: 'g', topics: [{ name: 'a', partitionIndexes: [0] }] }
+    let frame: Buffer
+    do {
+      wire.write(requestBytes(API_KEY.OFFSET_FETCH, 1, asking))
+      frame = await wire.frame()
+    } while (frame.readInt16BE(frame.length - 2) !== ErrorCode.NONE)
+    // The response ends with the offset, empty metadata and the error code.
+    t.equal(frame.readBigInt64BE(frame.length - 12), LARGE)
+    await second.stop()
+  },
+)

@@ -17,35 +17,38 @@ const FROM_V0 = new RegExp(
     'DescribeConfigs|AlterReplicaLogDirs|DescribeLogDirs|\\w+DelegationToken)$',
 )
 
-t.test('ApiVersions lists the versions of Apache Kafka 4.4, plus the versions that Kafka 4 removed', async (t) => {
-  const node = await GuardedNode.start(t)
-  const rows = APIS.trim()
-    .split('\n')
-    .map((line) => line.split(' ') as [string, string, string, string])
-  for (const [column, listener] of LISTENERS.entries()) {
-    const answer = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
-    const expected = rows.flatMap(([key, name, ...ranges]) => {
-      // On a controller listener Fetch reads the metadata log. No old client does that, so old versions are not served
-      // there.
-      const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
-      const range = ranges[column]!
-      return range === '-' ? [] : `${key} ${name} ${isOlder ? range.replace(/^\d+/, '0') : range}`
-    })
-    const listed = answer.apiKeys.map(
-      ({ apiKey, minVersion, maxVersion }) => `${apiKey} ${apiByKey(apiKey)!.name} ${minVersion}-${maxVersion}`,
-    )
-    t.strictSame(listed, expected, `APIs of the ${listener}`)
+t.test(
+  'ApiVersions lists the API versions that Apache Kafka 4.4 supports, and also the old API versions that Kafka 4.0 removed',
+  async (t) => {
+    const node = await GuardedNode.start(t)
+    const rows = APIS.trim()
+      .split('\n')
+      .map((line) => line.split(' ') as [string, string, string, string])
+    for (const [column, listener] of LISTENERS.entries()) {
+      const answer = await node.ask(API_KEY.API_VERSIONS, 5, SOFTWARE, listener)
+      const expected = rows.flatMap(([key, name, ...ranges]) => {
+        // On a controller listener Fetch reads the metadata log. No old client does that, so old versions are not served
+        // there.
+        const isOlder = FROM_V0.test(name) && !(name === 'Fetch' && listener === 'controller')
+        const range = ranges[column]!
+        return range === '-' ? [] : `${key} ${name} ${isOlder ? range.replace(/^\d+/, '0') : range}`
+      })
+      const listed = answer.apiKeys.map(
+        ({ apiKey, minVersion, maxVersion }) => `${apiKey} ${apiByKey(apiKey)!.name} ${minVersion}-${maxVersion}`,
+      )
+      t.strictSame(listed, expected, `APIs of the ${listener}`)
 
-    const finalized = new Map(answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
-    const features = answer.supportedFeatures.map(({ name, minVersion, maxVersion }) => [
-      name,
-      [minVersion, maxVersion, finalized.get(name)],
-    ])
-    t.strictSame(Object.fromEntries(features), FEATURES, `features of the ${listener}`)
-  }
-})
+      const finalized = new Map(answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel]))
+      const features = answer.supportedFeatures.map(({ name, minVersion, maxVersion }) => [
+        name,
+        [minVersion, maxVersion, finalized.get(name)],
+      ])
+      t.strictSame(Object.fromEntries(features), FEATURES, `features of the ${listener}`)
+    }
+  },
+)
 
-/** Returns the error codes in a response, at any depth. */
+/** Returns the error codes in a response, including those in nested structures. */
 const errorCodesIn = (value: unknown): unknown[] =>
   value === null || typeof value !== 'object' || Buffer.isBuffer(value)
     ? []

@@ -13,7 +13,7 @@ const LONG = 600
  * quadratic algorithm the factor would be 100.
  */
 const MAX_GROWTH = 25
-/** Allowance for function calls that background work makes during a measurement. */
+/** The number of extra function calls that a measurement tolerates, because background work makes calls too. */
 const NOISE_CALLS = 30_000
 
 /**

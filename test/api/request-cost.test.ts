@@ -152,7 +152,7 @@ t.test(
 )
 
 t.test(
-  'a Metadata request that is split into sub-requests returns all brokers, and each counts against the request quota',
+  'if a Metadata request is split into sub-requests, the response lists all brokers, and each sub-request counts against the request quota',
   async (t) => {
     let parts = 0
     const respond = inParts(() => ({ topics: [], brokers: [{ nodeId: 1 }, { nodeId: 10 + parts++ }] }), services)
@@ -172,7 +172,7 @@ t.test(
 )
 
 t.test(
-  'a large Fetch request of a follower is served even while client requests use up the budget for array elements',
+  "a follower's large Fetch request is served even while client requests have reached the limit on array elements that the broker handles at once",
   async (t) => {
     let answer!: (response: string) => void
     const answered = new Promise<string>((resolve) => {

@@ -42,7 +42,9 @@ function subtopologyOf(text: string): Subtopology {
   }
 }
 
-/** Parses tasks such as `0:0,1;1:0`: each subtopology with its partitions. */
+/**
+ * Parses a task list such as `0:0,1;1:0`. Each entry between semicolons is a subtopology id followed by its partitions.
+ */
 export const tasksOf = (text = '') =>
   text
     .split(';')
@@ -62,7 +64,9 @@ export const joinOf = (memberId: string, topology: string) => ({
   warmupTasks: [],
 })
 
-/** Reads offsets such as `0:1:500`: subtopology, partition, offset. */
+/**
+ * Parses a comma-separated list of task offsets. Each has the form `subtopology:partition:offset`, such as `0:1:500`.
+ */
 const offsetsOf = (text: string) =>
   text.split(',').map((entry) => {
     const [subtopologyId = '', partition, offset = ''] = entry.split(':')

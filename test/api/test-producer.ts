@@ -6,7 +6,7 @@ const TRANSACTION = 1
 
 type Sender = Pick<TestBroker, 'send'>
 
-/** A transactional producer that sends one request at a time, in versions of the test's choice. */
+/** A transactional producer that sends one request at a time. The test chooses the API versions. */
 export class TestProducer {
   readonly transactionalId: string
   producerId = -1n

@@ -49,16 +49,19 @@ t.test('clients above their quotas get throttle times', async (t) => {
     t.ok(second.throttleTimeMs > 0)
   })
 
-  t.test('request_percentage applies to Metadata, also in versions without a throttle time', async (t) => {
-    await setQuota(broker.wire, 'request_percentage', 1e-9)
-    for (const version of [1, 12]) {
-      const answer = await (await broker.connect()).send(API_KEY.METADATA, version, { topics: null })
-      t.match(answer, { throttleTimeMs: version === 1 ? 0 : 1000, topics: [{ name: 'orders' }] })
-    }
-  })
+  t.test(
+    'the request_percentage quota applies to Metadata, even in versions whose response has no throttle time field',
+    async (t) => {
+      await setQuota(broker.wire, 'request_percentage', 1e-9)
+      for (const version of [1, 12]) {
+        const answer = await (await broker.connect()).send(API_KEY.METADATA, version, { topics: null })
+        t.match(answer, { throttleTimeMs: version === 1 ? 0 : 1000, topics: [{ name: 'orders' }] })
+      }
+    },
+  )
 })
 
-t.test('the controller throttles changes of topics, whichever broker gets the request', async (t) => {
+t.test('the controller enforces the controller mutation quota, whichever broker receives the request', async (t) => {
   const cluster = await startCluster({ brokers: 2 })
   t.teardown(() => cluster.stop())
   for (const address of cluster.bootstrapServers.split(',')) {

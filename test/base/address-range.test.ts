@@ -5,7 +5,7 @@ import { addressBytes } from '../../src/base/ip-address.ts'
 
 const contains = (range: string, host: string) => isInRange(addressBytes(host), parseAddressRange(range)!)
 
-t.test('a range contains the addresses with its prefix', async (t) => {
+t.test('a CIDR range contains the addresses that begin with its network prefix, and no others', async (t) => {
   for (const [range, inside, outside] of [
     ['10.0.0.0/8', '10.255.255.255', '11.0.0.0'],
     ['10.1.2.3/8', '10.0.0.0', '9.255.255.255'],

@@ -90,23 +90,26 @@ t.test('all config errors are reported together, each with the key, the value an
   t.equal(values['log.segment.bytes'], 1073741824)
 })
 
-t.test('a key without default must be set', async (t) => {
+t.test('a config key that has no default must be set', async (t) => {
   const required = configTable({ 'node.id': int({ min: 0, doc: 'Who.' }) })
   t.same(parseConfig(required, {}).errors, ['node.id must be set: expected a whole number, at least 0'])
   const id: number = parseConfig(required, { 'node.id': '3' }).values['node.id']
   t.equal(id, 3)
 })
 
-t.test('the largest and smallest 64-bit integers are exact, and values beyond them are rejected', async (t) => {
-  const key = table['log.flush.interval.messages']
-  t.equal(key.format(key.parse('9223372036854775807')), '9223372036854775807')
-  t.notOk(parseValue(table, 'log.flush.interval.messages', '9223372036854775808').ok)
-  t.equal(table['log.retention.ms'].format(604800000), '604800000')
-  t.equal(table['log.retention.ms'].format(-(2 ** 63)), '-9223372036854775808')
-  t.notOk(parseValue(table, 'log.segment.bytes', '2147483648').ok)
-})
+t.test(
+  'the largest and smallest 64-bit integers keep their exact values, and values outside that range are rejected',
+  async (t) => {
+    const key = table['log.flush.interval.messages']
+    t.equal(key.format(key.parse('9223372036854775807')), '9223372036854775807')
+    t.notOk(parseValue(table, 'log.flush.interval.messages', '9223372036854775808').ok)
+    t.equal(table['log.retention.ms'].format(604800000), '604800000')
+    t.equal(table['log.retention.ms'].format(-(2 ** 63)), '-9223372036854775808')
+    t.notOk(parseValue(table, 'log.segment.bytes', '2147483648').ok)
+  },
+)
 
-t.test('defaults are formatted like in DescribeConfigs', async (t) => {
+t.test('default values are formatted as DescribeConfigs returns them', async (t) => {
   const texts = Object.fromEntries(Object.entries(table).map(([name, key]) => [name, key.format(key.default as never)]))
   t.equal(texts['clean.ratio'], '0.5')
   t.equal(texts['log.flush.interval.messages'], '9223372036854775807')
@@ -118,14 +121,14 @@ t.test('defaults are formatted like in DescribeConfigs', async (t) => {
   t.equal(table['clean.ratio'].format(0.0001), '1.0E-4')
 })
 
-t.test('lists drop duplicates and reject empty items', async (t) => {
+t.test('parsing a list config drops duplicate items, and fails if an item is empty', async (t) => {
   t.same(table['cleanup.policy'].parse('compact,delete,compact'), ['compact', 'delete'])
   t.same(table['cleanup.policy'].parse(''), [])
   t.notOk(parseValue(table, 'cleanup.policy', 'compact,,delete').ok)
   t.notOk(parseValue(table, 'log.dirs', '').ok)
 })
 
-t.test('topic defaults come from the first broker synonym that is set', async (t) => {
+t.test('a topic config takes its default from the first of its broker-level synonyms that is set', async (t) => {
   const topic = configTable({
     'retention.ms': long({
       default: 604800000,
@@ -169,7 +172,7 @@ t.test('config types have the numeric codes that DescribeConfigs uses', async (t
   t.equal(table['key.password'].sensitive, true)
 })
 
-t.test('numbers are formatted like in Apache Kafka', async (t) => {
+t.test('numeric config values are formatted as in Apache Kafka', async (t) => {
   const facts = kafkaFacts<{ name: string; type: string; default: string | null }>('broker-configs')
   for (const { name, type, default: text } of facts) {
     const builder = { int, long, short, double }[type]

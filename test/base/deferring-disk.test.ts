@@ -33,7 +33,7 @@ t.test('a new directory with only tiny files is written to the real disk only af
   t.equal(below.readFile(LOG).toString(), 'id')
 })
 
-t.test('the smallest record batch is on the disk when its write returns', async (t) => {
+t.test('the write of a record batch is never deferred, even if the batch has the smallest possible size', async (t) => {
   const { below, disk } = setUp()
   disk.open(join(DIR, 'index'), { create: true }).truncate(1000)
   disk.open(LOG, { create: true }).write(0, [Buffer.alloc(61, 1)])
@@ -41,24 +41,30 @@ t.test('the smallest record batch is on the disk when its write returns', async 
   t.equal(below.stat(join(DIR, 'index'))?.size, 1000)
 })
 
-t.test('a deferred directory is not created after its parent has been removed', async (t) => {
-  const { time, below, state } = setUp()
-  below.removeTree(ROOT)
-  state.isWanted = false
-  time.advance(DEFER_MS)
-  t.notOk(below.exists(ROOT))
-})
+t.test(
+  'a directory whose creation was deferred is never created if its parent is removed in the meantime',
+  async (t) => {
+    const { time, below, state } = setUp()
+    below.removeTree(ROOT)
+    state.isWanted = false
+    time.advance(DEFER_MS)
+    t.notOk(below.exists(ROOT))
+  },
+)
 
-t.test('a full disk fails the first write of records, and a later write succeeds', async (t) => {
-  const { time, below, disk } = setUp()
-  const file = disk.open(LOG, { create: true })
-  below.hook = ({ kind }) => (kind === 'create' ? new DiskError('ENOSPC', 'full') : undefined)
-  time.advance(DEFER_MS)
-  t.throws(() => file.write(0, [Buffer.alloc(100, 1)]), { code: 'ENOSPC' })
-  below.hook = undefined
-  file.write(0, [Buffer.alloc(100, 2)])
-  t.same(below.readFile(LOG), Buffer.alloc(100, 2))
-})
+t.test(
+  'if a full disk prevents the deferred creation of a file, the first write of records fails, and a retry succeeds once there is space',
+  async (t) => {
+    const { time, below, disk } = setUp()
+    const file = disk.open(LOG, { create: true })
+    below.hook = ({ kind }) => (kind === 'create' ? new DiskError('ENOSPC', 'full') : undefined)
+    time.advance(DEFER_MS)
+    t.throws(() => file.write(0, [Buffer.alloc(100, 1)]), { code: 'ENOSPC' })
+    below.hook = undefined
+    file.write(0, [Buffer.alloc(100, 2)])
+    t.same(below.readFile(LOG), Buffer.alloc(100, 2))
+  },
+)
 
 type Operation = (disk: Disk, open: DiskFile, file: string, size: number) => unknown
 
@@ -77,25 +83,28 @@ const OPERATIONS: readonly Operation[] = [
   (disk) => disk.rename(DIR, `${DIR}-delete`),
 ]
 
-t.test('any sequence of operations has the same results as on a disk that defers nothing', async (t) => {
-  const step = fc.tuple(fc.constantFrom(...OPERATIONS), fc.constantFrom(LOG, join(DIR, 'index')), fc.nat(70))
-  const property = fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
-    const { disk: deferring } = setUp()
-    const plain = new MemoryDisk()
-    plain.makeDir(DIR)
-    const [ours, expected] = [deferring, plain].map((disk) => {
-      const open = disk.open(LOG, { create: true })
-      const results = steps.map(([operation, file, size]) => {
-        try {
-          return operation(disk, open, file, size)
-        } catch (error) {
-          return (error as DiskError).code
-        }
+t.test(
+  'any sequence of operations has the same results on a disk that defers writes as on an ordinary disk',
+  async (t) => {
+    const step = fc.tuple(fc.constantFrom(...OPERATIONS), fc.constantFrom(LOG, join(DIR, 'index')), fc.nat(70))
+    const property = fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
+      const { disk: deferring } = setUp()
+      const plain = new MemoryDisk()
+      plain.makeDir(DIR)
+      const [ours, expected] = [deferring, plain].map((disk) => {
+        const open = disk.open(LOG, { create: true })
+        const results = steps.map(([operation, file, size]) => {
+          try {
+            return operation(disk, open, file, size)
+          } catch (error) {
+            return (error as DiskError).code
+          }
+        })
+        const dir = join(ROOT, disk.list(ROOT)[0]!.name)
+        return JSON.stringify([results, disk.list(dir).map(({ name }) => [name, disk.readFile(join(dir, name))])])
       })
-      const dir = join(ROOT, disk.list(ROOT)[0]!.name)
-      return JSON.stringify([results, disk.list(dir).map(({ name }) => [name, disk.readFile(join(dir, name))])])
+      return ours === expected
     })
-    return ours === expected
-  })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
-})
+    t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
+  },
+)

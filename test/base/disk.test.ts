@@ -103,7 +103,7 @@ for (const [name, create] of Object.entries(kinds)) {
       t.notOk(disk.exists(at('fresh.tmp')))
     })
 
-    t.test('removing a missing file is no error', async (t) => {
+    t.test('removing a missing file is not an error', async (t) => {
       disk.remove(at('nothing'))
       disk.replaceFile(at('something'), '')
       disk.remove(at('something'))

@@ -9,7 +9,10 @@ t.test('javaHash returns the same as Java String.hashCode', async (t) => {
   t.equal(javaHash('é'), 233)
 })
 
-t.test('a coordinator key maps to partition abs(hash) mod partitions, and Integer.MIN_VALUE to 0', async (t) => {
-  t.equal(coordinatorPartition('hello', 50), 99162322 % 50)
-  t.equal(coordinatorPartition('polygenelubricants', 50), 0)
-})
+t.test(
+  'a coordinator key maps to partition abs(hash) mod the partition count, or to partition 0 if its hash is Integer.MIN_VALUE',
+  async (t) => {
+    t.equal(coordinatorPartition('hello', 50), 99162322 % 50)
+    t.equal(coordinatorPartition('polygenelubricants', 50), 0)
+  },
+)

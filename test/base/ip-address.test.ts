@@ -17,20 +17,23 @@ t.test('addresses are converted to bytes and to canonical text', async (t) => {
   }
 })
 
-t.test('invalid addresses become 0.0.0.0 and keep their text', async (t) => {
-  for (const host of [
-    '',
-    'localhost',
-    '1:2:3',
-    ':',
-    ':::',
-    '1::2::3',
-    '1:2:3:4:5:6:7:8:9',
-    '1:2:3:4:5:6:7::8',
-    'g::1',
-    '12345::',
-  ]) {
-    t.equal(addressText(addressBytes(host)), '0.0.0.0', host)
-    t.equal(canonicalAddress(host), host, host)
-  }
-})
+t.test(
+  'for an invalid address, addressBytes returns the bytes of 0.0.0.0, and canonicalAddress returns the text unchanged',
+  async (t) => {
+    for (const host of [
+      '',
+      'localhost',
+      '1:2:3',
+      ':',
+      ':::',
+      '1::2::3',
+      '1:2:3:4:5:6:7:8:9',
+      '1:2:3:4:5:6:7::8',
+      'g::1',
+      '12345::',
+    ]) {
+      t.equal(addressText(addressBytes(host)), '0.0.0.0', host)
+      t.equal(canonicalAddress(host), host, host)
+    }
+  },
+)

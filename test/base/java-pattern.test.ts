@@ -41,12 +41,15 @@ t.test('a pattern that Java refuses is refused', async (t) => {
   for (const source of invalid) t.throws(() => new JavaPattern(source), SyntaxError, source)
 })
 
-t.test('a pattern that is too deep or has too many classes is refused, and the message names the limit', async (t) => {
-  t.throws(() => new JavaPattern('('.repeat(30_000)), /more than 100 deep/)
-  t.throws(() => new JavaPattern('\\pL'.repeat(10_000)), /more than 50000 ranges/)
-  const names = 'Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space'.split(' ')
-  t.throws(() => new JavaPattern(names.map((name) => `\\p{${name}}`).join('')), /more than 12 different/)
-})
+t.test(
+  'a pattern that is nested too deeply or has too many character classes is refused, and the message names the limit',
+  async (t) => {
+    t.throws(() => new JavaPattern('('.repeat(30_000)), /more than 100 deep/)
+    t.throws(() => new JavaPattern('\\pL'.repeat(10_000)), /more than 50000 ranges/)
+    const names = 'Lower Upper ASCII Alpha Digit Alnum Punct Graph Print Blank Cntrl XDigit Space'.split(' ')
+    t.throws(() => new JavaPattern(names.map((name) => `\\p{${name}}`).join('')), /more than 12 different/)
+  },
+)
 
 t.test('matching finishes on a text for which Java needs exponential time', async (t) => {
   t.notOk(new JavaPattern('(\\p{Alpha}+)+').matches(`${'a'.repeat(5000)}!`))

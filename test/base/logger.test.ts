@@ -6,7 +6,7 @@ function lines() {
   return { written, write: (line: string) => written.push(line) }
 }
 
-t.test('the text format is one readable line with fields', async (t) => {
+t.test('the text format writes each message and its fields as one readable line', async (t) => {
   const sink = lines()
   const logger = createLogger({ sink }).child({ topic: 'orders' })
   logger.warn('index rebuilt', { partition: 3, bytes: 7n, why: undefined, list: [1] })
@@ -60,7 +60,7 @@ t.test('client input in a log message cannot inject a log line or terminal colou
   t.notMatch(sink.written[0], '\u001b')
 })
 
-t.test('an error line includes the stack, a warning only the message', async (t) => {
+t.test('an exception is logged with its stack at level error, but only with its message at level warn', async (t) => {
   const sink = lines()
   const logger = createLogger({ sink })
   const error = new Error('broken', { cause: new Error('deeper') })

@@ -20,17 +20,20 @@ t.test(
   },
 )
 
-t.test('a timer set by another timer runs in the same advance if it is due', async (t) => {
-  const time = new ManualTime()
-  const seen: number[] = []
-  const again = () => {
-    seen.push(time.monotonicMs())
+t.test(
+  'a timer that another timer sets runs in the same call of advance() if it becomes due during that call',
+  async (t) => {
+    const time = new ManualTime()
+    const seen: number[] = []
+    const again = () => {
+      seen.push(time.monotonicMs())
+      time.after(10, again)
+    }
     time.after(10, again)
-  }
-  time.after(10, again)
-  time.advance(35)
-  t.same(seen, [10, 20, 30])
-})
+    time.advance(35)
+    t.same(seen, [10, 20, 30])
+  },
+)
 
 t.test('callbacks queued with soon() run before the clock advances, and after each timer', async (t) => {
   const time = new ManualTime()
@@ -61,7 +64,7 @@ t.test('run() lets promises settle after each timer', async (t) => {
   t.same(seen, ['reaction@1', 'timer@2'])
 })
 
-t.test('many timers run in sorted order', async (t) => {
+t.test('a large number of timers run in the order of their due times', async (t) => {
   const time = new ManualTime()
   const seen: number[] = []
   for (let i = 0; i < 1000; i++) {

@@ -114,24 +114,27 @@ for (const [name, open] of Object.entries(worlds)) {
       t.equal(client.closes.length <= 1, true)
     })
 
-    t.test('write returns false while the peer does not read, and onDrain follows when it does', async (t) => {
-      const world = open()
-      const { client, server, listening } = await pair(world)
-      server.listen().socket.pause()
-      client.listen()
-      const chunk = Buffer.alloc(1 << 20, 1)
-      let sent = 0
-      while (client.socket.write([chunk])) sent += chunk.length
-      sent += chunk.length
-      t.ok(client.socket.queuedBytes > 0)
-      t.equal(client.drains, 0)
-      server.socket.resume()
-      await world.until(() => server.bytes === sent && client.drains > 0)
-      t.equal(client.socket.queuedBytes, 0)
-      client.socket.destroy()
-      await listening.close()
-      await world.until(() => server.closes.length === 1)
-    })
+    t.test(
+      'write returns false while the peer does not read, and onDrain is called once the peer reads again',
+      async (t) => {
+        const world = open()
+        const { client, server, listening } = await pair(world)
+        server.listen().socket.pause()
+        client.listen()
+        const chunk = Buffer.alloc(1 << 20, 1)
+        let sent = 0
+        while (client.socket.write([chunk])) sent += chunk.length
+        sent += chunk.length
+        t.ok(client.socket.queuedBytes > 0)
+        t.equal(client.drains, 0)
+        server.socket.resume()
+        await world.until(() => server.bytes === sent && client.drains > 0)
+        t.equal(client.socket.queuedBytes, 0)
+        client.socket.destroy()
+        await listening.close()
+        await world.until(() => server.closes.length === 1)
+      },
+    )
 
     t.test('end() sends the queued bytes before it closes the connection', async (t) => {
       const world = open()

@@ -21,7 +21,7 @@ t.test('a pattern whose repetitions would compile to a huge program is refused',
 })
 
 t.test(
-  'the size limit of a pattern multiplies the counts of nested repetitions, but not of consecutive repetitions',
+  'when the size of a pattern is checked, the counts of nested repetitions are multiplied, but those of consecutive repetitions are not',
   async (t) => {
     t.ok(compilePattern('([a-z]+[.]){1,10}([a-z]+-){0,10}(v[0-9]+[.]){0,10}events')('shop.eu-v1.events'))
     const part = '[0-9a-fA-F]{1,4}'

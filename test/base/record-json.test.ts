@@ -104,16 +104,19 @@ t.test('a broken line is reported with file, line and cause', async (t) => {
   t.throws(() => read(Buffer.from('{"value":"ä"}', 'latin1')), { message: 'seed.jsonl cannot be read: it is neither' })
 })
 
-t.test('a key, a value or a header that is written as JSON keeps its numbers and the order of its keys', async (t) => {
-  const value = '{"b":1234567890123456.78,"404":12345678901234567890,"200":10.0}'
-  const [record] = read(`{"key":1.50,"value":${value},"headers":{"a":[1e2]},"partition":1.0}`)
-  t.same([record!.key, record!.value, record!.headers[0]!.value].map(String), ['1.50', value, '1e2'])
-  t.equal(record!.partition, 1)
-  for (const json of ['[-0]', '[1E2]', '[9007199254740993]', '{"b":1,"2":1}'])
-    t.equal(String(read(`[{"value":${json}}]`)[0]!.value), json)
-  t.throws(
-    () => fromRecordJson({ value: { id: 2 ** 63 } }),
-    /would lose digits/,
-    'a JavaScript number is rounded already',
-  )
-})
+t.test(
+  "if a record's key, value or header is given as JSON, the notation of its numbers and the order of its properties are preserved",
+  async (t) => {
+    const value = '{"b":1234567890123456.78,"404":12345678901234567890,"200":10.0}'
+    const [record] = read(`{"key":1.50,"value":${value},"headers":{"a":[1e2]},"partition":1.0}`)
+    t.same([record!.key, record!.value, record!.headers[0]!.value].map(String), ['1.50', value, '1e2'])
+    t.equal(record!.partition, 1)
+    for (const json of ['[-0]', '[1E2]', '[9007199254740993]', '{"b":1,"2":1}'])
+      t.equal(String(read(`[{"value":${json}}]`)[0]!.value), json)
+    t.throws(
+      () => fromRecordJson({ value: { id: 2 ** 63 } }),
+      /would lose digits/,
+      'a JavaScript number is rounded already',
+    )
+  },
+)

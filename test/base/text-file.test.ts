@@ -14,7 +14,7 @@ t.test('a file decodes to the same text in every encoding that editors write', a
   t.equal(decodeTextFile(new Uint8Array()), '')
 })
 
-t.test('any text is decoded from every encoding', async () => {
+t.test('random text is decoded correctly from UTF-8, with or without a byte-order mark, and from UTF-16', async () => {
   const texts = fc.string({ unit: 'grapheme' }).filter((value) => !value.includes('\0') && !value.startsWith(MARK))
   fc.assert(
     fc.property(texts, (value) => {

@@ -54,7 +54,7 @@ t.test(
   },
 )
 
-t.test('a new group that begins at the end of a partition has skipped nothing', async (t) => {
+t.test('no records are reported as skipped for a new group that begins at the end of a partition', async (t) => {
   const scene = await Scene.open(t)
   const { groupId, topic } = scene
   const kafka = scene.kafkajs()
@@ -88,7 +88,7 @@ t.test(
   },
 )
 
-t.test('records that compaction has removed are neither lost nor skipped', async (t) => {
+t.test('records that compaction has removed are reported neither as lost nor as skipped', async (t) => {
   const scene = await Scene.open(t)
   const configs = Object.entries({ 'cleanup.policy': 'compact', 'max.compaction.lag.ms': '1000' }).map(
     ([name, value]) => ({ name, value, configOperation: 0 }),
@@ -174,21 +174,25 @@ t.test(
   },
 )
 
-t.test('expected keys are missing if no consumer reads their topic within the time limit', async (t) => {
-  for (const stallMs of [60_000, 20]) {
-    const scene = await Scene.open(t, { expect: true, stallMs })
-    await sendEach(scene, 'ab')
-    await sendEach(scene, 'a', scene.output)
-    scene.fail()
-    scene.recorder.healed()
-    if (stallMs === 20) await until(() => scene.recorder.pending().length === 0)
-    t.same(await scene.summary(), stallMs === 20 ? ['missing b@1'] : [])
-    if (stallMs === 20) t.match((await scene.recorder.judge()).verdicts, [{ text: /no consumer kept reading orders/ }])
-  }
-})
+t.test(
+  'keys expected in the output topic are reported as missing if no consumer reads the input topic within the time limit',
+  async (t) => {
+    for (const stallMs of [60_000, 20]) {
+      const scene = await Scene.open(t, { expect: true, stallMs })
+      await sendEach(scene, 'ab')
+      await sendEach(scene, 'a', scene.output)
+      scene.fail()
+      scene.recorder.healed()
+      if (stallMs === 20) await until(() => scene.recorder.pending().length === 0)
+      t.same(await scene.summary(), stallMs === 20 ? ['missing b@1'] : [])
+      if (stallMs === 20)
+        t.match((await scene.recorder.judge()).verdicts, [{ text: /no consumer kept reading orders/ }])
+    }
+  },
+)
 
 t.test(
-  'the report counts a record whose results were not checked only once, even if both an output and a side effect are expected',
+  'if neither the expected output nor the expected side effect of a record was checked, the report counts that record only once',
   async (t) => {
     const scene = await Scene.open(t, { expect: true })
     await sendEach(scene, 'a')

@@ -66,15 +66,18 @@ t.test('an idempotent retry is not reported as a duplicate, but a retry with a n
   ])
 })
 
-t.test('records are lost if the client has reused the sequence number of other records for them', async (t) => {
-  const scene = await Scene.open(t)
-  const producer = await scene.initProducer()
-  await scene.sendUnanswered(['a'], producer)
-  await scene.send(['b'], producer)
-  t.match((await scene.recorder.judge()).verdicts, [
-    { kind: 'lost', records: [{ key: 'b' }], remedy: /library is at fault/ },
-  ])
-})
+t.test(
+  'records are reported as lost if the client sends them with a sequence number that it has already used for other records',
+  async (t) => {
+    const scene = await Scene.open(t)
+    const producer = await scene.initProducer()
+    await scene.sendUnanswered(['a'], producer)
+    await scene.send(['b'], producer)
+    t.match((await scene.recorder.judge()).verdicts, [
+      { kind: 'lost', records: [{ key: 'b' }], remedy: /library is at fault/ },
+    ])
+  },
+)
 
 t.test(
   'equal records that are sent on purpose are not reported as duplicates, even after a lost response',
@@ -156,17 +159,20 @@ t.test(
   },
 )
 
-t.test('a retried record is not reported as reordered if the record that is stored before it is older', async (t) => {
-  const scene = await Scene.open(t)
-  await scene.sendRefused(['second'], SAME_TIME)
-  await scene.send(['first'], { timestamp: SAME_TIME.timestamp - 1 })
-  await scene.send(['second'], SAME_TIME)
-  const producer = { ...(await scene.initProducer()), ...SAME_TIME }
-  await scene.sendRefused(['fourth'], { ...producer, baseSequence: 1 })
-  await scene.send(['third'], producer)
-  await scene.send(['fourth'], { ...producer, baseSequence: 1 })
-  t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { stored: 4 } })
-})
+t.test(
+  'a retried record is not reported as reordered if the record stored before it has an earlier timestamp or sequence number',
+  async (t) => {
+    const scene = await Scene.open(t)
+    await scene.sendRefused(['second'], SAME_TIME)
+    await scene.send(['first'], { timestamp: SAME_TIME.timestamp - 1 })
+    await scene.send(['second'], SAME_TIME)
+    const producer = { ...(await scene.initProducer()), ...SAME_TIME }
+    await scene.sendRefused(['fourth'], { ...producer, baseSequence: 1 })
+    await scene.send(['third'], producer)
+    await scene.send(['fourth'], { ...producer, baseSequence: 1 })
+    t.match(await scene.recorder.judge(), { verdicts: { length: 0 }, counts: { stored: 4 } })
+  },
+)
 
 t.test('a refused record is reported as abandoned once its producer has gone on without retrying it', async (t) => {
   const scene = await Scene.open(t, { stallMs: 20 })
@@ -238,7 +244,7 @@ t.test('a chaos run is inconclusive unless an injected failure affects a partiti
 })
 
 t.test(
-  'at its limit of records, the recorder keeps the problems found so far, reports no later ones, and says what it did not check',
+  'once the history of a chaos run is full, the report keeps the problems found so far, adds no later ones, and says what was not checked',
   async (t) => {
     const scene = await Scene.open(t, { maxRecords: 4, expect: true })
     await scene.sendUnanswered(['a'], SAME_TIME)

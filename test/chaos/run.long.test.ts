@@ -53,7 +53,7 @@ t.test('a chaos run names exactly the records that a producer with acks=1 has lo
 })
 
 t.test(
-  'a reset during a failure brings all nodes back, and a stop during a failure starts no node again',
+  'during an injected failure, reset() brings all nodes of the cluster back, and stop() leaves all of them stopped',
   async (t) => {
     const running = await cluster(t)
     const stop = await startShop(running)

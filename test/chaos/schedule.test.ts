@@ -37,10 +37,13 @@ t.test(
   },
 )
 
-t.test('a run of a minute has every kind of failure, and kills the application only if asked', async (t) => {
-  const all = Object.keys(FAILURES).sort()
-  for (const seed of [0, 1, 2 ** 31 - 1]) {
-    t.same([...new Set(kindsOf(seed, 60_000, true))].sort(), all)
-    t.notOk(kindsOf(seed, 600_000).includes('application killed'))
-  }
-})
+t.test(
+  'a one-minute chaos run includes every kind of failure, but kills the application only if that is requested',
+  async (t) => {
+    const all = Object.keys(FAILURES).sort()
+    for (const seed of [0, 1, 2 ** 31 - 1]) {
+      t.same([...new Set(kindsOf(seed, 60_000, true))].sort(), all)
+      t.notOk(kindsOf(seed, 600_000).includes('application killed'))
+    }
+  },
+)

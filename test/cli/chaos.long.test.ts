@@ -31,26 +31,29 @@ async function allEnded(output: string): Promise<number> {
   return pids.length
 }
 
-t.test('a command that does not exist gives a clear message and exit code 1', async (t) => {
+t.test('odradek chaos prints a clear message and exits with code 1 if the command to run does not exist', async (t) => {
   const { code, stderr } = await run([...CHAOS, '--', 'no-such-program'])
   t.equal(code, 1)
   t.match(stderr, /The command no-such-program (does not exist|ended with exit code 1)/)
 })
 
-t.test('a command gets its arguments unchanged, and is reported if it ends before it connects', async (t) => {
-  const { code, stderr } = await run([
-    ...CHAOS,
-    ...node('console.log(process.argv.slice(1).join())'),
-    '007',
-    '-2h',
-    '--help',
-  ])
-  t.equal(code, 1)
-  t.match(stderr, /^007,-2h,--help$/m)
-  t.match(stderr, /ended with exit code 0 before it had connected to the cluster/)
-})
+t.test(
+  'odradek chaos passes arguments to the command unchanged, and reports an error if the command exits before it connects',
+  async (t) => {
+    const { code, stderr } = await run([
+      ...CHAOS,
+      ...node('console.log(process.argv.slice(1).join())'),
+      '007',
+      '-2h',
+      '--help',
+    ])
+    t.equal(code, 1)
+    t.match(stderr, /^007,-2h,--help$/m)
+    t.match(stderr, /ended with exit code 0 before it had connected to the cluster/)
+  },
+)
 
-t.test('a command that never connects is ended with its descendants', async (t) => {
+t.test('odradek chaos terminates a command that never connects, together with its descendant processes', async (t) => {
   const script = inGrandchild(`console.log('pid', process.pid); ${IGNORE_SIGTERM}`)
   const { code, stderr } = await run([...CHAOS, '--patience', '10s', ...node(script)])
   t.equal(code, 1)
@@ -59,7 +62,7 @@ t.test('a command that never connects is ended with its descendants', async (t) 
 })
 
 t.test(
-  'a grandchild that ignores SIGTERM is killed, and the report says so',
+  'odradek chaos kills a grandchild process that ignores SIGTERM, and the report says so',
   { skip: process.platform === 'win32' },
   async (t) => {
     const script = inGrandchild(`${SEND}; ${IGNORE_SIGTERM}`)
@@ -70,15 +73,18 @@ t.test(
   },
 )
 
-t.test('Ctrl+C ends the command with its descendants, and gives no verdict', async (t) => {
-  const program = new Program({ args: [...CHAOS, ...node(inGrandchild(`${SEND}; setInterval(() => {}, 1000)`))] })
-  await program.waitFor('the first failure', ({ stdout }) => / s {2}/.test(stdout))
-  program.signal('SIGINT')
-  t.equal((await program.exited).code, 1)
-  t.match(program.stderr, /The run was interrupted, so there is no verdict/)
-  t.notMatch(program.stdout, /Repeat with/)
-  t.equal(await allEnded(program.stderr), 1)
-})
+t.test(
+  'on Ctrl+C, odradek chaos terminates the command and its descendant processes, and gives no verdict',
+  async (t) => {
+    const program = new Program({ args: [...CHAOS, ...node(inGrandchild(`${SEND}; setInterval(() => {}, 1000)`))] })
+    await program.waitFor('the first failure', ({ stdout }) => / s {2}/.test(stdout))
+    program.signal('SIGINT')
+    t.equal((await program.exited).code, 1)
+    t.match(program.stderr, /The run was interrupted, so there is no verdict/)
+    t.notMatch(program.stdout, /Repeat with/)
+    t.equal(await allEnded(program.stderr), 1)
+  },
+)
 
 t.test(
   '--seeds tries consecutive seeds, and stops with exit code 2 at the first run that finds a problem',

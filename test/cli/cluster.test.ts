@@ -126,27 +126,30 @@ t.test('commands for clusters', async (t) => {
     t.same(back.Replicas!.split(',').sort(), ['1', '2'])
   })
 
-  t.test('a dead broker can be drained, and gets replicas and leaders again after its restart', async (t) => {
-    await odradek('reassign', 'start', '--drain', '3')
-    const drained = await describe('orders')
-    t.same(
-      [1, 2, 3].map((id) => held(drained, id)),
-      [6, 6, 0],
-    )
-    t.same(await describe('--under-replicated'), [])
-    await cluster.node(3).start()
-    await odradek('reassign', 'start')
-    const even = await describe('orders')
-    t.same(
-      [1, 2, 3].map((id) => held(even, id)),
-      [4, 4, 4],
-    )
-    t.match(await odradek('elect', '--preferred', '--all'), /^\d leaders elected\.\n$/)
-    t.same(
-      [1, 2, 3].map((id) => led(even, id)),
-      [2, 2, 2],
-    )
-  })
+  t.test(
+    'a dead broker can be drained, and after its restart it can host replicas and lead partitions again',
+    async (t) => {
+      await odradek('reassign', 'start', '--drain', '3')
+      const drained = await describe('orders')
+      t.same(
+        [1, 2, 3].map((id) => held(drained, id)),
+        [6, 6, 0],
+      )
+      t.same(await describe('--under-replicated'), [])
+      await cluster.node(3).start()
+      await odradek('reassign', 'start')
+      const even = await describe('orders')
+      t.same(
+        [1, 2, 3].map((id) => held(even, id)),
+        [4, 4, 4],
+      )
+      t.match(await odradek('elect', '--preferred', '--all'), /^\d leaders elected\.\n$/)
+      t.same(
+        [1, 2, 3].map((id) => led(even, id)),
+        [2, 2, 2],
+      )
+    },
+  )
 
   t.test('cluster unregister refuses a broker that is live or has replicas', async (t) => {
     const refused = async (id: string, stderr: RegExp) =>

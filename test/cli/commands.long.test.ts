@@ -57,7 +57,7 @@ t.test('commands for a single broker', async (t) => {
     refused(t, await odradek(['topics']), /topics list, describe, offsets, create, alter, truncate or delete/)
   })
 
-  t.test('commands for clusters work with a single broker, or say what is missing', async (t) => {
+  t.test('the commands meant for clusters either work with a single broker or explain why they cannot', async (t) => {
     await odradek(['topics', 'create', 'lonely'])
     fine(t, await odradek(['topics', 'describe', '--under-replicated']), '')
     fine(t, await odradek(['topics', 'describe', 'lonely', '--at-min-isr']), /^\tTopic: lonely\tPartition: 0\t/)
@@ -102,30 +102,33 @@ t.test('commands for a single broker', async (t) => {
     fine(t, await odradek(['consume', 'piped', '--from-beginning', '-n', '2']), `${lines.slice(0, 2).join('\n')}\n`)
   })
 
-  t.test('produce takes codecs, acks, keys, headers, and bytes that are not text', async (t) => {
-    for (const codec of ['gzip', 'snappy', 'lz4', 'zstd']) {
-      await odradek(['produce', `codec-${codec}`, '-z', codec], 'one\ntwo\n')
-      fine(t, await odradek(['consume', `codec-${codec}`, '--exit']), 'one\ntwo\n')
-    }
-    for (const acks of ['0', '1', 'all'])
-      fine(t, await odradek(['produce', `acks-${acks}`, '--acks', acks], 'one\n'), /^$/)
-    const keyed = ['produce', 'keyed', '-K', ':', '-H', 'a=b', '--partition', '0']
-    t.match(await odradek(keyed, 'k:v:w\nno key\n'), { code: 0, stderr: /line 2 lacks the key separator/ })
-    fine(t, await odradek(['consume', 'keyed', '--exit', '-K', '=']), 'k=v:w\n=no key\n')
-    const json = await odradek(['consume', 'keyed', '--exit', '--json', '-n', '1'])
-    t.match(JSON.parse(json.stdout), {
-      partition: 0,
-      offset: 0,
-      key: 'k',
-      value: 'v:w',
-      headers: [{ key: 'a', value: 'b' }],
-    })
-    await odradek(['produce', 'bytes'], Buffer.from([0xff, 0x00, 0xfe, 0x0a]))
-    const { records } = await broker.fetch('bytes', 0, 0)
-    t.ok(records?.includes(Buffer.from([0xff, 0x00, 0xfe])), 'the bytes are unchanged')
-  })
+  t.test(
+    'produce has options for the compression codec, acks, keys and headers, and accepts input that is not text',
+    async (t) => {
+      for (const codec of ['gzip', 'snappy', 'lz4', 'zstd']) {
+        await odradek(['produce', `codec-${codec}`, '-z', codec], 'one\ntwo\n')
+        fine(t, await odradek(['consume', `codec-${codec}`, '--exit']), 'one\ntwo\n')
+      }
+      for (const acks of ['0', '1', 'all'])
+        fine(t, await odradek(['produce', `acks-${acks}`, '--acks', acks], 'one\n'), /^$/)
+      const keyed = ['produce', 'keyed', '-K', ':', '-H', 'a=b', '--partition', '0']
+      t.match(await odradek(keyed, 'k:v:w\nno key\n'), { code: 0, stderr: /line 2 lacks the key separator/ })
+      fine(t, await odradek(['consume', 'keyed', '--exit', '-K', '=']), 'k=v:w\n=no key\n')
+      const json = await odradek(['consume', 'keyed', '--exit', '--json', '-n', '1'])
+      t.match(JSON.parse(json.stdout), {
+        partition: 0,
+        offset: 0,
+        key: 'k',
+        value: 'v:w',
+        headers: [{ key: 'a', value: 'b' }],
+      })
+      await odradek(['produce', 'bytes'], Buffer.from([0xff, 0x00, 0xfe, 0x0a]))
+      const { records } = await broker.fetch('bytes', 0, 0)
+      t.ok(records?.includes(Buffer.from([0xff, 0x00, 0xfe])), 'the bytes are unchanged')
+    },
+  )
 
-  t.test('produce and consume reject missing topics, partitions and offsets', async (t) => {
+  t.test('produce and consume fail for a topic, partition or offset that does not exist', async (t) => {
     refused(t, await odradek(['consume', 'missing', '--exit']), /missing/)
     refused(t, await odradek(['consume', 'keyed', '--partition', '9', '--exit']), /partition 9/)
     refused(t, await odradek(['produce', 'keyed', '--partition', '9'], 'x\n'), /partition 9/)

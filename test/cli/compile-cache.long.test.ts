@@ -11,7 +11,7 @@ const [CACHE = ''] = readdirSync('dist/program')
   .filter((name) => name.startsWith(`main-${process.version}-`) && name.endsWith('.cache'))
   .sort((a, b) => statSync(`dist/program/${a}`).mtimeMs - statSync(`dist/program/${b}`).mtimeMs)
 
-t.test('the program starts from the compile cache of the build', async (t) => {
+t.test('at startup the program uses the V8 compile cache that the build has generated', async (t) => {
   const result = await run(['-e', SHOW, 'odradek', '--version'], { command: [process.execPath] })
   t.match(result, { code: 0, stdout: /^\d+\.\d+\.\d+\n$/, stderr: 'false\n' })
 })
@@ -102,10 +102,13 @@ t.test('a broker starts without the modules of Node that only some features need
   t.notMatch(stderr, /^NativeModule (crypto|http|tls|worker_threads)$/m)
 })
 
-t.test('a plain start does not read the bundle with the other commands and the optional features', async (t) => {
-  const { cwd, folder } = copyOfProgram(t)
-  rmSync(join(folder, 'features.cjs'))
-  const show = `process.stdout.write = (text) => process.exit(console.error(text)); require('./bin/odradek.js')`
-  const args = ['-e', show, 'odradek', 'start', '--port', '0', '--topic', 'orders:1']
-  t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stderr: /ready in/ })
-})
+t.test(
+  'starting a broker without optional features does not read features.cjs, the bundle that holds those features and the other commands',
+  async (t) => {
+    const { cwd, folder } = copyOfProgram(t)
+    rmSync(join(folder, 'features.cjs'))
+    const show = `process.stdout.write = (text) => process.exit(console.error(text)); require('./bin/odradek.js')`
+    const args = ['-e', show, 'odradek', 'start', '--port', '0', '--topic', 'orders:1']
+    t.match(await run(args, { command: [process.execPath], cwd }), { code: 0, stderr: /ready in/ })
+  },
+)

@@ -31,30 +31,33 @@ t.test('consume', async (t) => {
     t.match(wrong, { code: 1, stderr: /--offset middle: write beginning, end, an offset, or -5/ })
   })
 
-  t.test('bytes that are not text are printed unchanged, and as marked base64 in JSON', async (t) => {
-    const latin1 = Buffer.from('gr\u00fc\u00dfe', 'latin1')
-    const produce = new Program({ args: ['produce', 'bytes', '-K', '|', ...server] })
-    produce.child.stdin!.end(Buffer.concat([latin1, Buffer.from('|'), latin1, Buffer.from('\nk|Gr\u00fc\u00dfe\n')]))
-    t.equal((await produce.exited).code, 0)
-    const consume = new Program({ args: ['consume', 'bytes', '-e', '-K', '|', ...server] })
-    const chunks: Buffer[] = []
-    consume.child.stdout!.setEncoding('latin1').on('data', (text: string) => chunks.push(Buffer.from(text, 'latin1')))
-    t.equal((await consume.exited).code, 0)
-    const expected = Buffer.concat([latin1, Buffer.from('|'), latin1, Buffer.from('\nk|Gr\u00fc\u00dfe\n')])
-    t.strictSame(Buffer.concat(chunks), expected)
-    const [first, second] = (await consumed(t, 'bytes', '-e', '--json')).map((line) => JSON.parse(line) as object)
-    const base64 = latin1.toString('base64')
-    t.match(first, {
-      topic: 'bytes',
-      offset: 0,
-      key: base64,
-      keyEncoding: 'base64',
-      value: base64,
-      valueEncoding: 'base64',
-    })
-    t.match(second, { topic: 'bytes', offset: 1, key: 'k', value: 'Gr\u00fc\u00dfe' })
-    t.notOk('valueEncoding' in second!, 'text is not marked')
-  })
+  t.test(
+    'bytes that are not text are printed unchanged, except with --json, which prints them in base64 and marks them as encoded',
+    async (t) => {
+      const latin1 = Buffer.from('gr\u00fc\u00dfe', 'latin1')
+      const produce = new Program({ args: ['produce', 'bytes', '-K', '|', ...server] })
+      produce.child.stdin!.end(Buffer.concat([latin1, Buffer.from('|'), latin1, Buffer.from('\nk|Gr\u00fc\u00dfe\n')]))
+      t.equal((await produce.exited).code, 0)
+      const consume = new Program({ args: ['consume', 'bytes', '-e', '-K', '|', ...server] })
+      const chunks: Buffer[] = []
+      consume.child.stdout!.setEncoding('latin1').on('data', (text: string) => chunks.push(Buffer.from(text, 'latin1')))
+      t.equal((await consume.exited).code, 0)
+      const expected = Buffer.concat([latin1, Buffer.from('|'), latin1, Buffer.from('\nk|Gr\u00fc\u00dfe\n')])
+      t.strictSame(Buffer.concat(chunks), expected)
+      const [first, second] = (await consumed(t, 'bytes', '-e', '--json')).map((line) => JSON.parse(line) as object)
+      const base64 = latin1.toString('base64')
+      t.match(first, {
+        topic: 'bytes',
+        offset: 0,
+        key: base64,
+        keyEncoding: 'base64',
+        value: base64,
+        valueEncoding: 'base64',
+      })
+      t.match(second, { topic: 'bytes', offset: 1, key: 'k', value: 'Gr\u00fc\u00dfe' })
+      t.notOk('valueEncoding' in second!, 'text is not marked')
+    },
+  )
 
   t.test('--group continues at the committed offsets', async (t) => {
     t.strictSame(await consumed(t, 'orders', '--group', 'g', '-o', 'beginning', '-n', '3'), ['a1', 'a2', 'a3'])

@@ -5,20 +5,23 @@ import { start } from '../instruments/setup.ts'
 import { until } from '../until.ts'
 import { runCommand } from './command.ts'
 
-t.test('doctor exits with 0 without findings, with 2 for findings, and with 1 if it fails', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  const at = broker.bootstrapServers
-  t.same(await doctor(at), { code: 0, stdout: 'No findings.\n', stderr: '' })
-  await broker.produce('orders', ['a'])
-  await consume(t, kafka, 'orders', { groupId: 'red\u001b[31m', fromBeginning: false })
-  const finding = await onlyFinding(t, broker)
-  const { code, stdout } = await doctor(at)
-  t.equal(code, 2)
-  t.match(stdout, /^warning \[missed-records\] Group red\\u001b\[31m began.*\n {2}- .*Errors: 0, warnings: 1\.\n$/s)
-  t.same(JSON.parse((await doctor(at, '--json')).stdout), { findings: [finding], unchecked: [] })
-  t.equal((await doctor(at, '--ignore', 'missed-records')).code, 0)
-  t.match(await doctor(at, '--watch', '1h'), { code: 1, stderr: /--watch 1h: must be/ })
-})
+t.test(
+  'doctor exits with 0 if it finds no problems, with 2 if it finds some, and with 1 if it cannot run its checks',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    const at = broker.bootstrapServers
+    t.same(await doctor(at), { code: 0, stdout: 'No findings.\n', stderr: '' })
+    await broker.produce('orders', ['a'])
+    await consume(t, kafka, 'orders', { groupId: 'red\u001b[31m', fromBeginning: false })
+    const finding = await onlyFinding(t, broker)
+    const { code, stdout } = await doctor(at)
+    t.equal(code, 2)
+    t.match(stdout, /^warning \[missed-records\] Group red\\u001b\[31m began.*\n {2}- .*Errors: 0, warnings: 1\.\n$/s)
+    t.same(JSON.parse((await doctor(at, '--json')).stdout), { findings: [finding], unchecked: [] })
+    t.equal((await doctor(at, '--ignore', 'missed-records')).code, 0)
+    t.match(await doctor(at, '--watch', '1h'), { code: 1, stderr: /--watch 1h: must be/ })
+  },
+)
 
 t.test('doctor shows a user only what the ACLs allow, and says what it could not check', async (t) => {
   const config = { 'authorizer.class.name': STANDARD_AUTHORIZER, 'allow.everyone.if.no.acl.found': true }

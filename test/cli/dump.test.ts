@@ -55,7 +55,7 @@ t.test('dump copies topics and groups', async (t) => {
   }
 
   t.test(
-    'without --topic and --group the dump takes all groups and all topics that are not internal, and a load gives the same records',
+    'without --topic and --group, the dump includes all groups and all non-internal topics, and a broker that loads it has the same records',
     async (t) => {
       t.same(await dump(source, path('all')), { code: 0, stdout: '7 records, 2 groups, 0 schemas\n', stderr: '' })
       t.same(await contentOf(path('all')), ['audit', 'billing', 'orders', 'other'])
@@ -81,16 +81,19 @@ t.test('dump copies topics and groups', async (t) => {
     t.same(await contentOf(path('group')), ['audit', 'other'])
   })
 
-  t.test('--since and --until cut batches, and a group outside of the range is reported', async (t) => {
-    const range = ['--since', String(T + 2), '--until', String(T + 12)]
-    const { stdout, stderr } = await dump(source, path('cut'), '--topic', 'orders', ...range)
-    t.match(stdout, /^3 records/)
-    t.match(stderr, /group billing is at offset 9 of orders-0, but the dump reaches from 10 to 22/)
-    t.same(await offsetsInFiles(path('cut')), [10, 20, 21])
-    const { broker } = await start(t, {}, { load: path('cut') })
-    t.same(await broker.messages('orders'), (await source.messages('orders')).slice(2, 5))
-    t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['10..22', '4..4'])
-  })
+  t.test(
+    '--since and --until can select part of a batch, and a group whose committed offset is outside the dumped range is reported',
+    async (t) => {
+      const range = ['--since', String(T + 2), '--until', String(T + 12)]
+      const { stdout, stderr } = await dump(source, path('cut'), '--topic', 'orders', ...range)
+      t.match(stdout, /^3 records/)
+      t.match(stderr, /group billing is at offset 9 of orders-0, but the dump reaches from 10 to 22/)
+      t.same(await offsetsInFiles(path('cut')), [10, 20, 21])
+      const { broker } = await start(t, {}, { load: path('cut') })
+      t.same(await broker.messages('orders'), (await source.messages('orders')).slice(2, 5))
+      t.same(await rangesOf(broker.bootstrapServers, 'orders'), ['10..22', '4..4'])
+    },
+  )
 
   t.test('if --until falls into a gap in the offsets, the loaded partition ends at the end of that gap', async (t) => {
     await dump(source, path('gap'), '--topic', 'orders', '--until', String(T + 5))
@@ -99,7 +102,7 @@ t.test('dump copies topics and groups', async (t) => {
   })
 
   t.test(
-    'records below the log start offset stay out of the files, even if their batch reaches beyond it',
+    'records below the log start offset are not dumped, even if later records of the same batch are',
     async (t) => {
       await source.produce('short', ['deleted', 'kept'])
       await runCommand(['topics', 'truncate', 'short', '--to-offset', '1', '-b', source.bootstrapServers])
@@ -108,7 +111,7 @@ t.test('dump copies topics and groups', async (t) => {
     },
   )
 
-  t.test('wrong arguments are refused, and no directory remains', async (t) => {
+  t.test('invalid arguments are refused, and no output directory is left behind', async (t) => {
     const refusals = {
       '--topic none': /none/,
       '--topic _schemas': /_schemas is internal/,
@@ -150,36 +153,45 @@ t.test('dump copies topics and groups', async (t) => {
   })
 })
 
-t.test('dump needs only the documented ACLs, and fails without files if a topic is denied', async (t) => {
-  const path = pathsOf(t)
-  const config = {
-    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-    'super.users': 'User:admin;User:ANONYMOUS',
-  }
-  const topics = ['open', 'unreadable', 'hidden'].map((name) => ({ name, partitions: [[batchAt([3])]] }))
-  const load = makeDump(path('made'), topics, { groups: [groupAt('billing', 'open', 3), groupAt('audit', 'open', 4)] })
-  const { broker } = await start(t, {}, { load, config, sasl: { users: { admin: 'secret', ann: 'secret' } } })
-  const loginOf = (user: string) => {
-    const login = `org.apache.kafka.common.security.plain.PlainLoginModule required username="${user}" password="secret";`
-    writeFileSync(path(user), `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${login}`)
-    return ['--command-config', path(user)]
-  }
-  for (const acl of [
-    '--topic open --operation Read --operation DescribeConfigs',
-    '--topic unreadable --operation Describe',
-    '--group billing --operation Describe',
-  ]) {
-    const add = ['acls', 'add', '--allow-principal', 'User:ann', ...acl.split(' '), '-b', broker.bootstrapServers]
-    t.match(await runCommand([...add, ...loginOf('admin')]), { code: 0 })
-  }
-  const dumpAsAnn = (dir: string, ...args: string[]) => dump(broker, path(dir), ...args, ...loginOf('ann'))
-  t.same(await dumpAsAnn('open', '--topic', 'open'), { code: 0, stdout: '1 record, 1 group, 0 schemas\n', stderr: '' })
-  mkdirSync(path('denied'))
-  t.match(await dumpAsAnn('denied'), { code: 1, stderr: /Topic unreadable, .*TOPIC_AUTHORIZATION_FAILED/ })
-  t.match(await dumpAsAnn('denied', '--topic', 'hidden'), { code: 1, stderr: /hidden.*TOPIC_AUTHORIZATION_FAILED/ })
-  t.match(await dumpAsAnn('denied', '--group', 'audit'), { code: 1, stderr: /audit .*may not describe it/ })
-  t.same(readdirSync(path('denied')), [])
-})
+t.test(
+  'dump needs only the documented ACLs, and if access to a topic is denied, it fails and leaves no files behind',
+  async (t) => {
+    const path = pathsOf(t)
+    const config = {
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'super.users': 'User:admin;User:ANONYMOUS',
+    }
+    const topics = ['open', 'unreadable', 'hidden'].map((name) => ({ name, partitions: [[batchAt([3])]] }))
+    const load = makeDump(path('made'), topics, {
+      groups: [groupAt('billing', 'open', 3), groupAt('audit', 'open', 4)],
+    })
+    const { broker } = await start(t, {}, { load, config, sasl: { users: { admin: 'secret', ann: 'secret' } } })
+    const loginOf = (user: string) => {
+      const login = `org.apache.kafka.common.security.plain.PlainLoginModule required username="${user}" password="secret";`
+      writeFileSync(path(user), `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${login}`)
+      return ['--command-config', path(user)]
+    }
+    for (const acl of [
+      '--topic open --operation Read --operation DescribeConfigs',
+      '--topic unreadable --operation Describe',
+      '--group billing --operation Describe',
+    ]) {
+      const add = ['acls', 'add', '--allow-principal', 'User:ann', ...acl.split(' '), '-b', broker.bootstrapServers]
+      t.match(await runCommand([...add, ...loginOf('admin')]), { code: 0 })
+    }
+    const dumpAsAnn = (dir: string, ...args: string[]) => dump(broker, path(dir), ...args, ...loginOf('ann'))
+    t.same(await dumpAsAnn('open', '--topic', 'open'), {
+      code: 0,
+      stdout: '1 record, 1 group, 0 schemas\n',
+      stderr: '',
+    })
+    mkdirSync(path('denied'))
+    t.match(await dumpAsAnn('denied'), { code: 1, stderr: /Topic unreadable, .*TOPIC_AUTHORIZATION_FAILED/ })
+    t.match(await dumpAsAnn('denied', '--topic', 'hidden'), { code: 1, stderr: /hidden.*TOPIC_AUTHORIZATION_FAILED/ })
+    t.match(await dumpAsAnn('denied', '--group', 'audit'), { code: 1, stderr: /audit .*may not describe it/ })
+    t.same(readdirSync(path('denied')), [])
+  },
+)
 
 t.test('dump leaves out aborted records and open transactions, and changes nothing in the source', async (t) => {
   const path = pathsOf(t)
@@ -257,17 +269,20 @@ t.test('dump handles failures of its source while it reads', async (t) => {
   ])
   const hasBegun = (dir: string) => until(() => existsSync(join(dir, 'a-0')))
 
-  t.test('the dump goes on when the broker that is its leader and its bootstrap server is killed', async (t) => {
-    const cluster = await startCluster({ load })
-    t.teardown(() => cluster.stop())
-    await cluster.moveLeader('a', 0, 2)
-    const dumping = dump(cluster.node(2), path('killed'), '--rate', '200K')
-    await hasBegun(path('killed'))
-    await cluster.node(2).kill()
-    t.notOk(existsSync(path('killed', 'manifest.json')), 'the dump was under way')
-    t.match(await dumping, { code: 0 })
-    t.same(await offsetsInFiles(path('killed')), offsets)
-  })
+  t.test(
+    'the dump continues after the broker that is both the partition leader and the bootstrap server is killed',
+    async (t) => {
+      const cluster = await startCluster({ load })
+      t.teardown(() => cluster.stop())
+      await cluster.moveLeader('a', 0, 2)
+      const dumping = dump(cluster.node(2), path('killed'), '--rate', '200K')
+      await hasBegun(path('killed'))
+      await cluster.node(2).kill()
+      t.notOk(existsSync(path('killed', 'manifest.json')), 'the dump was under way')
+      t.match(await dumping, { code: 0 })
+      t.same(await offsetsInFiles(path('killed')), offsets)
+    },
+  )
 
   t.test('the dump warns if the coordinator of some groups is down and has no replacement', async (t) => {
     const config = { 'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 3 }
@@ -332,14 +347,19 @@ t.test('dump reads the groups of a source that has the APIs of Kafka 2.8', async
   t.same(new Set((await Dump.open(path('dump'))).manifest.groups), new Set(groups))
 })
 
-t.test('the start offsets of a share group survive a load and another dump', async (t) => {
-  const path = pathsOf(t)
-  const groups = [{ groupId: 'jobs', type: 'share', offsets: [{ topic: 'a', partition: 0, offset: 4, metadata: '' }] }]
-  const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([3, 4])]] }], { groups })
-  const { broker } = await start(t, {}, { load })
-  await dump(broker, path('dump'))
-  t.same((await Dump.open(path('dump'))).manifest.groups, groups)
-})
+t.test(
+  'the start offsets of a share group are unchanged after a dump is loaded into a broker and that broker is dumped',
+  async (t) => {
+    const path = pathsOf(t)
+    const groups = [
+      { groupId: 'jobs', type: 'share', offsets: [{ topic: 'a', partition: 0, offset: 4, metadata: '' }] },
+    ]
+    const load = makeDump(path('made'), [{ name: 'a', partitions: [[batchAt([3, 4])]] }], { groups })
+    const { broker } = await start(t, {}, { load })
+    await dump(broker, path('dump'))
+    t.same((await Dump.open(path('dump'))).manifest.groups, groups)
+  },
+)
 
 t.test('dump logs in with TLS and SCRAM', async (t) => {
   const path = pathsOf(t)

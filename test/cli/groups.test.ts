@@ -45,7 +45,7 @@ t.test('groups', async (t) => {
     return stdout
   }
 
-  t.test('groups describe shows assigned partitions without committed offsets', async (t) => {
+  t.test('groups describe shows assigned partitions even if they have no committed offsets', async (t) => {
     const { leave } = await member(broker, 'new')
     const described = await printed(t, 'describe', 'new')
     t.match(described, /^Group new: Stable, 1 members\nGROUP +TOPIC +PARTITION /)

@@ -20,7 +20,7 @@ async function closingServer() {
   return { server, port: (server.address() as AddressInfo).port }
 }
 
-t.test('each tool has a help text, also under its name with .sh', async (t) => {
+t.test('each tool prints its help text, even if it is called with the .sh suffix', async (t) => {
   for (const name of KAFKA_TOOL_NAMES) {
     const { stdout, stderr } = await run(`${name}.sh --help`)
     t.match(stdout + stderr, `Usage of ${name}:`)
@@ -56,7 +56,7 @@ t.test('the console producer and consumer accept the options of Kafka 2, and kee
 })
 
 t.test(
-  'the console producer writes the records before a malformed line, and fails if the broker refuses a record',
+  'the console producer writes the records that precede a malformed line, and fails if the broker refuses a record',
   async (t) => {
     await connected('kafka-topics --create --topic compacted --config cleanup.policy=compact')
     const produce = 'kafka-console-producer --topic compacted'

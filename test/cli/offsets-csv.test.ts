@@ -13,22 +13,25 @@ const read = (content: string | Buffer) => {
   return readOffsetsCsv(file)
 }
 
-t.test('offset files are read as Kafka’s tools, spreadsheets and editors save them', async (t) => {
-  const rows = [
-    { group: undefined, topic: 'orders', partition: 0, offset: 12 },
-    { group: undefined, topic: 'orders', partition: 1, offset: 0 },
-  ]
-  const text = 'orders,0,12\norders,1,0\n'
-  const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le')
-  const variants = [text, text.replaceAll('\n', '\r\n'), text.trimEnd(), `\ufeff${text}`, utf16, `\n${text}\n\n`]
-  variants.push(text.replaceAll(',', ';'), text.replaceAll(',', '\t'), text.replaceAll(',', ', '))
-  variants.push(
-    '"orders","0","12"\n"orders","1","0"\n',
-    `topic,partition,offset\n${text}`,
-    'orders,0,12,,\norders,1,0,,\n',
-  )
-  for (const variant of variants) t.strictSame(read(variant), rows, JSON.stringify(variant.toString()))
-})
+t.test(
+  'CSV files of offsets are accepted in the formats in which Kafka’s tools, spreadsheets and editors save them',
+  async (t) => {
+    const rows = [
+      { group: undefined, topic: 'orders', partition: 0, offset: 12 },
+      { group: undefined, topic: 'orders', partition: 1, offset: 0 },
+    ]
+    const text = 'orders,0,12\norders,1,0\n'
+    const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le')
+    const variants = [text, text.replaceAll('\n', '\r\n'), text.trimEnd(), `\ufeff${text}`, utf16, `\n${text}\n\n`]
+    variants.push(text.replaceAll(',', ';'), text.replaceAll(',', '\t'), text.replaceAll(',', ', '))
+    variants.push(
+      '"orders","0","12"\n"orders","1","0"\n',
+      `topic,partition,offset\n${text}`,
+      'orders,0,12,,\norders,1,0,,\n',
+    )
+    for (const variant of variants) t.strictSame(read(variant), rows, JSON.stringify(variant.toString()))
+  },
+)
 
 t.test('a malformed line is refused with its line number', async (t) => {
   const wrong: [string, RegExp][] = [

@@ -26,15 +26,21 @@ t.test('produce, consume and topics', async (t) => {
     t.equal(await printed('consume b -e --json'), exported.replaceAll('"topic":"a"', '"topic":"b"'))
   })
 
-  t.test('the error names a malformed line or a missing partition, and no record is written', async (t) => {
-    t.match(await odradek('produce small -J', '{"value":1}\n\n{"value"'), { code: 1, stderr: /line 3 is not JSON/ })
-    t.match(await odradek('produce small -J', exported), { code: 1, stderr: /line 1: .*no partition 1.*--repartition/ })
-    t.equal(await printed('consume small -e -f %o'), '')
-    await odradek('produce small -J --repartition', exported)
-    t.equal(await printed('consume small -e -f %o'), '01')
-  })
+  t.test(
+    'if an input line is malformed or names a partition that does not exist, produce reports that line and writes no record',
+    async (t) => {
+      t.match(await odradek('produce small -J', '{"value":1}\n\n{"value"'), { code: 1, stderr: /line 3 is not JSON/ })
+      t.match(await odradek('produce small -J', exported), {
+        code: 1,
+        stderr: /line 1: .*no partition 1.*--repartition/,
+      })
+      t.equal(await printed('consume small -e -f %o'), '')
+      await odradek('produce small -J --repartition', exported)
+      t.equal(await printed('consume small -e -f %o'), '01')
+    },
+  )
 
-  t.test('consume takes several topics, a format, and relative times', async (t) => {
+  t.test('consume accepts several topics, an output format, and relative times such as -2h', async (t) => {
     t.equal(await printed('consume a b -e -f %t/%p@%o:%K,%S\\t'), 'a/1@0:3,-1\ta/1@1:-1,3\tb/1@0:3,-1\tb/1@1:-1,3\t')
     t.equal(await printed('consume a b -e -G g -f %t'), 'aabb')
     t.equal(await printed('consume a b -e -G g -f %t'), '')
@@ -83,7 +89,7 @@ t.test('produce, consume and topics', async (t) => {
   })
 
   t.test(
-    'creating and deleting a topic can be repeated without an error, and internal topics are protected',
+    '--if-not-exists and --if-exists make creating and deleting a topic repeatable, and harmful changes of internal topics are refused',
     async (t) => {
       t.match(await odradek('topics create a --if-not-exists'), { code: 0 })
       t.match(await odradek('topics delete missing --if-exists'), { code: 0 })

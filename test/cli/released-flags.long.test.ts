@@ -79,7 +79,7 @@ function valuesOf(description: string): string[] {
   return choice === undefined ? TEXTS : [choice]
 }
 
-t.test('every command accepts the flags that it had in a release', async (t) => {
+t.test('every command still accepts the flags that it had in earlier releases', async (t) => {
   // The file has a line for each released flag, such as `topics create: --partitions`.
   const lines = releasedLines('flags.txt')
   t.ok(lines.length > 100, 'the flags were found')
@@ -116,7 +116,10 @@ async function problemOf(line: string): Promise<string | undefined> {
   return problem
 }
 
-/** Parses a command line. If a flag is refused without another flag, the other flag is added. */
+/**
+ * Parses a command line. If parsing fails because one flag requires another, it adds the required flag and parses the
+ * line again.
+ */
 async function parsedWithImplied(line: readonly string[]) {
   try {
     return await parsed(line)

@@ -92,7 +92,7 @@ t.test('topics', async (t) => {
   })
 
   t.test(
-    'topics truncate deletes nothing if the offset or time is missing, or is beyond the end of the log',
+    'topics truncate deletes nothing if it is given no offset or time, or one that is beyond the end of the log',
     async (t) => {
       await printed('create', 'slips:2')
       await broker.produce('slips', 0, batchOf(['a', 'b']))

@@ -5,7 +5,7 @@ import { logIn, withPassword } from '../security/logins.ts'
 import { saslCluster } from '../security/sasl-cluster.ts'
 import { runCommand } from './command.ts'
 
-t.test('a user created with odradek users can log in, until it is removed', async (t) => {
+t.test('a user created with odradek users can log in until that user is removed', async (t) => {
   const broker = await startBroker({ config: saslCluster('PLAIN,SCRAM-SHA-512', 'admin') })
   t.teardown(() => broker.stop())
   const admin = { 'security.protocol': 'SASL_PLAINTEXT', ...withPassword('PLAIN', 'admin', 'admin-secret') }

@@ -52,16 +52,19 @@ t.test('a broker without a console loads no code of the console', async (t) => {
   ])
 })
 
-t.test('the console refuses requests from other web sites and with a foreign Host header', async (t) => {
-  await using broker = await startBroker({ console: true })
-  for (const path of ['/', '/api/topics', '/api/controls/faults']) {
-    const url = broker.consoleUrl + path
-    t.equal(await statusOf(url, { origin: broker.consoleUrl! }), 200)
-    t.equal(await statusOf(url, { origin: 'http://other.example' }), 403)
-    t.equal(await statusOf(url, { 'sec-fetch-site': 'cross-site' }), 403)
-    t.equal(await statusOf(url, { host: 'other.example' }), 403)
-  }
-})
+t.test(
+  'the console refuses requests that come from another web site, and requests whose Host header names another host',
+  async (t) => {
+    await using broker = await startBroker({ console: true })
+    for (const path of ['/', '/api/topics', '/api/controls/faults']) {
+      const url = broker.consoleUrl + path
+      t.equal(await statusOf(url, { origin: broker.consoleUrl! }), 200)
+      t.equal(await statusOf(url, { origin: 'http://other.example' }), 403)
+      t.equal(await statusOf(url, { 'sec-fetch-site': 'cross-site' }), 403)
+      t.equal(await statusOf(url, { host: 'other.example' }), 403)
+    }
+  },
+)
 
 t.test('a console that other machines can reach needs a login', async (t) => {
   const config = { 'odradek.console.listener': '0.0.0.0:0' }
@@ -121,34 +124,37 @@ t.test(
   },
 )
 
-t.test('an operator whose ACL or password was revoked cannot use the controls while no broker answers', async (t) => {
-  await using cluster = await startCluster({
-    brokers: 1,
-    console: true,
-    sasl: { users: { admin: 'a', kept: 'k', revoked: 'r', changed: 'old' }, mechanisms: ['SCRAM-SHA-256'] },
-    config: { ...AUTHORIZER, 'super.users': 'User:admin;User:ANONYMOUS' },
-  })
-  const as = (login: string) => routesAt(cluster.consoleUrl, loggedIn(login))
-  const [admin, kept, revoked, changed] = [as('admin:a'), as('kept:k'), as('revoked:r'), as('changed:old')]
-  const resource = { resourceType: 'CLUSTER', patternType: 'LITERAL', resourceName: 'kafka-cluster' }
-  const aclOf = (user: string) => ({
-    ...resource,
-    principal: `User:${user}`,
-    permission: 'ALLOW',
-    operation: 'ALTER',
-    host: '*',
-  })
-  for (const user of ['kept', 'revoked', 'changed']) await admin.post('acls', aclOf(user))
-  for (const user of [revoked, changed, kept]) await user.until<About>('about', ({ hasControls }) => hasControls)
-  await admin.post('users', { name: 'changed', password: 'new' })
-  await admin.ok('DELETE', `acls?${new URLSearchParams(aclOf('revoked'))}`)
-  await admin.until<unknown[]>('acls', ({ length }) => length === 2)
-  await cluster.node(1).kill()
-  for (const user of [revoked, changed]) t.match(await user.refusal('POST', 'controls/nodes/1/start'), /^(403|503)/)
-  t.notOk(cluster.node(1).isRunning)
-  await kept.post('controls/nodes/1/start')
-  t.ok(cluster.node(1).isRunning, 'an operator whose rights have stayed the same can start a node')
-})
+t.test(
+  'an operator whose ACL or password was revoked cannot use the test controls while no broker answers',
+  async (t) => {
+    await using cluster = await startCluster({
+      brokers: 1,
+      console: true,
+      sasl: { users: { admin: 'a', kept: 'k', revoked: 'r', changed: 'old' }, mechanisms: ['SCRAM-SHA-256'] },
+      config: { ...AUTHORIZER, 'super.users': 'User:admin;User:ANONYMOUS' },
+    })
+    const as = (login: string) => routesAt(cluster.consoleUrl, loggedIn(login))
+    const [admin, kept, revoked, changed] = [as('admin:a'), as('kept:k'), as('revoked:r'), as('changed:old')]
+    const resource = { resourceType: 'CLUSTER', patternType: 'LITERAL', resourceName: 'kafka-cluster' }
+    const aclOf = (user: string) => ({
+      ...resource,
+      principal: `User:${user}`,
+      permission: 'ALLOW',
+      operation: 'ALTER',
+      host: '*',
+    })
+    for (const user of ['kept', 'revoked', 'changed']) await admin.post('acls', aclOf(user))
+    for (const user of [revoked, changed, kept]) await user.until<About>('about', ({ hasControls }) => hasControls)
+    await admin.post('users', { name: 'changed', password: 'new' })
+    await admin.ok('DELETE', `acls?${new URLSearchParams(aclOf('revoked'))}`)
+    await admin.until<unknown[]>('acls', ({ length }) => length === 2)
+    await cluster.node(1).kill()
+    for (const user of [revoked, changed]) t.match(await user.refusal('POST', 'controls/nodes/1/start'), /^(403|503)/)
+    t.notOk(cluster.node(1).isRunning)
+    await kept.post('controls/nodes/1/start')
+    t.ok(cluster.node(1).isRunning, 'an operator whose rights have stayed the same can start a node')
+  },
+)
 
 t.test('input that is too long is refused, and the console keeps serving', async (t) => {
   await using broker = await startBroker({ console: true, topics: ['a'] })

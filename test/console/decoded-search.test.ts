@@ -57,34 +57,40 @@ await broker.produce(
   })),
 )
 
-t.test('a search finds the enum symbols, numbers, field names and dates that the list shows for Avro', async (t) => {
-  t.strictSame(await offsetsOf('orders', { text: 'shipped' }), [0, 2])
-  t.strictSame(await offsetsOf('orders', { text: '4711' }), [0])
-  t.strictSame(await offsetsOf('orders', { text: '"cents":25' }), [2])
-  t.strictSame(await offsetsOf('orders', { text: '2026-01-31' }), [1])
-  t.strictSame(await offsetsOf('orders', { key: '72' }), [1])
-  t.strictSame(matchesOf(await search('orders', { text: 'placed' })), ['PLACED'])
-})
+t.test(
+  'a search finds the enum symbols, numbers, field names and dates that the console displays for Avro records',
+  async (t) => {
+    t.strictSame(await offsetsOf('orders', { text: 'shipped' }), [0, 2])
+    t.strictSame(await offsetsOf('orders', { text: '4711' }), [0])
+    t.strictSame(await offsetsOf('orders', { text: '"cents":25' }), [2])
+    t.strictSame(await offsetsOf('orders', { text: '2026-01-31' }), [1])
+    t.strictSame(await offsetsOf('orders', { key: '72' }), [1])
+    t.strictSame(matchesOf(await search('orders', { text: 'placed' })), ['PLACED'])
+  },
+)
 
-t.test('a search by field reads Avro, Protobuf, keys and headers, and tells which fields no record has', async (t) => {
-  t.strictSame(await offsetsOf('orders', { where: 'cents > 10000' }), [1, 2])
-  t.strictSame(await offsetsOf('orders', { where: 'key < 100', text: 'SHIPPED' }), [2])
-  const found = await search('orders', { where: 'status = SHIPPED and header.app.source = checkout' })
-  t.strictSame(matchesOf(found), ['"status":"SHIPPED"', 'checkout'])
-  t.strictSame((await search('orders', { where: 'staus = x or id = 1' })).fields, [
-    { name: 'staus', isFound: false },
-    { name: 'id', isFound: true },
-  ])
-  const parcels = [{ grams: 5 }, { grams: 31_000, size: 'BULKY' }]
-  await broker.produce(
-    'parcels',
-    parcels.map((value) => ({ value, valueSubject: 'parcels' })),
-  )
-  t.strictSame(await offsetsOf('parcels', { where: 'grams >= 6 and size = BULKY' }), [1])
-  t.strictSame(await offsetsOf('parcels', { text: 'small' }), [0])
-})
+t.test(
+  'a search can filter on Avro fields, Protobuf fields, keys and headers, and reports the field names that occur in no record',
+  async (t) => {
+    t.strictSame(await offsetsOf('orders', { where: 'cents > 10000' }), [1, 2])
+    t.strictSame(await offsetsOf('orders', { where: 'key < 100', text: 'SHIPPED' }), [2])
+    const found = await search('orders', { where: 'status = SHIPPED and header.app.source = checkout' })
+    t.strictSame(matchesOf(found), ['"status":"SHIPPED"', 'checkout'])
+    t.strictSame((await search('orders', { where: 'staus = x or id = 1' })).fields, [
+      { name: 'staus', isFound: false },
+      { name: 'id', isFound: true },
+    ])
+    const parcels = [{ grams: 5 }, { grams: 31_000, size: 'BULKY' }]
+    await broker.produce(
+      'parcels',
+      parcels.map((value) => ({ value, valueSubject: 'parcels' })),
+    )
+    t.strictSame(await offsetsOf('parcels', { where: 'grams >= 6 and size = BULKY' }), [1])
+    t.strictSame(await offsetsOf('parcels', { text: 'small' }), [0])
+  },
+)
 
-t.test('a search finds the number or the hex digits that the list shows for binary data', async (t) => {
+t.test('a search finds the number or the hex digits that the console displays for binary data', async (t) => {
   const int = Buffer.from([0, 0, 0x12, 0x67])
   const long = Buffer.concat([Buffer.alloc(4), int])
   await broker.produce('binary', [
@@ -99,7 +105,7 @@ t.test('a search finds the number or the hex digits that the list shows for bina
   t.match(await search('binary', { text: 'FF fe' }), { records: { length: 1 }, undecoded: { count: 0 } })
 })
 
-t.test('a filter that does not parse is refused, and the same text is still a plain search text', async (t) => {
+t.test('a filter that does not parse is refused, but the same text is accepted in a plain text search', async (t) => {
   await broker.produce('plain', ['cents > (', 'other'])
   t.match(await refusal('POST', 'topics/plain/search', { where: 'cents > (' }), /^400 .* column 9: expected a value/)
   t.strictSame(await offsetsOf('plain', { text: 'cents > (' }), [0])
@@ -129,16 +135,19 @@ t.test('each record that cannot be decoded is counted once, however the search i
   t.match((await search('mixed', { where: 'id = 9' })).undecoded.example, { offset: 1, reason: /no schema .* id 2313/ })
 })
 
-t.test('a search returns the requested headers, and the view of a record can have a whole header', async (t) => {
-  const trace = `${'\tat a.b.C\n'.repeat(500)}Caused by: the end`
-  await broker.produce('dead', [{ value: 'x', headers: { trace, reason: 'late' } }])
-  const found = await search('dead', { text: 'caused by', headers: ['reason', 'absent'] })
-  t.match(found, { headerNames: ['trace', 'reason'], records: [{ headers: { length: 1, 0: { key: 'reason' } } }] })
-  t.match(found.records[0]!.marks, [{ header: 'trace', pieces: [/^…/, 'Caused by', ': the end'] }])
-  const { headers } = await get<ShownRecord>('topics/dead/record?place=0:0&view=all')
-  t.equal(Buffer.from(headers[0]!.value!.base64, 'base64').toString(), trace)
-  t.match(await refusal('POST', 'topics/dead/search', { headers: [1] }), /^400 headers must be a list/)
-})
+t.test(
+  'a search returns the requested headers, and a request for a single record can return a long header in full',
+  async (t) => {
+    const trace = `${'\tat a.b.C\n'.repeat(500)}Caused by: the end`
+    await broker.produce('dead', [{ value: 'x', headers: { trace, reason: 'late' } }])
+    const found = await search('dead', { text: 'caused by', headers: ['reason', 'absent'] })
+    t.match(found, { headerNames: ['trace', 'reason'], records: [{ headers: { length: 1, 0: { key: 'reason' } } }] })
+    t.match(found.records[0]!.marks, [{ header: 'trace', pieces: [/^…/, 'Caused by', ': the end'] }])
+    const { headers } = await get<ShownRecord>('topics/dead/record?place=0:0&view=all')
+    t.equal(Buffer.from(headers[0]!.value!.base64, 'base64').toString(), trace)
+    t.match(await refusal('POST', 'topics/dead/search', { headers: [1] }), /^400 headers must be a list/)
+  },
+)
 
 t.test(
   'the example value for a schema subject can be produced, and the resulting record is shown with that subject',
@@ -156,21 +165,24 @@ t.test(
   },
 )
 
-t.test('the console registers, lists and deletes schemas, and passes on why the registry refuses', async (t) => {
-  const register = (schema: string) => post<Registered>('subject', { name: 'a/b', schema })
-  t.match(await register('"int"'), { version: 1, isNew: true })
-  const { id } = await register('\ufeff"long"')
-  t.match(await register('"int"'), { version: 1, isNew: false })
-  t.match(await refusal('POST', 'subject', { name: 'a/b', schema: '"boolean"' }), /^400 .*incompatible/)
-  t.strictSame(await get<Subjects>('subjects/latest?contains=A&limit=1'), {
-    subjects: [{ name: 'a/b', type: 'AVRO', version: 2, id, compatibility: 'BACKWARD' }],
-    total: 3,
-  })
-  await ok('DELETE', 'subject?name=a/b&version=2')
-  t.match(await get('subject?name=a/b'), { versions: { length: 1 } })
-  await ok('DELETE', 'subject?name=a/b')
-  t.match(await refusal('DELETE', 'subject?name=a/b'), /^404 Subject a\/b does not exist/)
-})
+t.test(
+  'the console registers, lists and deletes schemas, and shows the reason if the registry refuses a request',
+  async (t) => {
+    const register = (schema: string) => post<Registered>('subject', { name: 'a/b', schema })
+    t.match(await register('"int"'), { version: 1, isNew: true })
+    const { id } = await register('\ufeff"long"')
+    t.match(await register('"int"'), { version: 1, isNew: false })
+    t.match(await refusal('POST', 'subject', { name: 'a/b', schema: '"boolean"' }), /^400 .*incompatible/)
+    t.strictSame(await get<Subjects>('subjects/latest?contains=A&limit=1'), {
+      subjects: [{ name: 'a/b', type: 'AVRO', version: 2, id, compatibility: 'BACKWARD' }],
+      total: 3,
+    })
+    await ok('DELETE', 'subject?name=a/b&version=2')
+    t.match(await get('subject?name=a/b'), { versions: { length: 1 } })
+    await ok('DELETE', 'subject?name=a/b')
+    t.match(await refusal('DELETE', 'subject?name=a/b'), /^404 Subject a\/b does not exist/)
+  },
+)
 
 t.test('the console changes no schemas if it is read-only, lacks a login, or lacks ALTER on the cluster', async (t) => {
   const cases = [

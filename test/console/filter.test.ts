@@ -103,7 +103,7 @@ t.test('the parser reads each character of a filter a fixed number of times, how
   }
 })
 
-t.test('a mistake in a filter is named with its column and with what was expected', async (t) => {
+t.test('the error for an invalid filter gives the column and says what was expected there', async (t) => {
   const mistakes = {
     'cents >': /column 8: expected a value, got the end/,
     'cents 5': /column 7: expected =, .* got "5"/,
@@ -118,24 +118,27 @@ t.test('a mistake in a filter is named with its column and with what was expecte
   for (const [filter, message] of Object.entries(mistakes)) t.throws(() => parseFilter(filter), message)
 })
 
-t.test('a filter compares numbers exactly, texts by their characters, and each item of an array', async (t) => {
-  const json = `{"id":9007199254740993,"total":10.50,"big":"12","state":"PAID","at":"2026-01-31T18:30:00Z","note":null,
+t.test(
+  'a filter compares numbers without rounding, compares strings character by character, and tests each item of an array',
+  async (t) => {
+    const json = `{"id":9007199254740993,"total":10.50,"big":"12","state":"PAID","at":"2026-01-31T18:30:00Z","note":null,
     "not":true,"key":"own","items":[{"sku":"a","n":1},{"sku":"b.c","n":2}],"tags":["x","y"]}`
-  const matching = [
-    ...['id = 9007199254740993', 'id > 9007199254740992', 'total == 10.5', 'total<=1.05e1', 'big > 9', 'big < "9"'],
-    ...['state = PAID', "state != 'paid'", 'state contains pai', 'at >= 2026-01-31', 'not = true', 'value.key = own'],
-    ...['note = null', 'absent = null', 'absent != 1', 'items.sku = b.c', 'items[0].n = 1', 'tags = y', 'key = null'],
-    ...['id = 1 and id = 2 or big = 12', 'not (id = 1 or id = 2)', 'value contains "B.C"', 'constructor = null'],
-  ]
-  const others = [
-    ...['id = 9007199254740992', 'state = paid', 'state > 1', 'total > abc', 'absent < 1', 'items[1].n = 1'],
-    ...['items = null', 'note = "null"', 'id = 1 and (id = 2 or big = 12)', 'state contains .*', 'tags != x'],
-  ]
-  t.strictSame(
-    [...matching, ...others].filter((filter) => tested(filter, json).verdict === true),
-    matching,
-  )
-})
+    const matching = [
+      ...['id = 9007199254740993', 'id > 9007199254740992', 'total == 10.5', 'total<=1.05e1', 'big > 9', 'big < "9"'],
+      ...['state = PAID', "state != 'paid'", 'state contains pai', 'at >= 2026-01-31', 'not = true', 'value.key = own'],
+      ...['note = null', 'absent = null', 'absent != 1', 'items.sku = b.c', 'items[0].n = 1', 'tags = y', 'key = null'],
+      ...['id = 1 and id = 2 or big = 12', 'not (id = 1 or id = 2)', 'value contains "B.C"', 'constructor = null'],
+    ]
+    const others = [
+      ...['id = 9007199254740992', 'state = paid', 'state > 1', 'total > abc', 'absent < 1', 'items[1].n = 1'],
+      ...['items = null', 'note = "null"', 'id = 1 and (id = 2 or big = 12)', 'state contains .*', 'tags != x'],
+    ]
+    t.strictSame(
+      [...matching, ...others].filter((filter) => tested(filter, json).verdict === true),
+      matching,
+    )
+  },
+)
 
 t.test(
   'a filter reports why it cannot test a value that is not JSON, unless another condition decides the result',
@@ -147,8 +150,11 @@ t.test(
   },
 )
 
-t.test('the matched fields are marked, and the text before a distant match is left out', async (t) => {
-  const json = `{"tax": 12, "note": "${'.'.repeat(400)}", "cents": 12, "state": "PAID"}`
-  t.equal(tested('state = PAID and cents > 10', json).marked, '….............", «"cents": 12», «"state": "PAID"»}')
-  t.equal(tested('(tax = 12 and cents = 1) or state contains ai', json).marked, '… 12, "state": "P«AI»D"}')
-})
+t.test(
+  'the matching fields are highlighted, and the start of a long value is omitted if the first match is far into it',
+  async (t) => {
+    const json = `{"tax": 12, "note": "${'.'.repeat(400)}", "cents": 12, "state": "PAID"}`
+    t.equal(tested('state = PAID and cents > 10', json).marked, '….............", «"cents": 12», «"state": "PAID"»}')
+    t.equal(tested('(tax = 12 and cents = 1) or state contains ai', json).marked, '… 12, "state": "P«AI»D"}')
+  },
+)

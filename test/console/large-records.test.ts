@@ -36,15 +36,18 @@ async function postToControls(topic: string, records: unknown[]) {
   return { status: response.status, json: await response.json() }
 }
 
-t.test('a record with very many headers is shown and searched, but not decoded as a whole', async (t) => {
-  const headers = [...Array(50_000).fill({ key: '', value: null }), { key: 'last', value: Buffer.from('Needle') }]
-  await writeGzip(0, { headers })
-  const record = await get<ShownRecord>('topics/t/record?place=0:0')
-  t.strictSame([record.headerCount, record.headers.length], [50_001, 100])
-  t.strictSame(await offsetsOf({ partition: 0, text: 'needle' }), [0])
-  t.match(await refusal('POST', 'topics/t/download', { places: '0:0' }), /^413 .* 50000 headers/)
-  t.match(await refusal('POST', 'topics/t/replay', { place: '0:0' }), /^413 .* 50000 headers/)
-})
+t.test(
+  'a record with very many headers can be shown and searched, but downloading or replaying it is refused',
+  async (t) => {
+    const headers = [...Array(50_000).fill({ key: '', value: null }), { key: 'last', value: Buffer.from('Needle') }]
+    await writeGzip(0, { headers })
+    const record = await get<ShownRecord>('topics/t/record?place=0:0')
+    t.strictSame([record.headerCount, record.headers.length], [50_001, 100])
+    t.strictSame(await offsetsOf({ partition: 0, text: 'needle' }), [0])
+    t.match(await refusal('POST', 'topics/t/download', { places: '0:0' }), /^413 .* 50000 headers/)
+    t.match(await refusal('POST', 'topics/t/replay', { place: '0:0' }), /^413 .* 50000 headers/)
+  },
+)
 
 t.test(
   'concurrent requests for a large batch all finish, and a search finds text that spans two chunks of a value',

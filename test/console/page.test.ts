@@ -33,7 +33,7 @@ t.test('a side-by-side diff keeps all lines of both texts, and marks only their 
   )
 })
 
-t.test('numbers are abbreviated correctly, also where their unit changes', async (t) => {
+t.test('numbers are abbreviated correctly, even at the boundary between two units', async (t) => {
   t.same([0, 999, 1000, 999_999, 10_000_000, null].map(size), ['0 B', '999 B', '1.0 kB', '1.0 MB', '10.0 MB', '–'])
   t.same([0.25, 1500, 7_200_000, 604_800_000].map(duration), ['0.3 ms', '1.5 s', '2 h', '7 d'])
   t.same([-1, 9e15].map(dateTime), ['–', '9000000000000000'])
@@ -50,20 +50,23 @@ t.test('a diff folds the unchanged lines, except for three lines on each side of
   t.equal(runs('............'), '............')
 })
 
-t.test('a join that causes a rebalance is listed once, and members are named by their client ids', async (t) => {
-  const classic = 'billing-1-3f2b8c1e-5a6d-4e7f-8a9b-0c1d2e3f4a5b'
-  const events = [
-    ['join', `member ${classic} joined`],
-    ['rebalance', `member ${classic} joined`],
-    ['join', 'member AbC joined'],
-    ['rebalance', `left: member ${classic}`],
-  ].map(([event, reason]) => ({ atMs: 0, event: event!, reason: reason! }))
-  const lines = rebalanceLines(events, [{ id: 'AbC', clientId: 'billing-2', host: '', partitions: [] }])
-  t.same(
-    lines.map(({ event, reason }) => `${event}: ${reason}`),
-    ['rebalance: Client billing-1 joined', 'join: Client billing-2 joined', 'rebalance: Client billing-1 left'],
-  )
-})
+t.test(
+  'the rebalance history of a group lists a join that causes a rebalance only once, and names members by their client ids',
+  async (t) => {
+    const classic = 'billing-1-3f2b8c1e-5a6d-4e7f-8a9b-0c1d2e3f4a5b'
+    const events = [
+      ['join', `member ${classic} joined`],
+      ['rebalance', `member ${classic} joined`],
+      ['join', 'member AbC joined'],
+      ['rebalance', `left: member ${classic}`],
+    ].map(([event, reason]) => ({ atMs: 0, event: event!, reason: reason! }))
+    const lines = rebalanceLines(events, [{ id: 'AbC', clientId: 'billing-2', host: '', partitions: [] }])
+    t.same(
+      lines.map(({ event, reason }) => `${event}: ${reason}`),
+      ['rebalance: Client billing-1 joined', 'join: Client billing-2 joined', 'rebalance: Client billing-1 left'],
+    )
+  },
+)
 
 t.test('a message of the console ends with exactly one punctuation mark', async (t) => {
   t.same(['is it running?', 'it closed', 'Too few. (NOT_ENOUGH_REPLICAS)'].map(sentence), [
@@ -73,14 +76,17 @@ t.test('a message of the console ends with exactly one punctuation mark', async 
   ])
 })
 
-t.test("the settings for clients have the cluster's security protocol and the user's name", async (t) => {
-  const cluster = { bootstrapServers: 'a:1,b:2', usesTls: true, saslMechanism: 'SCRAM-SHA-512', user: "o'neil" }
-  t.same(CLIENT_SETTINGS['Java (properties)']!(cluster), [
-    'bootstrap.servers=a:1,b:2',
-    'security.protocol=SASL_SSL',
-    'sasl.mechanism=SCRAM-SHA-512',
-    `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="o'neil" password="PASSWORD";`,
-  ])
-  t.match(CLIENT_SETTINGS.kcat!(cluster)[0], `-X 'sasl.username=o'\\''neil'`)
-  t.same(CLIENT_SETTINGS.kcat!({ ...cluster, usesTls: false, saslMechanism: null }), ['kcat -L -b a:1,b:2'])
-})
+t.test(
+  "the client configuration that the console suggests contains the cluster's security protocol and the user's name",
+  async (t) => {
+    const cluster = { bootstrapServers: 'a:1,b:2', usesTls: true, saslMechanism: 'SCRAM-SHA-512', user: "o'neil" }
+    t.same(CLIENT_SETTINGS['Java (properties)']!(cluster), [
+      'bootstrap.servers=a:1,b:2',
+      'security.protocol=SASL_SSL',
+      'sasl.mechanism=SCRAM-SHA-512',
+      `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="o'neil" password="PASSWORD";`,
+    ])
+    t.match(CLIENT_SETTINGS.kcat!(cluster)[0], `-X 'sasl.username=o'\\''neil'`)
+    t.same(CLIENT_SETTINGS.kcat!({ ...cluster, usesTls: false, saslMechanism: null }), ['kcat -L -b a:1,b:2'])
+  },
+)

@@ -99,7 +99,7 @@ t.test(
 )
 
 t.test(
-  "the console encodes a value with a subject's schema and decodes it again, also as odradek console",
+  "the console encodes a value with a subject's schema and decodes it again, both inside a broker and as the separate odradek console command",
   async (t) => {
     await post('topics', { name: 'framed' })
     await post('topics/framed/records', { record: { value: '{"id":9007199254740993}' }, subject: 'a/b' })

@@ -36,34 +36,37 @@ function samplers(count: number) {
   return { brokers, sample, past }
 }
 
-t.test('the samples for the plots count each partition once, and follow a group to its new coordinator', async (t) => {
-  const { sample, past } = samplers(2)
-  const end = (offset: number) => ({ ...ORDERS, offset })
-  const commit = (groupId: string, offset: number) => ({ ...ORDERS, groupId, offset })
-  sample([end(10), commit('a', 4)], [end(9), { topic: '__consumer_offsets', partition: 0, offset: 1 }])
-  sample([end(30), commit('a', 4)], [end(30), commit('b', 0)])
-  sample([end(30)], [end(35), commit('a', 20), commit('b', 0)])
-  t.same(
-    past().map(({ written, lag }) => [written, lag]),
-    [
-      [10, 6],
-      [30, 56],
-      [35, 50],
-    ],
-  )
-  t.same(
-    past('a').map(({ committed, lag }) => [committed, lag]),
-    [
-      [4, 6],
-      [4, 26],
-      [20, 15],
-    ],
-  )
-  t.equal(past()[0]!.agoMs - past()[2]!.agoMs, 2 * TREND_STEP_MS)
-})
+t.test(
+  'a plot counts each partition once even if two brokers sample its offset, and keeps tracking a group whose coordinator changes',
+  async (t) => {
+    const { sample, past } = samplers(2)
+    const end = (offset: number) => ({ ...ORDERS, offset })
+    const commit = (groupId: string, offset: number) => ({ ...ORDERS, groupId, offset })
+    sample([end(10), commit('a', 4)], [end(9), { topic: '__consumer_offsets', partition: 0, offset: 1 }])
+    sample([end(30), commit('a', 4)], [end(30), commit('b', 0)])
+    sample([end(30)], [end(35), commit('a', 20), commit('b', 0)])
+    t.same(
+      past().map(({ written, lag }) => [written, lag]),
+      [
+        [10, 6],
+        [30, 56],
+        [35, 50],
+      ],
+    )
+    t.same(
+      past('a').map(({ committed, lag }) => [committed, lag]),
+      [
+        [4, 6],
+        [4, 26],
+        [20, 15],
+      ],
+    )
+    t.equal(past()[0]!.agoMs - past()[2]!.agoMs, 2 * TREND_STEP_MS)
+  },
+)
 
 t.test(
-  'a broker keeps five minutes of samples, and a plot begins at the time from which every broker has samples',
+  'a broker keeps five minutes of offset samples, and a plot begins at the earliest time for which every broker has a sample',
   async (t) => {
     const { brokers, sample, past } = samplers(2)
     for (let offset = 1; offset <= 100; offset++) sample([{ ...ORDERS, offset }])
@@ -76,7 +79,7 @@ t.test(
   },
 )
 
-t.test('the plots get no earlier samples if a broker has too many offsets to sample', async (t) => {
+t.test('the plots have no history if a broker has too many offsets to sample', async (t) => {
   const { sample, past } = samplers(1)
   sample([{ ...ORDERS, offset: 1 }])
   sample(Array.from({ length: 2001 }, (_, partition) => ({ ...ORDERS, partition, offset: 1 })))

@@ -37,7 +37,7 @@ t.test(
         value: WORDS[(batch * 3 + at) % 4]!,
         headers: at === 2 ? { Rare: 'yes' } : {},
         partition: batch % 3,
-        // The timestamps are not in order, as producers may write them.
+        // The timestamps are out of order, because producers may write them in any order.
         timestamp: START_MS + batch * 10 + ((at * 37) % 50),
       }))
       await broker.produce('mixed', records)

@@ -90,7 +90,7 @@ t.test(
 )
 
 t.test(
-  'the console shows the last write and the retention of topics, and the configs and injected faults of a broker',
+  'the console shows the time of the last write and the retention of each topic, and the configs and injected faults of a broker',
   async (t) => {
     await using broker = await startBroker({
       console: true,

@@ -29,19 +29,22 @@ t.test('the lists of topics and groups are complete even if they take several re
   t.match(groups.groups, [{ id: 'readers', lag: 4, topics: { length: 51 } }])
 })
 
-t.test("the console's thread asks for all topics again only when they have changed", async (t) => {
-  await using broker = await startBroker({ console: true, topics: ['a'] })
-  const routes = routesAt(broker.consoleUrl)
-  const asked = () => broker.activity.requests({ clientId: 'odradek-console', api: 'Metadata' }).length
-  await routes.get('topics')
-  await broker.produce('a', ['x'])
-  t.match(await routes.get<TopicSummary[]>('topics'), [{ name: 'a', records: 1 }])
-  t.equal(asked(), 1)
-  await broker.produce('b', ['x'])
-  t.match(await routes.get<TopicSummary[]>('topics'), [{ name: 'a' }, { name: 'b' }])
-  await broker.reset()
-  t.match(await routes.get<TopicSummary[]>('topics'), { length: 1, 0: { name: 'a', records: 0 } })
-})
+t.test(
+  "the console's worker thread requests the metadata of all topics again only if the topics have changed",
+  async (t) => {
+    await using broker = await startBroker({ console: true, topics: ['a'] })
+    const routes = routesAt(broker.consoleUrl)
+    const asked = () => broker.activity.requests({ clientId: 'odradek-console', api: 'Metadata' }).length
+    await routes.get('topics')
+    await broker.produce('a', ['x'])
+    t.match(await routes.get<TopicSummary[]>('topics'), [{ name: 'a', records: 1 }])
+    t.equal(asked(), 1)
+    await broker.produce('b', ['x'])
+    t.match(await routes.get<TopicSummary[]>('topics'), [{ name: 'a' }, { name: 'b' }])
+    await broker.reset()
+    t.match(await routes.get<TopicSummary[]>('topics'), { length: 1, 0: { name: 'a', records: 0 } })
+  },
+)
 
 t.test(
   "the console's worker thread answers 503 if the broker is down, and rejects pending requests when it is closed",

@@ -52,7 +52,7 @@ function remove(filters: ReturnType<typeof all>[], on: MetadataImage) {
   }
 }
 
-t.test('creating an ACL twice adds one entry, also within one request', async (t) => {
+t.test('creating the same ACL twice stores it once, even if both creations are in the same request', async (t) => {
   const { codes, count, after } = create([allow(), allow(), allow({ host: '10.0.0.1' })])
   t.strictSame([codes, count], [[NONE, NONE, NONE], 2])
   t.equal(after.security.acls.size, 2)
@@ -79,7 +79,7 @@ t.test('invalid ACLs are refused', async (t) => {
   t.match(create([allow({ resourceType: CLUSTER, resourceName: 'kafka-cluster' })]), { codes: [NONE] })
 })
 
-t.test('the host of an ACL can be an address range from metadata.version 32 on', async (t) => {
+t.test('from metadata.version 32 on, the host of an ACL can be an address range', async (t) => {
   const at = (featureLevel: number) =>
     replayed(EMPTY_IMAGE, [record('FeatureLevelRecord', 0, { name: 'metadata.version', featureLevel })])
   const range = allow({ host: '10.0.0.0/8' })

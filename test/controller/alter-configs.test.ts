@@ -66,7 +66,7 @@ t.test('a broker config is written even if the value is unchanged', async (t) =>
 })
 
 t.test(
-  'with ELR enabled, min.insync.replicas cannot be set for one broker, and changing it clears the ELRs',
+  'with ELR enabled, min.insync.replicas cannot be set for a single broker, and changing it for a topic or the cluster clears the ELRs',
   async (t) => {
     const cluster = { type: RESOURCE.BROKER, name: '' }
     const one = { type: RESOURCE.BROKER, name: '1' }
@@ -105,7 +105,7 @@ t.test('SET with a null value deletes a config, and the last change wins if a ke
   t.match(back, { types: [], set: { 'retention.ms': '5' } })
 })
 
-t.test('a config value has at most 32767 characters, also after APPEND', async (t) => {
+t.test('a config value is limited to 32767 characters, and APPEND cannot make it longer than that', async (t) => {
   const broker = { type: RESOURCE.BROKER, name: '' }
   const long = 'x'.repeat(32_767)
   t.equal(alter([['some.plugin', SET, long]], broker).code, ErrorCode.NONE, 'unknown broker keys are accepted')
@@ -141,7 +141,7 @@ t.test('broker configs can be set for a registered controller that is not a brok
 })
 
 t.test(
-  'each resource succeeds or fails alone, a resource named twice is refused, and validateOnly writes nothing',
+  'the change of each resource succeeds or fails independently, a resource named twice is refused, and validateOnly writes nothing',
   async (t) => {
     const set = (resourceName: string, value: string) => ({
       resourceType: RESOURCE.TOPIC,

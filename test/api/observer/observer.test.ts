@@ -16,7 +16,7 @@ const requestOf = (clientId: string) =>
   }) as IncomingRequest
 
 t.test(
-  'a broker remembers its connected clients and the last 1,000 disconnected clients, with up to 20 failures each',
+  'a broker remembers its connected clients and the last 1,000 disconnected clients, with up to 20 failed requests for each client',
   async (t) => {
     const clients = new ClientHistories()
     const connected = requestOf('x'.repeat(30_000))
@@ -49,7 +49,7 @@ t.test('a broker remembers the history of up to 2,000 groups, with up to 40 even
 })
 
 t.test(
-  'a long JSON answer of the observer is split into strings of at most 32,767 bytes, the limit of the protocol',
+  'a long JSON answer to a diagnostic query is split into strings of at most 32,767 bytes, the longest string that the protocol allows',
   async (t) => {
     const answer = ['😀ü'.repeat(20_000)]
     const values = observationValues(answer)

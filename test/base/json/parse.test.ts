@@ -6,7 +6,7 @@ import { printJson, withNumbers } from '../../../src/base/json/value.ts'
 const parse = (text: string, allowsComments = false) =>
   parseExactJson(text, { maxDepth: 50, allowsComments, fail: (problem) => new SyntaxError(problem) })
 
-t.test('a text is accepted if JSON.parse accepts it, and has the same value', async (t) => {
+t.test('the parser accepts every text that JSON.parse accepts, and returns the same value', async (t) => {
   const outcome = (read: () => unknown) => {
     try {
       return JSON.stringify(read())
@@ -24,13 +24,13 @@ t.test('a text is accepted if JSON.parse accepts it, and has the same value', as
   t.doesNotThrow(() => fc.assert(agrees, { seed: Number(process.env.PROPERTY_SEED ?? 1), numRuns: 500 }))
 })
 
-t.test('numbers keep their spelling, and keys their order', async (t) => {
+t.test('numbers keep their original notation, and object keys keep their order', async (t) => {
   const text =
     '{"b":[1.0,-0,-0.0,1E2,0.10,99999999999999999.99,12345678901234567890],"404":{"2":1,"1":2},"__proto__":1}'
   t.equal(printJson(parse(text)), text)
 })
 
-t.test('an error names its line and column, whatever the line ends', async (t) => {
+t.test('a parse error names its line and column, whether lines end with LF, CRLF or CR', async (t) => {
   for (const end of ['\n', '\r\n', '\r'])
     t.throws(() => parse(['{', '  "a": 1,', '}'].join(end)), {
       message: 'expected a key in double quotes, got "}" (line 3, column 1)',

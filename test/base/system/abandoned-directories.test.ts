@@ -58,7 +58,7 @@ t.test('only temporary directories of killed processes are removed', async (t) =
 })
 
 t.test(
-  'cleanup leaves a directory and the link target unchanged if the marker file of the directory is a link',
+  'if the file that marks a directory as temporary is a link, cleanup changes neither the directory nor the target of the link',
   unixOnly,
   async (t) => {
     const tmp = t.testdir({ precious: 'text' })
@@ -119,7 +119,7 @@ for (const [what, folder] of [
 }
 
 t.test(
-  'locking a data directory deletes its old .odradek-temporary marker, so that Odradek 0.2.0 does not remove it',
+  'locking a data directory deletes its old .odradek-temporary marker, so that Odradek 0.2.0 does not remove the directory',
   async (t) => {
     const dir = join(t.testdir({ 'odradek-keep': { '.odradek-temporary': '' } }), 'odradek-keep')
     createSystemDisk().lock(join(dir, '.lock')).release()

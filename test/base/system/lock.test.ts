@@ -40,19 +40,22 @@ for (const [name, kernelLock] of [
   t.test(name, async (t) => {
     const take = (file: string) => takeLock(file, kernelLock)
 
-    t.test('a lock can be taken only after its holder has released it, which leaves an empty lock file', async (t) => {
-      const file = path.join(t.testdir(), '.lock')
-      const lock = take(file)
-      t.throws(() => take(file), { code: 'ELOCKED', message: /in use by this process/ })
-      lock.release()
-      lock.release()
-      take(file).release()
-      t.same(fs.readdirSync(path.dirname(file)), ['.lock'])
-      t.equal(textOf(file), '')
-    })
+    t.test(
+      'a lock can be taken only after its holder has released it, and the release leaves an empty lock file',
+      async (t) => {
+        const file = path.join(t.testdir(), '.lock')
+        const lock = take(file)
+        t.throws(() => take(file), { code: 'ELOCKED', message: /in use by this process/ })
+        lock.release()
+        lock.release()
+        take(file).release()
+        t.same(fs.readdirSync(path.dirname(file)), ['.lock'])
+        t.equal(textOf(file), '')
+      },
+    )
 
     t.test(
-      'another process is refused with the name of the holder, and the lock of a killed holder is free at once',
+      'taking a lock that another process holds fails with an error that names that process, and the lock is free as soon as the process is killed',
       async (t) => {
         const file = path.join(t.testdir(), '.lock')
         const child = await holder(t, process.execPath, '-e', program(file, kernelLock && "() => 'unavailable'"))
@@ -138,7 +141,7 @@ for (const [name, kernelLock] of [
     })
 
     t.test(
-      'a lock held by a container on the same machine cannot be taken, although host name and pid differ',
+      'a lock held by a container on the same machine cannot be taken, even though the container has its own host name and pid namespace',
       {
         skip: !hasNamespaces && 'needs unshare',
       },

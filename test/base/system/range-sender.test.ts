@@ -39,59 +39,71 @@ async function connected() {
   return { socket, peer, writer: new SocketWriter(socket, () => MIN_STEP_BYTES, descriptorOf(socket)) }
 }
 
-t.test('file ranges and buffers arrive in the order of their writes, also if the socket is ended early', async (t) => {
-  const piece = fc.record({ isRange: fc.boolean(), position: fc.nat(500_000), length: fc.nat(200_000) })
-  const writes = fc.array(fc.array(piece, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
-  const inMemory = ({ position, length }: { position: number; length: number }) =>
-    CONTENT.subarray(position, position + length)
-  const property = fc.asyncProperty(writes, fc.boolean(), async (pieces, endsEarly) => {
-    const { writer, peer } = await connected()
-    const received = buffer(peer)
-    const taken = pieces.map((ofWrite) => {
-      const chunks = ofWrite.map((piece) => (piece.isRange ? rangeOf(piece.position, piece.length) : inMemory(piece)))
-      return new Promise<void>((resolve) => writer.write(chunks, resolve))
+t.test(
+  'file ranges and buffers arrive in the order in which they were written, even if end() is called before they have been sent',
+  async (t) => {
+    const piece = fc.record({ isRange: fc.boolean(), position: fc.nat(500_000), length: fc.nat(200_000) })
+    const writes = fc.array(fc.array(piece, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
+    const inMemory = ({ position, length }: { position: number; length: number }) =>
+      CONTENT.subarray(position, position + length)
+    const property = fc.asyncProperty(writes, fc.boolean(), async (pieces, endsEarly) => {
+      const { writer, peer } = await connected()
+      const received = buffer(peer)
+      const taken = pieces.map((ofWrite) => {
+        const chunks = ofWrite.map((piece) => (piece.isRange ? rangeOf(piece.position, piece.length) : inMemory(piece)))
+        return new Promise<void>((resolve) => writer.write(chunks, resolve))
+      })
+      if (!endsEarly) await Promise.all(taken)
+      writer.end()
+      await Promise.all(taken)
+      return (await received).equals(Buffer.concat(pieces.flat().map(inMemory))) && writer.queuedBytes === 0
     })
-    if (!endsEarly) await Promise.all(taken)
+    await t.resolves(fc.assert(property, { seed: 1, numRuns: 40 }))
+  },
+)
+
+t.test(
+  'a file range that extends past the end of the file is reported as unreadable, and the connection is closed',
+  async (t) => {
+    const { writer, peer } = await connected()
+    let reports = 0
+    const range = rangeOf(CONTENT.length - 100, 200, { onUnreadable: () => reports++ })
+    writer.write([range, Buffer.from('next response')], () => t.fail('the write has not finished'))
+    const received = await buffer(peer)
+    t.same(received, CONTENT.subarray(-100).subarray(0, received.length))
+    t.equal(reports, 1)
+  },
+)
+
+t.test(
+  'a file range that is larger than the socket buffers is sent whole, and with sendfile only a small part of it is copied into memory',
+  async (t) => {
+    const { writer, peer } = await connected()
+    let copiedBytes = 0
+    const readAsync = (position: number, into: Uint8Array) => {
+      copiedBytes += into.length
+      return file.readAsync(position, into)
+    }
+    const counting = { path, underlying: file, readAsync } as DiskFile
+    writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: counting })))
     writer.end()
-    await Promise.all(taken)
-    return (await received).equals(Buffer.concat(pieces.flat().map(inMemory))) && writer.queuedBytes === 0
-  })
-  await t.resolves(fc.assert(property, { seed: 1, numRuns: 40 }))
-})
+    while (copiedBytes === 0) await loopTurn()
+    t.ok((await buffer(peer)).equals(Buffer.concat(Array(12).fill(CONTENT))))
+    t.equal(copiedBytes < 3 * CONTENT.length, hasSendfile())
+  },
+)
 
-t.test('a range that ends beyond its file is reported as unreadable, and the connection is closed', async (t) => {
-  const { writer, peer } = await connected()
-  let reports = 0
-  const range = rangeOf(CONTENT.length - 100, 200, { onUnreadable: () => reports++ })
-  writer.write([range, Buffer.from('next response')], () => t.fail('the write has not finished'))
-  const received = await buffer(peer)
-  t.same(received, CONTENT.subarray(-100).subarray(0, received.length))
-  t.equal(reports, 1)
-})
-
-t.test('a range that is larger than the socket buffers is sent whole, and little of it is copied', async (t) => {
-  const { writer, peer } = await connected()
-  let copiedBytes = 0
-  const readAsync = (position: number, into: Uint8Array) => {
-    copiedBytes += into.length
-    return file.readAsync(position, into)
-  }
-  const counting = { path, underlying: file, readAsync } as DiskFile
-  writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: counting })))
-  writer.end()
-  while (copiedBytes === 0) await loopTurn()
-  t.ok((await buffer(peer)).equals(Buffer.concat(Array(12).fill(CONTENT))))
-  t.equal(copiedBytes < 3 * CONTENT.length, hasSendfile())
-})
-
-t.test('a peer that closes its sending side during a range still receives the whole range', async (t) => {
-  const { socket, writer, peer } = await connected()
-  writer.write(Array(12).fill(rangeOf(0, CONTENT.length)))
-  socket.on('end', () => writer.end()).resume()
-  peer.end()
-  await once(socket, 'end')
-  t.equal((await buffer(peer)).length, 12 * CONTENT.length)
-})
+t.test(
+  'a peer that closes its sending side while it is receiving a file range still receives the whole range',
+  async (t) => {
+    const { socket, writer, peer } = await connected()
+    writer.write(Array(12).fill(rangeOf(0, CONTENT.length)))
+    socket.on('end', () => writer.end()).resume()
+    peer.end()
+    await once(socket, 'end')
+    t.equal((await buffer(peer)).length, 12 * CONTENT.length)
+  },
+)
 
 t.test('a file that is closed during a read on the thread pool keeps its descriptor until the read ends', async (t) => {
   const closing = createSystemDisk().open(path) as SystemFile
@@ -104,13 +116,16 @@ t.test('a file that is closed during a read on the thread pool keeps its descrip
   await t.rejects(closing.readAsync(0, Buffer.alloc(1)), { code: 'EBADF' })
 })
 
-t.test('sendfile reaches the right peer even if the socket is closed before the thread runs', async (t) => {
-  if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
-  const { socket, peer } = await connected()
-  // Key derivations occupy all threads of the pool, so that the call of sendfile has to wait.
-  for (let i = 0; i < 8; i++) pbkdf2('secret', 'salt', 5000, 8, 'sha256', () => {})
-  const sent = (file as SystemFile).whileOpen((fd) => sendfile(descriptorOf(socket)!, fd, 0, 1000))
-  socket.destroy()
-  t.equal(await sent, 1000)
-  t.same(await buffer(peer), CONTENT.subarray(0, 1000))
-})
+t.test(
+  'sendfile reaches the right peer even if the socket is closed while the call still waits for the thread pool',
+  async (t) => {
+    if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
+    const { socket, peer } = await connected()
+    // Key derivations occupy all threads of the pool, so that the call of sendfile has to wait.
+    for (let i = 0; i < 8; i++) pbkdf2('secret', 'salt', 5000, 8, 'sha256', () => {})
+    const sent = (file as SystemFile).whileOpen((fd) => sendfile(descriptorOf(socket)!, fd, 0, 1000))
+    socket.destroy()
+    t.equal(await sent, 1000)
+    t.same(await buffer(peer), CONTENT.subarray(0, 1000))
+  },
+)

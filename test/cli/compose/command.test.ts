@@ -24,7 +24,7 @@ const servicesOf = async (t: Test, services: object) => {
 const broker = (environment: object = {}) => ({ image: 'wurstmeister/kafka', environment })
 
 t.test(
-  'odradek compose converts a file with ZooKeeper, registry and UI to a KRaft quorum, keeping comments and anchors',
+  'odradek compose converts a stack of Kafka, ZooKeeper, a schema registry and a UI to a KRaft quorum, and keeps the YAML comments and anchors',
   async (t) => {
     const { code, stdout, stderr, file } = await compose(t, sample('stack'))
     t.same([code, stdout, String(file)], [0, sample('stack.odradek'), sample('stack')])
@@ -58,33 +58,39 @@ t.test('--write keeps CRLF, a byte-order mark and UTF-16', async (t) => {
   }
 })
 
-t.test('a file that is no YAML or has no Kafka is refused with a line number, and is not written', async (t) => {
-  const laughs = Array.from({ length: 30 }, (_, level) => `l${level + 1}: &l${level + 1} [*l${level}, *l${level}]`)
-  const cases = [
-    ['services:\n  kafka:\n    image: a\n   ports: []\n', /FILE, line 4: this is not valid YAML/],
-    ['services:\n  kafka: *missing\n', /FILE, line 2: .*no anchor &missing/],
-    ['name: shop\nservices:\n  db:\n    image: postgres\n', /FILE, line 2: no service is a broker/],
-    ['', /FILE, line 1: no service is a broker/],
-    [`l0: &l0 x\n${laughs.join('\n')}`, /FILE, line \d+: the file is too large/],
-    ['a: &a [*a]', /FILE, line 1: .*too deeply nested/],
-  ] as const
-  for (const [text, stderr] of cases) {
-    const { file, ...result } = await compose(t, text, '--write')
-    t.match({ ...result, isUnchanged: String(file) === text }, { code: 1, stderr, isUnchanged: true })
-  }
-})
+t.test(
+  'a file that is not valid YAML or has no Kafka broker is refused with a line number, and is left unchanged',
+  async (t) => {
+    const laughs = Array.from({ length: 30 }, (_, level) => `l${level + 1}: &l${level + 1} [*l${level}, *l${level}]`)
+    const cases = [
+      ['services:\n  kafka:\n    image: a\n   ports: []\n', /FILE, line 4: this is not valid YAML/],
+      ['services:\n  kafka: *missing\n', /FILE, line 2: .*no anchor &missing/],
+      ['name: shop\nservices:\n  db:\n    image: postgres\n', /FILE, line 2: no service is a broker/],
+      ['', /FILE, line 1: no service is a broker/],
+      [`l0: &l0 x\n${laughs.join('\n')}`, /FILE, line \d+: the file is too large/],
+      ['a: &a [*a]', /FILE, line 1: .*too deeply nested/],
+    ] as const
+    for (const [text, stderr] of cases) {
+      const { file, ...result } = await compose(t, text, '--write')
+      t.match({ ...result, isUnchanged: String(file) === text }, { code: 1, stderr, isUnchanged: true })
+    }
+  },
+)
 
-t.test('brokers with different ZooKeepers stay separate clusters, and each gets its own registry', async (t) => {
-  const { services } = await servicesOf(t, {
-    a: broker({ KAFKA_ZOOKEEPER_CONNECT: 'zk-a:2181' }),
-    b: broker({ KAFKA_ZOOKEEPER_CONNECT: 'zk-b:2181' }),
-    schemas: { image: 'confluentinc/cp-schema-registry', environment: { SERVERS: 'PLAINTEXT://b:9092' } },
-  })
-  t.strictSame(services, {
-    a: { image: 'odradek' },
-    b: { image: 'odradek', command: 'start --schema-registry 8081', networks: { default: { aliases: ['schemas'] } } },
-  })
-})
+t.test(
+  'brokers that use different ZooKeeper services remain separate clusters, and each cluster gets its own schema registry',
+  async (t) => {
+    const { services } = await servicesOf(t, {
+      a: broker({ KAFKA_ZOOKEEPER_CONNECT: 'zk-a:2181' }),
+      b: broker({ KAFKA_ZOOKEEPER_CONNECT: 'zk-b:2181' }),
+      schemas: { image: 'confluentinc/cp-schema-registry', environment: { SERVERS: 'PLAINTEXT://b:9092' } },
+    })
+    t.strictSame(services, {
+      a: { image: 'odradek' },
+      b: { image: 'odradek', command: 'start --schema-registry 8081', networks: { default: { aliases: ['schemas'] } } },
+    })
+  },
+)
 
 t.test('brokers whose ids were generated through ZooKeeper get node ids starting at 1', async (t) => {
   const environment = { KAFKA_ZOOKEEPER_CONNECT: 'zk', KAFKA_BROKER_ID: -1 }

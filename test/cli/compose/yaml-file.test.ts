@@ -11,13 +11,13 @@ const TEXT = readFileSync('test/cli/compose/files/stack.yml', 'utf8').replaceAll
 const mappingsIn = (value: Value): Mapping[] =>
   typeof value === 'string' ? [] : [...(isMapping(value) ? [value] : []), ...Object.values(value).flatMap(mappingsIn)]
 
-t.test('a file whose content has not changed keeps its text', async (t) => {
+t.test('parsing a YAML file and printing it without changes gives exactly the original text', async (t) => {
   const file = new YamlFile('file', TEXT)
   t.equal(file.print(file.read()), TEXT)
 })
 
 t.test(
-  'after random removals and changes, also of anchored nodes, the YAML text parses to the expected content',
+  'after YAML nodes, including those with anchors, are removed or changed at random, the printed text parses to the expected content',
   async (t) => {
     const text = fc.oneof(fc.string({ minLength: 1 }), fc.constantFrom('a: b', '#', '*x', '22:22', 'two\nlines', '- x'))
     const value = fc.option(fc.oneof(text, fc.array(text, { maxLength: 2 })), { freq: 2 })
