@@ -39,7 +39,7 @@ export function checksumOfBatches(batches: readonly BatchView[], sofar: number):
   let [crc, readTo] = [sofar, start]
   for (const batch of batches) {
     if (batch.sizeInBytes < COMBINE_FROM_BYTES) continue
-    // The checksum of a batch covers its bytes from the attributes on.
+    // The checksum of a batch covers the bytes from the attributes field to the end of the batch.
     const coveredFrom = batch.start + BatchField.ATTRIBUTES
     crc = combine(crc32c(buffer, readTo, coveredFrom, crc), batch.crc, batch.end - coveredFrom)
     readTo = batch.end

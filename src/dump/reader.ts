@@ -17,7 +17,7 @@ import {
 
 const READ_BYTES = 1024 * 1024
 
-/** Facts about the records of a topic, which are collected while its files are verified. */
+/** Statistics about the records of a topic. They are collected while the topic's files in the dump are verified. */
 export interface TopicFacts {
   records: number
   /**
@@ -25,7 +25,7 @@ export interface TopicFacts {
    * It is Infinity if no batch has a timestamp.
    */
   oldestMs: number
-  /** The size of the largest partition. */
+  /** The size of the topic's largest partition, in bytes. */
   partitionBytes: number
 }
 
@@ -137,7 +137,8 @@ async function* readSegment(realDir: string, file: string, segment: DumpedSegmen
       const { bytesRead } = await handle.read(buffer, 0, buffer.length, position)
       const chunk = [...batches(buffer, 0, bytesRead)]
       if (chunk.length === 0) {
-        // The first batch is larger than the buffer, so it is read again with its own size.
+        // The first batch does not fit in the buffer, so read it again into a buffer of the size that its header
+        // states.
         wanted = bytesRead < HEADER_UP_TO_MAGIC ? Number.POSITIVE_INFINITY : claimedBatchSize(buffer, 0)
         if (wanted > size - position) throw new Error(`the batch at byte ${position} is cut short`)
         continue

@@ -63,7 +63,7 @@ function privateDirectory(parent: string, name: string): string {
   const directory = join(fs.realpathSync(parent), name)
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
   const stats = fs.lstatSync(directory)
-  // On Windows each user has a cache and a temporary directory that other users cannot open.
+  // Windows needs no such check, because a user's cache directory and temporary directory are already private there.
   if (!IS_WINDOWS && (!stats.isDirectory() || stats.uid !== process.getuid!() || othersMayWrite(stats)))
     throw sharedDirectory(directory)
   return directory

@@ -41,7 +41,8 @@ export function unpack(
     try {
       replace(target, inflateRawSync(compressed(file.path)))
     } catch (error) {
-      // Windows cannot replace a file that another process has just written and loaded.
+      // Windows cannot replace a file that another process has just written and loaded. The error does not matter if
+      // the existing file is intact.
       if (!isIntact(target, file, chunk)) throw error
     }
   }

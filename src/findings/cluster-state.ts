@@ -16,7 +16,7 @@ export interface ClusterState extends Report {
   readonly brokers: readonly number[]
   /** The ids of the brokers and controllers that are down or cut off, even if the metadata still lists them. */
   readonly down: readonly number[]
-  /** The ids of the brokers that have answered, and are not cut off. */
+  /** The ids of the brokers that have answered and have not lost contact with the active controller. */
   readonly answering: readonly number[]
   /** The node id of the active controller. It is null if there is no active controller, or if it is unknown. */
   readonly controllerId: number | null

@@ -9,7 +9,9 @@ import { count, sentence } from './words.ts'
 const MAX_OF_A_KIND = 20
 
 export interface Report {
-  /** The findings, with errors before warnings, and with the cluster's own state first. */
+  /**
+   * The findings. Errors come before warnings. Within each severity, the findings about the cluster itself come first.
+   */
   readonly findings: readonly Finding[]
   /** Sentences for the user that say which checks could not run, and why. */
   readonly unchecked: readonly string[]

@@ -40,7 +40,7 @@ export interface Span extends LedPartition {
  */
 export class Survey {
   readonly client: Client
-  /** The state of the nodes, with its findings. */
+  /** The state of the cluster's nodes, including the problems that were found in that state. */
   readonly state: ClusterState
   readonly unchecked = new Unchecked()
   topics: ReadonlyMap<string, TopicMetadata> = new Map()
@@ -52,7 +52,7 @@ export class Survey {
   readonly groups = new Map<string, Group>()
   /** What the brokers have observed of their clients. A client has one entry for each broker that has seen it. */
   readonly clients: ClientEvidence[] = []
-  /** What the leaders have observed of their partitions, by partitionKey. */
+  /** The history that each partition's leader has recorded for the partition. The key is the partitionKey. */
   readonly partitionHistory = new Map<string, PartitionEvidence>()
   readonly truncations: (TruncationEvidence & { readonly nodeId: number })[] = []
   /**
@@ -60,7 +60,7 @@ export class Survey {
    */
   readonly acksOneClients = new Map<string, string>()
   readonly groupHistory = new Map<string, GroupEvidence>()
-  /** The topics that a broker has created because a client asked for them, by name. */
+  /** The topics that a broker has created automatically because a client asked for them. The key is the topic name. */
   readonly autoCreated = new Map<string, Evidence['autoCreated'][number]>()
   /** The time on the clock of each broker that has sent its history, by broker id. */
   readonly #clocks = new Map<number, number>()

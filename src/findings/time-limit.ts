@@ -2,7 +2,7 @@ import { ExpectedError } from '../../protocol/expected-error.ts'
 import type { System } from '../base/ports.ts'
 import { ClientError } from '../client/client-error.ts'
 
-/** The error for a request that has no response at the end of a time limit. */
+/** The error for a request that was not answered within its time limit. */
 export class NoAnswer extends ClientError {
   constructor(waitedMs: number) {
     super(`There was no answer within ${Math.round(waitedMs / 100) / 10} s.`)
@@ -36,7 +36,7 @@ export class TimeLimit {
     return new TimeLimit(this.#system, share * this.#lengthMs, this.#startMs)
   }
 
-  /** Settles as `answer` does, or rejects with NoAnswer at the end of the limit. */
+  /** Returns the result of `answer`, but rejects with NoAnswer if the time limit expires first. */
   within<Answer>(answer: Promise<Answer>): Promise<Answer> {
     const { timers } = this.#system
     // Wait for at least a twentieth of the time limit, even if earlier requests have used up the limit.

@@ -26,7 +26,10 @@ export class BodyTooLarge extends HttpError {
 const notAnObject = (reason?: string): HttpError =>
   new HttpError(400, `the body must be a JSON object${reason === undefined ? '' : `: ${reason}`}`)
 
-/** Returns the body as a JSON object, which is empty if there is no body. @throws HttpError */
+/**
+ * Parses the request body as a JSON object. Returns an empty object if there is no body. Throws an HttpError if the
+ * body is too large or is not a JSON object.
+ */
 export async function readJsonBody(
   incoming: IncomingMessage,
   maxBytes: number,

@@ -4,7 +4,9 @@ import { ownLoopTurn } from '../base/system/loop-turns.ts'
 const STEP_BYTES = 1024 * 1024
 /** A long JSON array is parsed in pieces. Each piece ends at the first comma between items after this many bytes. */
 const PIECE_BYTES = 64 * 1024
-/** The nesting depth of the items of a list that is a field of the outermost object. */
+/**
+ * The nesting depth inside an array that is a top-level field of the body, such as the array in `{"records": [...]}`.
+ */
 const LIST_DEPTH = 2
 
 const QUOTE = 0x22

@@ -8,7 +8,7 @@ export interface ApiDescription {
   readonly endpoints: readonly EndpointDescription[]
   /** The description of each HTTP error status, by status code. */
   readonly failures: Readonly<Record<number, string>>
-  /** The schemas to which the endpoints refer by name. `Error` is the body of a failure. */
+  /** The schemas to which the endpoints refer by name. The `Error` schema describes the body of an error response. */
   readonly schemas: Readonly<Record<'Error', Shape<unknown>>>
 }
 

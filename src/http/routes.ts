@@ -39,7 +39,7 @@ export interface Route {
   run(request: HttpRequest, path: Readonly<Record<string, string>>): Reply | Promise<Reply>
 }
 
-/** Refuses a request by throwing an HttpError. */
+/** An access check that runs before a route. To refuse the request, it throws an HttpError. */
 export type Guard = (request: HttpRequest) => unknown
 
 /** Groups the HTTP routes of one feature with the access check and the error handling that they share. */
@@ -51,7 +51,7 @@ export interface RouteTable {
   readonly hasAllPaths?: boolean
   /** If true, extra slashes are ignored, so that `//a/` matches the path `/a`. */
   readonly ignoresExtraSlashes?: boolean
-  /** Returns the reply to whatever the guard, the router or a route has thrown. */
+  /** Converts an error that the guard, the router or a route has thrown into an HTTP reply. */
   failure(error: Error): Reply
 }
 

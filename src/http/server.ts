@@ -20,7 +20,7 @@ export interface HttpServer {
 
 export interface HttpServerOptions {
   readonly at: HttpAddress
-  /** The configuration key that set the address. The error message for a port in use names it. */
+  /** The configuration key that set the address. If the port is already in use, the error message names this key. */
   readonly key: string
   readonly tables: readonly RouteTable[]
   /**

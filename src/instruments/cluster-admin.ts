@@ -45,7 +45,7 @@ export async function prepareRegistry(view: ClusterView, schemas: readonly Start
   await applied(view, (image) => image.offset >= offset)
 }
 
-/** Makes a replica the leader, and the preferred leader from now on. */
+/** Moves the leadership of a partition to the node `nodeId`, and makes that node the partition's preferred leader. */
 export async function moveLeader(view: ClusterView, topic: string, index: number, nodeId: number): Promise<void> {
   const { partitions } = view.topic(topic)
   const current = partitions.get(index)

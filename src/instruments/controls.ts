@@ -165,9 +165,9 @@ export interface RecordFields {
    * to partition 0.
    */
   readonly partition?: number | undefined
-  /** Encodes the key by the latest schema of this subject of the schema registry. */
+  /** The schema registry subject whose latest schema is used to encode the key. */
   readonly keySubject?: string | undefined
-  /** Encodes the value by the latest schema of this subject, such as `orders-value`. */
+  /** The schema registry subject whose latest schema is used to encode the value, such as `orders-value`. */
   readonly valueSubject?: string | undefined
   /** For Protobuf: the name of the key's message type. The default is the first message type in the schema. */
   readonly keyMessage?: string | undefined
@@ -185,7 +185,7 @@ export interface ProducedRecord {
 export interface CommittedOffset {
   readonly topic: string
   readonly partition: number
-  /** Offset of the next record that the group reads. */
+  /** The offset of the next record that the group will read. */
   readonly offset: number
 }
 
@@ -198,7 +198,7 @@ export interface GroupState {
 
 /** Lets a test inject faults, set the clock, and write, read and reset the data of a broker or a cluster. */
 export interface TestControls {
-  /** Makes the broker answer some requests with errors, late or not at all. */
+  /** Injects faults, which make the broker fail selected requests, delay them or leave them unanswered. */
   readonly faults: Faults
   readonly clock: TestClock
   readonly activity: Activity
@@ -228,14 +228,17 @@ export interface TestControls {
     options: MessageWaitOptions & DecodeOptions,
   ): Promise<DecodedMessage<Value>[]>
   waitForMessages(topic: string, goal: number | MessageTest, options?: MessageWaitOptions): Promise<StoredMessage[]>
-  /** Resolves when all members of a group have their partitions; rejects after 10 seconds. */
+  /**
+   * Resolves when every member of a group has received its partition assignment. By default, it rejects after 10
+   * seconds.
+   */
   waitForGroup(groupId: string, options?: GroupWaitOptions): Promise<GroupState>
   /**
    * Waits until a group has consumed all records of its topics and committed its offsets, and resolves with those
    * offsets. By default it rejects after 10 seconds.
    */
   waitForNoLag(groupId: string, options?: LagWaitOptions): Promise<CommittedOffset[]>
-  /** Makes the replica on a node the leader of a partition. */
+  /** Moves the leadership of a partition to the node `nodeId`, which must have a replica of the partition. */
   moveLeader(topic: string, partition: number, nodeId: number): Promise<void>
   /**
    * Deletes topics, schemas, groups, open transactions and faults. Then it recreates the schemas, topics and initial

@@ -24,13 +24,19 @@ export function listOfRecords(records: unknown, source: string): readonly unknow
   throw new TypeError(`${source} needs a list of records, such as [{ key: 'a', value: 'b' }]`)
 }
 
-/** Validates and yields the records one by one. @throws TypeError that names the record */
+/**
+ * Validates and yields the records one by one. For an invalid record, it throws a TypeError that gives the record's
+ * position.
+ */
 export function* checkedRecords(records: readonly unknown[], source: string, from = 0): Generator<PlacedRecord> {
   for (let index = from; index < records.length; index++)
     yield checkedRecord(records[index], `${source}, record ${index + 1}`)
 }
 
-/** Checks all records at once. @throws TypeError that names the record */
+/**
+ * Validates all records and returns them. For an invalid record, it throws a TypeError that gives the record's
+ * position.
+ */
 export const recordsToWrite = (records: unknown, source: string): PlacedRecord[] => [
   ...checkedRecords(listOfRecords(records, source), source),
 ]

@@ -9,7 +9,7 @@ import { checkOptionNames } from './waits.ts'
 /** The number of bytes to read in order to find the first batch after an offset. */
 const PEEK_BYTES = 4096
 
-/** Resolves when all members of a group have their partitions. */
+/** Resolves when every member of a group has received its partition assignment. */
 export async function waitForGroup(view: ClusterView, groupId: string, options: GroupWaitOptions = {}) {
   checkOptionNames(options, ['timeoutMs', 'members'])
   const { members = 1 } = options

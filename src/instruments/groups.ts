@@ -38,7 +38,7 @@ export async function groupIdsOf(broker: BrokerPart): Promise<string[]> {
   return (await tryListGroups(connectionTo(broker))).groups.map(({ groupId }) => groupId)
 }
 
-/** Returns the committed offsets of a group in the existing topics. */
+/** Returns the committed offsets of a group. Offsets for topics that no longer exist are left out. */
 export async function findOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
   const answers = await Promise.all(view.brokers.map((broker) => committedOffsets(connectionTo(broker), [groupId])))
   const { offsets = [] } = answers.flat().find(hasSucceeded) ?? {}

@@ -41,7 +41,7 @@ export interface InstrumentsOptions {
   readonly chaos?: { readonly controls: HttpChaos; reset(): Promise<void> }
 }
 
-/** The clock and timers of a node. `alive` is false once a node of a cluster has ended. */
+/** The clock and timers of a node. In a cluster, `alive` becomes false when the node has stopped or been killed. */
 type NodeTime = Pick<System, 'clock' | 'timers'> & { readonly alive?: boolean }
 
 /** The test controls of a broker or a cluster, and the hooks that connect its nodes to them. */

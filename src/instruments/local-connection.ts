@@ -45,7 +45,7 @@ export function transportTo(broker: BrokerPart, { forwards = false } = {}): Tran
   return { versions, send, sendOneWay: send, onClose() {}, close() {} }
 }
 
-/** Returns a message as its receiver would decode it, with all default values. */
+/** Returns a message as its receiver would decode it. In the result, each omitted field has its default value. */
 // biome-ignore lint/suspicious/noExplicitAny: a message with any fields
 function copied(message: Message<any>, version: number, body: unknown): never {
   const writer = new Writer()

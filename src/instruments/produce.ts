@@ -18,7 +18,7 @@ import { connectionTo } from './local-connection.ts'
 
 /** The time limit for the replication of one batch. */
 const TIMEOUT_MS = 10_000
-/** Upper bounds for the bytes that a record and a header take besides their keys and values. */
+/** Upper bounds for the encoded size of a record and of a header, in bytes, not counting their keys and values. */
 const RECORD_OVERHEAD = 36
 const HEADER_OVERHEAD = 10
 
@@ -69,7 +69,9 @@ export async function produce(
   })
 }
 
-/** Returns a topic, and first creates it if `auto.create.topics.enable` allows that. */
+/**
+ * Returns a topic. If the topic does not exist, it is created first, provided that `auto.create.topics.enable` is true.
+ */
 async function topicToWrite(view: ClusterView, name: string): Promise<TopicImage> {
   if (view.findTopic(name) === undefined) {
     const { broker } = await view.controller()
@@ -134,7 +136,7 @@ export async function prepareWrite(
 
 interface Placed extends RecordInput {
   readonly place: string
-  /** The record's index in the list that the caller passed to be written. */
+  /** The record's index in the caller's list of records. */
   readonly position: number
 }
 
@@ -162,13 +164,13 @@ function check(record: Placed, config: TopicConfig, brokerMs: number): void {
 
 interface EncodedBatch {
   readonly bytes: Buffer
-  /** For each record of the batch, its index in the list that the caller passed to be written. */
+  /** For each record of the batch, its index in the caller's list of records. */
   readonly positions: readonly number[]
   /** Identifies the batch's first record in an error message. */
   readonly place: string
 }
 
-/** Gathers the records of one partition into batches that its topic accepts. */
+/** Groups the records of one partition into batches that stay within the topic's limit on the batch size. */
 class PartitionBatches {
   readonly leader: Leader
   readonly closed: EncodedBatch[] = []
@@ -202,7 +204,9 @@ class PartitionBatches {
   }
 }
 
-/** Resolves with the offset of the first record when all in-sync replicas have the batch. */
+/**
+ * Appends a batch and waits until all in-sync replicas have it. Resolves with the offset of the batch's first record.
+ */
 async function append(view: ClusterView, topic: TopicImage, leader: Leader, { bytes, place }: EncodedBatch) {
   const { index } = leader.partition
   const batch = { topic: topic.name, topicId: topic.id, partition: index, records: bytes }

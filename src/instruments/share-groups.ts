@@ -13,7 +13,7 @@ export interface ShareProgress extends Progress {
   readonly partition: number
 }
 
-/** Returns the broker that coordinates the group if it is a share group. */
+/** Returns the broker that coordinates the share group `groupId`, or undefined if there is no such share group. */
 const coordinatorOf = (view: ClusterView, groupId: string): BrokerPart | undefined =>
   view.brokers.find((broker) => broker.groups.shares.describe(groupId).errorCode === ErrorCode.NONE)
 
@@ -89,7 +89,7 @@ export async function shareGroupDelay(view: ClusterView, groupId: string): Promi
   return undefined
 }
 
-/** Returns a share group's first unprocessed offset in each partition in which it has started. */
+/** Returns a share group's first unprocessed offset for each partition in which the group has a start offset. */
 export async function shareOffsets(view: ClusterView, groupId: string): Promise<CommittedOffset[]> {
   return (await shareProgress(view, groupId)).flatMap(({ topic, partition, startOffset, stateBatches }) => {
     let offset = startOffset

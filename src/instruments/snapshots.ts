@@ -133,7 +133,7 @@ export class Snapshots {
   }
 }
 
-/** Returns the settings with which a topic is created again. */
+/** Returns the settings that are needed to recreate a topic as it is now. */
 export const creationOf = ({ name, partitions }: TopicImage, { configs }: MetadataImage): TopicToCreate => ({
   name,
   partitions: partitions.size,

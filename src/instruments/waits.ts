@@ -74,7 +74,9 @@ export class Waits {
       await pause(this.#timers, LOOK_AGAIN_MS)
   }
 
-  /** Settles as `result` does, but rejects if the time limit is reached or the broker stops first. */
+  /**
+   * Returns the outcome of `result`, but rejects if the time limit expires or the broker stops before `result` settles.
+   */
   for<T>(result: Promise<T>, progress: Progress, options: WaitOptions, defaultMs = Infinity): Promise<T> {
     const { timeoutMs = defaultMs } = options
     const describe = (when: string) => {

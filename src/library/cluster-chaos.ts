@@ -57,7 +57,7 @@ export class ClusterChaos {
     await this.close()
   }
 
-  /** Ends the run at once. Call it before the nodes stop. */
+  /** Ends the current chaos run immediately. Call this method before the nodes stop. */
   async close(): Promise<void> {
     const run = this.#run
     this.#run = undefined

@@ -150,7 +150,7 @@ export class ClusterMember {
     await admin?.close()
   }
 
-  /** Resolves when this node hosts its replicas of the topics. */
+  /** Resolves when this node has the topics in its metadata and has set up its replicas of their partitions. */
   async hasTopics(topics: readonly TopicToCreate[]): Promise<void> {
     const { watch, broker } = this.#run!.broker.components!
     await watch.until((image) => topics.every(({ name }) => image.topics.byName.has(name)), TOPICS_APPEAR_MS)

@@ -28,7 +28,7 @@ export const CONTROLLER_LISTENER = 'CONTROLLER'
  * inter.broker.listener.name is set to this name.
  */
 export const NODE_LISTENER = 'NODES'
-/** The default replication factor. A cluster with fewer brokers uses its number of brokers. */
+/** The default replication factor. In a cluster with fewer brokers than this, the default is the number of brokers. */
 const DEFAULT_REPLICATION_FACTOR = 3
 
 /**
@@ -53,11 +53,11 @@ export interface ClusterSetup {
    */
   readonly port: number
   readonly host?: string
-  /** `broker.rack` of nodes 1 to N. */
+  /** The `broker.rack` setting of each node, in the order of the node ids. */
   readonly racks?: readonly string[]
-  /** The schemas to register at the start. */
+  /** The schemas to register when the cluster starts. */
   readonly schemas?: readonly StartSchema[] | undefined
-  /** The dump to load at the start. */
+  /** The dump to load when the cluster starts. */
   readonly dump?: InitialData['dump']
   /** Settings for all nodes. */
   readonly options: Pick<StartOptions, 'flags' | 'environment' | 'file' | 'validateToken' | 'scramUsers'>
@@ -237,7 +237,7 @@ function nodeSetup(
     ...(ports.registry === undefined ? {} : { 'odradek.schema.registry.listener': ports.registry }),
     ...(rack === undefined ? {} : { 'broker.rack': rack }),
   }
-  // These are only defaults for a cluster: a flag, a variable or the user's file overrides them.
+  // This is only a default. A flag, an environment variable or the user's configuration file overrides it.
   const file = { 'default.replication.factor': String(Math.min(brokers, DEFAULT_REPLICATION_FACTOR)), ...options.file }
   const made = setUp({ ...options, file, flags, dataDir: nodeDirectory(setup.dataDir, id), logLevel })
   return { ...made, topics: [], clusterId: setup.clusterId, freshClusterId, maxTailBytes: setup.maxTailBytes }

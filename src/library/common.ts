@@ -87,9 +87,11 @@ export interface Running extends TestControls, AsyncDisposable {
   readonly controlsUrl: string | undefined
   /** The address of the schema registry (in a cluster, on node 1); undefined without the option `schemaRegistry`. */
   readonly schemaRegistryUrl: string | undefined
-  /** The address of the web console, such as `http://127.0.0.1:9080`; undefined without the option `console`. */
+  /**
+   * The address of the web console, such as `http://127.0.0.1:9080`, or undefined if the `console` option is not set.
+   */
   readonly consoleUrl: string | undefined
-  /** The certificates that a client needs; undefined without the option `tls`. */
+  /** The certificates that a client needs, or undefined if the `tls` option is not set. */
   readonly tls: ClientCertificates | undefined
   /** Closes every socket, timer and file, and removes a temporary data directory. Calling it again does nothing. */
   stop(): Promise<void>

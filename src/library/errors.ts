@@ -19,7 +19,7 @@ export const ConfigError: ErrorClass<ConfigError> = Config
 
 /** The error that is thrown if the broker cannot listen on a port. */
 export interface NetworkError extends Error {
-  /** The code of the operating system, such as `EADDRINUSE`. */
+  /** The operating system's error code, such as `EADDRINUSE`. */
   readonly code: string
 }
 export const NetworkError: ErrorClass<NetworkError> = Network

@@ -41,7 +41,7 @@ function checkLogLevel(level: string): void {
     throw new ConfigError(`logLevel ${level}: choose one of ${LOG_LEVELS.join(', ')}`)
 }
 
-/** Returns the setting for the option `asVersion`. @throws ConfigError */
+/** Converts the `asVersion` option to a broker setting. Throws a ConfigError unless it names a known Kafka release. */
 function asVersionSetting(release: string | undefined): Record<string, string> {
   if (release === undefined) return {}
   if (typeof release !== 'string') throw new ConfigError("asVersion must be a string, such as '3.9'")
@@ -50,7 +50,7 @@ function asVersionSetting(release: string | undefined): Record<string, string> {
   return { 'odradek.as.version': release }
 }
 
-/** Returns the settings for the option `controls`. @throws ConfigError */
+/** Converts the `controls` option to broker settings. Throws a ConfigError if the option is not a port number. */
 function controlsSettings(port: number | undefined): Record<string, string> {
   if (port === undefined) return {}
   if (!(Number.isInteger(port) && port >= 0 && port <= MAX_PORT))
@@ -58,7 +58,7 @@ function controlsSettings(port: number | undefined): Record<string, string> {
   return { 'odradek.admin.listener': String(port), 'odradek.controls.enable': 'true' }
 }
 
-/** Returns the setting for the option `console`. @throws ConfigError */
+/** Converts the `console` option to a broker setting. Throws a ConfigError unless it is a boolean or a port number. */
 function consoleSetting(option: boolean | number | undefined, config: Config): Record<string, string> {
   const key = 'odradek.console.listener'
   if (option === undefined || option === false) return {}
@@ -90,7 +90,7 @@ async function registryOf(option: boolean | SchemaRegistryOptions | undefined, c
 export const controlsUrlOf = (address: { readonly host: string; readonly port: number } | undefined) =>
   address && httpUrl(address)
 
-/** Refuses unknown options, so that a misspelt option is not ignored. @throws ConfigError */
+/** Throws a ConfigError for an unknown option, so that a misspelt option is not silently ignored. */
 export function checkOptions(owner: string, options: object, known: readonly string[]): void {
   for (const name of Object.keys(options)) {
     if (known.includes(name)) continue

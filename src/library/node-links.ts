@@ -17,7 +17,7 @@ export class NodeLinks {
     this.#timers = timers
   }
 
-  /** Records the node that listens on a port. */
+  /** Remembers which node listens on a port. */
   register(port: number, nodeId: number): void {
     this.#nodeOfPort.set(port, nodeId)
   }
@@ -36,7 +36,7 @@ export class NodeLinks {
     }
   }
 
-  /** Closes the connections between a node and all others. New connections time out until `heal`. */
+  /** Closes the connections between a node and all other nodes. New connections time out until `heal` is called. */
   isolate(nodeId: number): void {
     this.#isolated.add(nodeId)
     for (const { ends, socket } of [...this.#sockets]) if (ends.includes(nodeId)) socket.destroy()

@@ -28,7 +28,7 @@ export interface ClientCertificates {
 
 /** The settings for SASL authentication of clients. */
 export interface SaslOptions {
-  /** Passwords by user. */
+  /** The password of each user, keyed by user name. */
   users?: Readonly<Record<string, string>>
   /** The SASL mechanisms with which `users` can log in. The default is SCRAM-SHA-256, SCRAM-SHA-512 and PLAIN. */
   mechanisms?: readonly string[]
@@ -75,7 +75,7 @@ export interface TopicOptions {
   partitions?: number
   /** The number of replicas of each partition. The default is the broker's default.replication.factor. */
   replicationFactor?: number
-  /** Topic configs by Kafka's keys: `{ 'cleanup.policy': 'compact' }`. */
+  /** Topic configs, with the same keys as in Apache Kafka, such as `{ 'cleanup.policy': 'compact' }`. */
   config?: Config
   /**
    * The records that the topic has at the start and after each `reset`. A string is the path of a file in the format of

@@ -12,7 +12,10 @@ import type { Config, SchemaOptions, SchemaRegistryOptions } from './option-type
 /** Size limit of a schema file. It allows for UTF-16, which has two bytes for each character and a byte-order mark. */
 const MAX_FILE_BYTES = 2 * MAX_SCHEMA_BYTES + 2
 
-/** Returns the settings and the schemas for the option `schemaRegistry`. @throws ConfigError */
+/**
+ * Converts the `schemaRegistry` option to broker settings and a list of schemas to register. Throws a ConfigError if
+ * the option is invalid.
+ */
 export function registrySetup(given: true | SchemaRegistryOptions, config: Config) {
   const options = given === true ? {} : given
   if (typeof options !== 'object')

@@ -21,7 +21,7 @@ const OPTIONS = ['brokers', 'racks', ...COMMON_OPTIONS]
 
 /** A handle to a cluster whose nodes all run in this process. */
 export interface RunningCluster extends Running, ChaosControls {
-  /** Returns the node with this id, 1 to N. @throws RangeError */
+  /** Returns the node with this id. The ids start at 1. Throws a RangeError if the cluster has no such node. */
   node(id: number): RunningNode
 }
 

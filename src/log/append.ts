@@ -38,7 +38,7 @@ export interface AppendInfo {
    */
   logAppendTimeMs: number
   logStartOffset: number
-  /** True if the batch was appended before; the log is unchanged then. */
+  /** True if the batch is a duplicate of one that is already in the log. In that case nothing was appended. */
   duplicate: boolean
   sizeBytes: number
 }

@@ -37,7 +37,9 @@ export interface CheckpointsOptions {
 /** A partition and the directory of its log. */
 type LogPlace = TopicPartition & { readonly dir: string }
 
-/** Writes the offsets of all logs to the checkpoint files of their log directories. */
+/**
+ * Writes the checkpoint files of the log directories. Each file holds one offset per log, such as its recovery point.
+ */
 export class Checkpoints {
   readonly #options: CheckpointsOptions
 

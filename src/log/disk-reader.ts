@@ -87,7 +87,10 @@ export function runPreferringCache<T>(file: DiskFile, reading: Reading<T>, slabs
   })
 }
 
-/** Like Reading, for reads from several files: each request names the file. */
+/**
+ * A generator that yields read requests and receives the bytes, like `Reading`. It can read from several files, so each
+ * request includes a file path.
+ */
 export type FilesReading<T> = Generator<ReadStep & { readonly path: string }, T, Buffer>
 
 export function* inFile<T>(path: string, reading: Reading<T>): FilesReading<T> {
@@ -121,7 +124,9 @@ export async function runFilesAsync<T>(files: OpenFiles, reading: FilesReading<T
 /** Bytes per read when only batch headers are needed. */
 const SCAN_WINDOW_BYTES = 16 * 1024
 
-/** A batch on disk. The view's buffer is only guaranteed to hold the header. */
+/**
+ * A batch and its position in a file. The buffer behind `batch` holds the batch header, but may not hold the records.
+ */
 export interface LocatedBatch {
   batch: BatchView
   position: number
@@ -151,7 +156,7 @@ export function* findBatch(
   return undefined
 }
 
-/** Returns the batch at `at` if the buffer holds its whole header and the header is plausible. */
+/** Returns the batch at position `at`, provided that its whole header is in the buffer and looks valid. */
 export function headerAt(buffer: Buffer, at: number): BatchView | undefined {
   const size = claimedSize(buffer, at)
   if (size === undefined || buffer.length - at < Math.min(size, BATCH_OVERHEAD)) return undefined

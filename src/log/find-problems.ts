@@ -144,7 +144,7 @@ function problemOfBatches(disk: Disk, path: string): string | undefined {
   }
 }
 
-/** Compares the batches of a segment with each other and with its indexes. */
+/** Checks that the batches of a segment are consistent with each other and with the segment's indexes. */
 function* segmentProblems(disk: Disk, dir: string, base: number, nextBase: number | undefined): Generator<Problem> {
   const found: Problem[] = []
   const nameOf = (suffix: string) => path.basename(segmentFile(dir, base, suffix))
@@ -180,7 +180,7 @@ function* segmentProblems(disk: Disk, dir: string, base: number, nextBase: numbe
 
 type Report = (suffix: string, problem: string) => void
 
-/** Compares the entries of the indexes with the batches, in one pass over both. */
+/** Checks a segment's index entries against its batches. The indexes and the batches are read together, in one pass. */
 class IndexChecks {
   readonly #offsets: OffsetIndex
   readonly #times: TimeIndex

@@ -59,7 +59,7 @@ export class Flusher {
     return Math.min(this.#recoveryPoint, ...ends.map((end) => end - 1))
   }
 
-  /** Adds a closed segment, whose indexes must be flushed too. */
+  /** Notes that a segment was closed, so that the next flush also syncs the segment's indexes. */
   ended(segment: Segment): void {
     this.#ended.add(segment)
   }
@@ -81,12 +81,12 @@ export class Flusher {
     })
   }
 
-  /** Records that a file was created, renamed or removed. */
+  /** Notes that a file in the log's directory was created, renamed or removed. */
   namesChanged(): void {
     this.#dirUnsynced = true
   }
 
-  /** Records that the directory itself was renamed. */
+  /** Notes that the log's directory was renamed, so that the next flush syncs the parent directory. */
   renamed(): void {
     this.#parentUnsynced = true
     this.#namesWanted = true

@@ -103,7 +103,7 @@ export abstract class IndexFile implements Releasable {
     this.free()
   }
 
-  /** Extends the file to its full size, for the active segment. */
+  /** Extends the index file to its maximum size. This is done for the indexes of the active segment. */
   preallocate(): void {
     this.#changed()
     this.#write((file) => file.truncate(this.#maxBytes))

@@ -33,7 +33,7 @@ export class LeaderEpochs {
   #entries: EpochEntry[] = []
   /** The text that leader-epoch-checkpoint currently holds. */
   #saved = ''
-  /** True if the file may differ from the entries. */
+  /** True if leader-epoch-checkpoint may differ from the entries in memory. */
   #changed = false
   /**
    * Counts the writes that have begun. An asynchronous write uses it to detect that a later write has begun, in which
@@ -163,7 +163,10 @@ export class LeaderEpochs {
     return true
   }
 
-  /** Like `save`, but synchronous and synced. A `save` in progress is discarded. */
+  /**
+   * Writes leader-epoch-checkpoint like `save`, but blocks until the file is synced to disk. If a `save` is in
+   * progress, its write is discarded.
+   */
   saveNow(endOffset: number): void {
     this.#writes++
     const text = this.#textBelow(endOffset)
@@ -172,7 +175,7 @@ export class LeaderEpochs {
     this.#saved = text
   }
 
-  /** Returns the new content of the file; undefined if it is up to date. */
+  /** Returns the text to write to leader-epoch-checkpoint, or undefined if that file is already up to date. */
   #textBelow(endOffset: number): string | undefined {
     if (!this.#changed) return undefined
     const entries = this.#entries.filter(({ startOffset }) => startOffset < endOffset)

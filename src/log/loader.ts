@@ -198,7 +198,8 @@ class Loader {
       first = Math.min(first, base)
       end = Math.max(end, content.endOffset)
     }
-    // Replaced segments are removed in order, so if the first of them still exists, they all do.
+    // Compaction removes the segments that it replaces in offset order. So if the first of those segments still exists,
+    // they all do.
     if (damaged !== undefined && this.#names.has(path.basename(segmentFile('', first, LOG_SUFFIX)))) {
       this.#environment.logger.warn('a compacted segment is damaged; keeping the segments that it was to replace', {
         file: fileIn(this.#dir, damaged),
@@ -426,7 +427,7 @@ class Loader {
     return cut
   }
 
-  /** Removes the segments that follow a segment that recovery has truncated. */
+  /** When recovery has truncated a segment, this method removes the segments that come after it. */
   #dropUnreachable(segments: readonly Segment[]): void {
     const first = segments[0]
     if (first === undefined) return

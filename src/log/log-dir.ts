@@ -52,7 +52,7 @@ export class LogDir {
   meta: MetaProperties | undefined
   /** True if the last run shut down cleanly. */
   readonly clean: boolean
-  /** Broker epoch of the last run, if it shut down cleanly and recorded it. */
+  /** The broker epoch of the previous run. It is known only if the broker shut down cleanly and recorded its epoch. */
   readonly lastBrokerEpoch: bigint | undefined
   /** Set when the disk fails; nothing is read or written here afterwards (KIP-112). */
   failure: DiskError | undefined

@@ -20,14 +20,14 @@ export interface Identity {
 
 export interface DirInfo {
   path: string
-  /** Directory id (KIP-858); undefined without a meta.properties. */
+  /** The directory id (KIP-858), or undefined if the directory has no meta.properties file. */
   id: string | undefined
   isOnline: boolean
   /** The error that took the directory offline, or undefined if it is online. */
   failure: DiskError | undefined
 }
 
-/** Disk space and logs of a directory. */
+/** Describes the disk space of a log directory and the logs that it holds. */
 export interface DirUsage {
   path: string
   isOnline: boolean

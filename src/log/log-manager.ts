@@ -345,7 +345,9 @@ export class LogManager {
       if (this.#requestedDirs.size > MAX_REQUESTED_DIRS) this.#requestedDirs.delete(oldest)
   }
 
-  /** Deletes a partition, and its future log: directories are renamed now and removed later. */
+  /**
+   * Deletes a partition's log, and its future log if it has one. Their directories are renamed now and removed later.
+   */
   delete(topic: string, partition: number): void {
     this.deleteFuture(topic, partition)
     this.#delete(this.#logs, partitionDirName({ topic, partition }))
@@ -385,7 +387,7 @@ export class LogManager {
     return log
   }
 
-  /** Cancels the move to another directory. */
+  /** Deletes a partition's future log, which cancels the partition's move to another log directory. */
   deleteFuture(topic: string, partition: number): void {
     this.#delete(this.#futures, partitionDirName({ topic, partition }))
   }
@@ -503,7 +505,9 @@ export class LogManager {
     this.#dirFailureListeners.push(listener)
   }
 
-  /** Takes the log directory that holds `dirPath` offline with all its logs, after a disk failure. */
+  /**
+   * Handles a disk failure at `dirPath`. The log directory that contains this path is taken offline with all its logs.
+   */
   failDir(dirPath: string, error: DiskError): void {
     const dir = this.#dirs.fail(dirPath, error)
     if (dir === undefined) return
@@ -611,7 +615,7 @@ export class LogManager {
     waiting.cancel()
   }
 
-  /** Closes everything without writing, as a crash would. */
+  /** Closes all logs and releases the log directories without writing anything, as a crash would. */
   abandon(): void {
     this.#tasks.stop()
     for (const log of this.#everyLog()) log.abandon()

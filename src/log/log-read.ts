@@ -35,7 +35,10 @@ export interface FetchSlice<Piece = Buffer> {
   bytes: number
   /** True if not even the first batch fits into the result completely. Clients cannot use such a response. */
   firstBatchIncomplete: boolean
-  /** Segment and file position that were read. DelayedFetch compares them with the log's end. */
+  /**
+   * The base offset of the segment that was read. DelayedFetch compares this offset and `position` with the end of the
+   * log.
+   */
   segmentBaseOffset: number
   position: number
   abortedTransactions?: AbortedTransaction[]

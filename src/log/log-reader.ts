@@ -22,7 +22,7 @@ import type { Segment } from './segment.ts'
 /** Number of bytes that `batches` reads ahead. */
 const BATCHES_AT_A_TIME_BYTES = 1024 * 1024
 
-/** The result of a read whose records may be a range of a segment file. */
+/** The result of a read. It either holds the bytes of the records or refers to their range in a segment file. */
 export type SliceToSend = FetchSlice<Buffer | FileRange>
 
 /** Reads a log: recent batches from memory, older ones from disk without blocking the event loop. */

@@ -39,7 +39,7 @@ export class LogState {
   dir: string
   config: TopicConfig
   logStartOffset: number
-  /** Offset of the next record. */
+  /** The offset that the next appended record will get. */
   logEndOffset: number
   /** The offset below which all records have been written to the file, and therefore survive a crash of the process. */
   writtenEndOffset: number
@@ -120,7 +120,7 @@ export class LogState {
     this.purge = { to: Math.max(this.purge.to, offset) }
   }
 
-  /** Writes all appended bytes. @throws DiskError */
+  /** Writes all queued bytes to the segment files. Throws a DiskError if a write fails. */
   writeQueued(): void {
     this.queue.write(this.#onWritten)
   }

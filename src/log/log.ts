@@ -52,14 +52,14 @@ export interface LogOptions {
    * is true.
    */
   hasTopicConfig?: boolean
-  /** True after a clean shutdown. A new directory counts as clean. */
+  /** True if the broker last shut down cleanly. A log whose directory is new is always treated as clean. */
   clean?: boolean
   /** The recovery point from the checkpoint file, or 0 if the file has no entry for the partition. */
   recoveryPoint?: number
   logStartOffset?: number
   highWatermark?: number
   compactedTo?: number
-  /** `producer.id.expiration.ms`; default one day. */
+  /** The value of `producer.id.expiration.ms`. The default is one day. */
   producerIdExpirationMs?: number
   /**
    * Called when `advanceLogStart` has moved the log start offset. The new offset survives a restart only if the
@@ -111,7 +111,9 @@ export class Log {
   #logStartSaved: Promise<void> | undefined
   #hasTopicConfig: boolean
 
-  /** Loads the log in `dir`, with recovery if necessary, or creates a new one. Synchronous. */
+  /**
+   * Synchronously loads the log in `dir`, and recovers it if necessary. If there is no log in `dir`, creates a new one.
+   */
   static open(options: LogOptions): Log {
     return new Log(options, runFilesSync(options.environment.files, Log.#load(options)))
   }
@@ -203,7 +205,7 @@ export class Log {
     return this.#state.gaps.holes
   }
 
-  /** The offset at which the first range of lost records begins, or undefined if none is lost. */
+  /** The offset at which the first range of lost records begins, or undefined if no records are lost. */
   get holeOffset(): number | undefined {
     return this.#state.gaps.holeOffset
   }
@@ -228,7 +230,7 @@ export class Log {
     return this.#state.logStartOffset
   }
 
-  /** Offset of the next record. */
+  /** The offset that the next appended record will get. */
   get logEndOffset(): number {
     return this.#state.logEndOffset
   }
@@ -301,7 +303,7 @@ export class Log {
     return this.#state.producers
   }
 
-  /** True if appended records are not yet written. */
+  /** True if some appended records have not been written to the segment files yet. */
   get hasPending(): boolean {
     return !this.#state.queue.isEmpty
   }
@@ -541,7 +543,7 @@ export class Log {
     return this.#state.epochs
   }
 
-  /** Records that a new leader's epoch begins at `startOffset`, before it appends anything. */
+  /** Notes that a new leader's epoch begins at `startOffset`. This is called before that leader appends any records. */
   assignEpoch(epoch: number, startOffset: number): void {
     this.#state.ensureOnline()
     this.#state.guard(() => this.#state.epochs.assign(epoch, startOffset))
@@ -557,7 +559,7 @@ export class Log {
 
   // The following methods remove records from the end or the start of the log.
 
-  /** Removes all batches that hold `offset` or later ones. Returns false if the log ends below it. */
+  /** Removes every batch that has a record at or above `offset`. Returns false if the log has no such record. */
   truncateTo(offset: number): boolean {
     this.#state.ensureOnline()
     return this.#state.guard(() => this.#truncator.truncateTo(offset))
@@ -648,7 +650,7 @@ export class Log {
 
   // The following methods close the log or take it offline.
 
-  /** Flushes and closes the log: trims the indexes and writes a producer snapshot at the log end. */
+  /** Flushes and closes the log. It also trims the index files and writes a producer snapshot at the log end offset. */
   async close(): Promise<void> {
     const state = this.#state
     if (state.isClosed) return
@@ -662,7 +664,7 @@ export class Log {
   #finish(): void {
     this.#state.writeQueued()
     const { active } = this.#state.segments
-    // The indexes of an empty log need no flush: they read the same if the files are lost.
+    // The indexes of an empty log need no flush, because a missing index file is treated like an empty one.
     if (active.close() && active.sizeBytes > 0) this.#flusher.ended(active)
     const { producers } = this.#state
     const newest = producers.snapshots.latest()
@@ -678,12 +680,15 @@ export class Log {
     this.#state.abandon()
   }
 
-  /** True once the log takes no more requests: it was closed, deleted, or its disk has failed. */
+  /** True once the log accepts no more requests, because it was closed or deleted, or because its disk has failed. */
   get isClosed(): boolean {
     return this.#state.isClosed
   }
 
-  /** Takes the log and its directory offline, after a disk failure outside of its own operations. */
+  /**
+   * Takes the log and its log directory offline. Code outside this class calls it when a disk operation on the log
+   * fails.
+   */
   fail(error: DiskError): void {
     this.#state.fail(error)
   }

@@ -40,19 +40,25 @@ export class OffsetIndex extends IndexFile {
     return { offset: this.baseOffset + this.#entries[2 * entry]!, position: this.#entries[2 * entry + 1]! }
   }
 
-  /** Returns the last entry; the start of the segment if there is none. */
+  /** Returns the last entry. If the index is empty, returns the offset and position at which the segment starts. */
   last(): OffsetPosition {
     return this.count === 0 ? { offset: this.baseOffset, position: 0 } : this.entry(this.count - 1)
   }
 
-  /** Like `last`, for the index of a closed segment, but does not load the other entries. */
+  /**
+   * Returns the same result as `last`, but without loading the other entries. Use it only for the index of a closed
+   * segment.
+   */
   peekLast(): OffsetPosition {
     if (this.isLoaded) return this.last()
     const slot = this.readLastSlot()
     return { offset: this.baseOffset + (slot?.readInt32BE(0) ?? 0), position: slot?.readInt32BE(4) ?? 0 }
   }
 
-  /** Returns the last entry at or below `offset`; the start of the segment if there is none. */
+  /**
+   * Returns the last entry at or below `offset`. If there is none, returns the offset and position at which the segment
+   * starts.
+   */
   lookup(offset: number): OffsetPosition {
     const found = this.#firstFrom(offset + 1) - 1
     return found < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(found)

@@ -11,7 +11,7 @@ interface OpenFile {
   users: number
   /** True if the file was renamed, removed or replaced. It is then closed when its last user is done. */
   dropped: boolean
-  /** The number of `lease` calls that are holding this file open and have not been released yet. */
+  /** The number of unreleased leases on this file. Each lease keeps the file open. */
   leases: number
 }
 

@@ -250,7 +250,7 @@ export class ProducerState {
     return first
   }
 
-  /** Removes completed transactions whose marker is below the high watermark. */
+  /** Stops tracking the completed transactions whose markers are now below the high watermark. */
   onHighWatermark(highWatermark: number): void {
     for (const [firstOffset, lastOffset] of this.#unreplicated) {
       if (lastOffset >= highWatermark) continue

@@ -37,7 +37,7 @@ export class ReadAhead {
   readonly #slabs: SlabPool
   readonly #clock: Clock
   readonly #disk: Disk
-  /** The reads that no consumer has taken yet, oldest first. */
+  /** The prefetches whose bytes no reader has requested yet, oldest first. */
   readonly #waiting = new Set<Ahead>()
   #bytes = 0
 
@@ -47,7 +47,7 @@ export class ReadAhead {
     this.#disk = disk
   }
 
-  /** Size of the reads that no reader has taken yet. */
+  /** The number of prefetched bytes that no reader has requested yet. */
   get bytes(): number {
     return this.#bytes
   }
@@ -74,7 +74,9 @@ export class ReadAhead {
     this.#bytes += length
   }
 
-  /** Returns the requested bytes if they are being read ahead. The caller must release them. */
+  /**
+   * Returns the requested bytes if a prefetch for them has been started. The caller must release the returned buffer.
+   */
   take(segment: Segment, { position, length }: ReadStep): Promise<Buffer | undefined> | undefined {
     for (const ahead of this.#waiting) {
       if (ahead.segment !== segment || ahead.position !== position) continue

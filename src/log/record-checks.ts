@@ -31,7 +31,10 @@ export class RecordValidationError extends ProtocolError {
 /** The result of validating a producer's records, if they are valid. */
 export interface CheckedRecords {
   readonly maxTimestamp: Int64
-  /** The batch to store instead, if the records needed another codec or format. */
+  /**
+   * If the records had to be converted to another codec or format, this is the converted batch, which is stored in
+   * place of the original.
+   */
   readonly rewritten: Buffer | undefined
 }
 

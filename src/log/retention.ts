@@ -48,7 +48,7 @@ export class Retention {
       : unreachable
   }
 
-  /** Removes the oldest segments as long as at least retention.bytes remain. */
+  /** Removes the oldest segments, but stops before the size of the log would fall below retention.bytes. */
   #removeExcess(maxSegments: number): number {
     const { segments, config } = this.#log
     const limit = config['retention.bytes']

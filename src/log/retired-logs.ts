@@ -114,7 +114,7 @@ export class RetiredLogs {
     })
   }
 
-  /** Closes the logs that are still open. Their directories are removed after the next start. */
+  /** Closes the deleted logs that are still open. Their directories are removed after the broker restarts. */
   close(): void {
     for (const log of this.#deleting.values()) log?.abandon()
   }

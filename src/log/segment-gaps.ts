@@ -70,7 +70,10 @@ export class SegmentGaps {
     this.#isUnsaved = true
   }
 
-  /** Accepts the loss of records: from now on their ranges count as gaps that compaction has left. */
+  /**
+   * Accepts that the missing records are lost. From now on, their offset ranges are treated like gaps left by
+   * compaction.
+   */
   acceptHoles(): void {
     for (const hole of this.#holes) this.allow(hole)
     this.#holes = []

@@ -40,7 +40,7 @@ export interface SegmentOptions {
   baseOffset: number
   maxIndexBytes: number
   createdMs: number
-  /** True if the files do not exist, or if their content is to be ignored. */
+  /** True if the segment's files do not exist yet, or if their content must be ignored. */
   fresh: boolean
   /** A suffix, such as .cleaned, for the names of all files of the segment. By default there is none. */
   suffix?: string
@@ -75,7 +75,10 @@ export class Segment {
   /** Bytes known to be synced to disk. */
   flushedBytes = 0
   createdMs: number
-  /** Random reduction of segment.ms (segment.jitter.ms), so that segments do not all roll at once. */
+  /**
+   * A random time of up to segment.jitter.ms. It is subtracted from segment.ms so that segments do not all roll
+   * together.
+   */
   rollJitterMs = 0
   readonly #disk: Disk
   readonly #files: OpenFiles
@@ -124,7 +127,7 @@ export class Segment {
     return segmentFile(this.#dir, this.baseOffset, kind) + this.#suffix
   }
 
-  /** Creates the files of a new, empty segment; index files get their full size at once. */
+  /** Creates the files of a new, empty segment. The index files are preallocated to their maximum size. */
   create(preallocateBytes = 0): void {
     this.#files.use(
       this.path,
@@ -137,7 +140,7 @@ export class Segment {
     this.preallocateIndexes()
   }
 
-  /** Reads the size of an existing file. */
+  /** Initializes a segment that already exists on disk from the size of its log file. */
   openExisting(): void {
     this.sizeBytes = this.#disk.stat(this.path)?.size ?? 0
     this.writtenBytes = this.sizeBytes
@@ -186,7 +189,7 @@ export class Segment {
     return timestamp >= 0 ? timestamp : this.modifiedMs
   }
 
-  /** Returns whether the indexes can hold `lastOffset`, which they store relative to the base. */
+  /** Returns whether `lastOffset` fits in the indexes, which store offsets relative to the segment's base offset. */
   holdsOffset(lastOffset: number): boolean {
     return lastOffset - this.baseOffset <= MAX_RELATIVE_OFFSET
   }
@@ -417,7 +420,10 @@ export class Segment {
     return offset >= this.baseOffset && offset < this.readEndOffset()
   }
 
-  /** Returns the offset after the last batch, found by reading headers from the last index entry. */
+  /**
+   * Returns the offset after the last batch. To find it, this method reads the batch headers from the last indexed
+   * position to the end of the file.
+   */
   readEndOffset(): number {
     if (this.writtenBytes === 0) return this.baseOffset
     let end = this.baseOffset
@@ -542,7 +548,10 @@ export class Segment {
     return end
   }
 
-  /** Returns the largest timestamp from the last time index entry and the batches after it. */
+  /**
+   * Returns the segment's largest timestamp. It starts with the last entry of the time index, and then checks the
+   * batches that follow that entry.
+   */
   #readMaxTimestamp(): TimestampOffset {
     let max = this.timeIndex.last()
     const from = this.offsetIndex.lookup(max.offset).position
@@ -555,7 +564,10 @@ export class Segment {
     return max
   }
 
-  /** Renames the files to .deleted; `removeFiles` follows after file.delete.delay.ms. */
+  /**
+   * Adds the suffix .deleted to the names of the segment's files. `removeFiles` removes them after
+   * file.delete.delay.ms.
+   */
   markDeleted(): void {
     this.isRemoved = true
     this.renameTo(DELETED_SUFFIX)

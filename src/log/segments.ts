@@ -54,12 +54,12 @@ export class Segments {
     return this.#segments[this.#after(segment.baseOffset)]
   }
 
-  /** Returns the segments with offsets at or above `offset`. */
+  /** Returns the segment that holds `offset` and all later segments. */
   from(offset: number): Segment[] {
     return this.#segments.slice(Math.max(0, this.#after(offset) - 1))
   }
 
-  /** Yields the segments from `first` on that may have markers of aborted transactions. */
+  /** Yields the segments that may contain abort markers. Segments before `first` are skipped. */
   *withAbortsFrom(first: Segment): Generator<Segment, void, undefined> {
     this.#withAborts ??= this.#segments.slice(0, -1).filter(hasAborts)
     const closed = this.#withAborts

@@ -12,7 +12,7 @@ import { LogDirError } from './log-dirs.ts'
  * because the Raft layer loads it.
  */
 const FOREIGN_DIRS = new Set(['__cluster_metadata-0', 'remote-log-index-cache', 'lost+found'])
-/** The interval between the progress messages that are logged while loading the logs takes long. */
+/** If the logs take a long time to load, a progress message is logged at this interval. */
 const STILL_LOADING_MS = 1000
 
 export interface StoredLogsOptions {
@@ -27,7 +27,7 @@ export interface StoredLogsOptions {
   onLoaded(log: Log): void
   /** Called if a log had records at the last clean shutdown, but its directory is missing now. */
   onMissing(): void
-  /** Called with the directory of each log that was deleted before this start. */
+  /** Called with the directory of each log that was deleted during an earlier run of the broker. */
   onDeleted(dir: string): void
   onFailure(dir: LogDir, error: DiskError): void
 }

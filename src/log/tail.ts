@@ -45,7 +45,7 @@ const MAX_ARENA_BYTES = 64 * 1024
 export interface Chunk {
   readonly tail: Tail
   readonly segment: Segment
-  /** Position of the first byte in the segment file. */
+  /** The position in the segment file at which these bytes begin. */
   readonly position: number
   readonly buffer: Buffer
   /** Number of bytes of `buffer` that hold batches. */
@@ -121,7 +121,7 @@ export class TailMemory {
   }
 
   /**
-   * Releases chunks neither written nor read since `beforeMs`.
+   * Releases the chunks that have not been written or read since `beforeMs`.
    *
    * @returns whether any chunk is left
    */
@@ -144,7 +144,7 @@ export interface KeptBytes {
   end: number
 }
 
-/** An in-memory cache of the newest batches of one log, without gaps. */
+/** An in-memory cache of the newest batches of one log. The cached batches are always consecutive. */
 export class Tail {
   readonly #memory: TailMemory
   readonly #limit: number
@@ -313,7 +313,7 @@ export interface TailSlice {
   records: Buffer[]
   bytes: number
   segment: Segment
-  /** Position of the first byte in the segment file. */
+  /** The position in the segment file at which these bytes begin. */
   position: number
   firstBatchBytes: number
 }

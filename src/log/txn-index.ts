@@ -71,7 +71,7 @@ export class TxnIndex {
     this.#persisted = Math.min(this.#persisted, kept)
   }
 
-  /** Writes the entries that the file lacks. */
+  /** Writes the entries that are not in the index file yet. */
   persist(): void {
     const entries = this.#entries
     if (entries === undefined || (entries.length === 0 && !this.#disk.exists(this.path))) return

@@ -27,7 +27,10 @@ export interface ValidationContext {
   /** The offset to assign to the first record. */
   baseOffset: number
   leaderEpoch: number
-  /** Runs the steps that validate the records. By default they all run at once. */
+  /**
+   * Runs the steps that validate the records. By default, the steps run one after the other without yielding to the
+   * event loop.
+   */
   runCheck?: CheckRunner | undefined
 }
 

@@ -7,7 +7,7 @@ import type { RecordValue } from './record.ts'
  */
 export const ACL_CODES = {
   RESOURCE_TYPE: { ANY: 1, TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7, LAST: 7 },
-  /** MATCH occurs only in filters: it selects all entries that apply to a resource of that name. */
+  /** MATCH occurs only in filters. It selects all ACLs that apply to the resource that the filter names. */
   PATTERN_TYPE: { ANY: 1, MATCH: 2, LITERAL: 3, PREFIXED: 4, LAST: 4 },
   OPERATION: {
     ANY: 1,
@@ -28,7 +28,7 @@ export const ACL_CODES = {
     LAST: 15,
   },
   PERMISSION: { ANY: 1, DENY: 2, ALLOW: 3, LAST: 3 },
-  /** The only name of a resource of type CLUSTER. */
+  /** A resource of type CLUSTER always has this name. */
   CLUSTER_NAME: 'kafka-cluster',
   /**
    * The wildcard. It matches all resources when it is the resource name of an ACL with the LITERAL pattern type, and
@@ -37,7 +37,7 @@ export const ACL_CODES = {
   WILDCARD: '*',
 } as const
 
-/** Operations that each resource type has (AclEntry in Apache Kafka). */
+/** The operations that are valid for each resource type, as defined by the class AclEntry in Apache Kafka. */
 export const SUPPORTED_OPERATIONS = {
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],

@@ -20,7 +20,7 @@ const THREAD_COUNTS = new Set([
 
 const GROUP_MIN_KEY = /^group\.(consumer|share|streams)\.min\.(.+)$/
 
-/** Value of log.local.retention.* that means: use the value of log.retention.*. */
+/** If a log.local.retention.* config has this value, the corresponding log.retention.* config applies. */
 const SAME_AS_RETENTION = -2
 
 export const CORDONED_LOG_DIRS = 'cordoned.log.dirs'

@@ -18,7 +18,7 @@ export const quotaEntityOf = (parts: readonly EntityPart[]): QuotaEntity =>
       .sort(([one], [other]) => (one < other ? -1 : 1)),
   )
 
-/** Returns the key of an entity in the metadata image. */
+/** Returns the key under which the metadata image stores the quotas of an entity. */
 export const quotaKey = (entity: QuotaEntity): string => JSON.stringify([...entity])
 
 /** Converts a string made by `quotaKey` back to the quota entity. */

@@ -2,11 +2,11 @@ import type { BrokerImage } from './image.ts'
 
 /** Reserved directory ids (KIP-858). The first hundred UUIDs never name a real directory. */
 export const DIRECTORY = {
-  /** This id stands for a replica whose broker has not reported its directory ids yet. */
+  /** A replica has this directory id if its broker has not reported its directory ids yet. */
   MIGRATING: 'AAAAAAAAAAAAAAAAAAAAAA',
-  /** This id stands for a replica whose broker has not chosen a directory for it yet. */
+  /** A replica has this directory id if its broker has not chosen a log directory for it yet. */
   UNASSIGNED: 'AAAAAAAAAAAAAAAAAAAAAQ',
-  /** This id stands for a replica whose directory has failed. */
+  /** A replica has this directory id if its log directory has failed. */
   LOST: 'AAAAAAAAAAAAAAAAAAAAAg',
 } as const
 

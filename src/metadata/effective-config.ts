@@ -50,9 +50,9 @@ export interface StaticConfig {
    * first use.
    */
   readonly acceptedKeys?: () => ConfigTable
-  /** Values of the configuration file, environment and flags, as text. */
+  /** The values that are set in the configuration file, in environment variables or by flags, as text. */
   readonly given: ReadonlyMap<string, string>
-  /** Typed values of the broker keys, with `given` applied. */
+  /** The parsed value of each broker config. A value from `given` takes precedence over the default. */
   readonly values: Readonly<Record<string, unknown>>
 }
 

@@ -31,7 +31,7 @@ export const FEATURE = {
   STREAMS_VERSION: 'streams.version',
 } as const
 
-/** Feature levels that this release supports: those of Apache Kafka 4.4. */
+/** The feature levels that this release supports. They are the same as in Apache Kafka 4.4. */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
   [FEATURE.METADATA_VERSION, { min: METADATA_VERSION.MINIMUM, max: METADATA_VERSION.LATEST }],
   [FEATURE.KRAFT_VERSION, { min: 0, max: 1 }],

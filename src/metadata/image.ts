@@ -53,7 +53,7 @@ export interface BrokerImage {
   /** True if the broker is offline for clients: it leads no partition and is in no ISR. */
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
-  /** Ids of the online log directories; empty below metadata.version 17. */
+  /** The ids of the broker's online log directories. The list is empty if metadata.version is below level 17. */
   readonly logDirs: readonly string[]
   /** Log directories that get no new replicas (KIP-1066). */
   readonly cordonedLogDirs: readonly string[]
@@ -132,9 +132,9 @@ export interface ConfigResource {
 
 /** The dynamic configs of all resources. Built-in defaults and values from configuration files are not included. */
 export interface ConfigsImage {
-  /** Returns the configs of a resource by key; empty if there are none. */
+  /** Returns the configs of a resource as a map from config key to value. The map is empty if the resource has none. */
   of(type: number, name: string): ReadonlyMap<string, string>
-  /** Resources that have configs, by `resourceKey`. */
+  /** The configs of each resource that has any, keyed by the string that `resourceKey` returns. */
   readonly resources: ReadonlyMap<string, ReadonlyMap<string, string>>
 }
 

@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts'
 import type { PartitionImage } from './image.ts'
 
-/** The partitions of a topic: an immutable map from number to partition, stored as an array. */
+/** An immutable map that holds the partitions of a topic, keyed by partition number. It is backed by an array. */
 export class PartitionList implements ReadonlyMap<number, PartitionImage> {
   static readonly EMPTY = new PartitionList([])
   readonly #partitions: readonly PartitionImage[]

@@ -32,7 +32,7 @@ export class PersistentMap<V> implements ReadonlyMap<string, V> {
     return this.#find(key) !== undefined
   }
 
-  /** Returns a map with `key` set to `value`, or this map if it has that value. */
+  /** Returns a new map in which `key` is set to `value`. If `key` already has that value, returns this map. */
   with(key: string, value: V): PersistentMap<V> {
     const old = this.#find(key)
     if (old && old.value === value) return this

@@ -2,7 +2,7 @@ import type { MetadataRecord } from '../../protocol/metadata/index.ts'
 import { unreachable } from '../base/assert.ts'
 import type { MetadataDelta } from './delta.ts'
 
-/** Applies a record to the delta. */
+/** Applies a metadata record to `delta`, which collects the changes since the last metadata image. */
 export function replay(delta: MetadataDelta, { type, value }: MetadataRecord): void {
   const { cluster, topics, security } = delta
   switch (type) {

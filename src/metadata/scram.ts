@@ -7,7 +7,7 @@ import { createHash, createHmac } from 'node:crypto'
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
-/** Numbers of the mechanisms in requests and records (KIP-554). */
+/** The numeric codes that identify the SCRAM mechanisms in requests and in metadata records (KIP-554). */
 export const SCRAM_NUMBER: Readonly<Record<ScramMechanism, number>> = { 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 2 }
 
 /** The range of iteration counts that Apache Kafka accepts. */

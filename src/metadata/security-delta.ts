@@ -72,5 +72,5 @@ export class SecurityDelta {
   }
 }
 
-/** Returns the key of a credential in the metadata image. */
+/** Returns the key under which the metadata image stores a SCRAM credential. */
 export const scramKey = ({ name, mechanism }: { name: string; mechanism: number }): string => `${mechanism}:${name}`

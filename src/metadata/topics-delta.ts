@@ -9,7 +9,7 @@ import type { RecordValue } from './record.ts'
 export const LEADER_UNCHANGED = -2
 const RECOVERY_UNCHANGED = -1
 
-/** Changes of one topic that still exists. */
+/** The changes to one topic that was created or modified. A deleted topic has no TopicDelta. */
 export interface TopicDelta {
   readonly id: string
   readonly name: string
@@ -29,7 +29,10 @@ export interface LocalPartition {
 
 /** The partition changes that affect the replicas of one broker, grouped by what that broker must do. */
 export interface LocalChanges {
-  /** Replicas that were moved away, or whose topic was deleted (`topicDeleted`). */
+  /**
+   * The replicas that this broker must delete. If `topicDeleted` is true, the whole topic was deleted. Otherwise the
+   * replica was reassigned to another broker.
+   */
   readonly deletes: readonly { topicId: string; topic: string; index: number; topicDeleted: boolean }[]
   /** Changed partitions that this broker leads. */
   readonly leaders: readonly LocalPartition[]
@@ -54,7 +57,7 @@ export class TopicsDelta {
     this.#image = image
   }
 
-  /** Topics that were created or have changed partitions, by id. */
+  /** The topics that were created or whose partitions have changed, keyed by topic id. */
   get changed(): ReadonlyMap<string, TopicDelta> {
     return this.#changed
   }

@@ -16,7 +16,7 @@ export interface AcceptThrottleOptions {
   readonly rates: AcceptRates
   readonly timers: Timers
   accept(socket: Socket, listener: string): void
-  /** Called for a connection that is closed because of the limit with this name. */
+  /** Called when a connection is closed because it exceeds a limit. `limit` is the name of that limit. */
   onRejected(socket: Socket, limit: string): void
 }
 
@@ -55,7 +55,7 @@ export class AcceptThrottle {
     }
   }
 
-  /** Closes all connections that wait. */
+  /** Closes all connections that are still waiting to be accepted or refused. */
   close(): void {
     for (const timer of this.#timers) timer.cancel()
     for (const socket of [...this.#refused, ...[...this.#queues.values()].flat()]) socket.destroy()

@@ -10,9 +10,11 @@ const PROGRESS = { part: 0.1, periodMs: 2000 }
  * The interface through which the shared memory budget for requests inspects, resumes and closes a client connection.
  */
 export interface BudgetWaiter {
-  /** Received bytes of the incomplete request. */
+  /** The number of bytes that have arrived so far for the request that the connection is receiving. */
   readonly arrivedBytes: number
-  /** True if the client is throttled or waits for a response, so that it may be unable to send. */
+  /**
+   * True if the client is throttled or is waiting for a response. In both cases it may be unable to send more bytes.
+   */
   readonly isHeldUp: boolean
   /** Called when request memory is available again. */
   advance(): void
@@ -30,7 +32,7 @@ export interface BudgetWaiter {
 export class RequestBudget {
   readonly #limitBytes: number
   readonly #waiting = new Set<BudgetWaiter>()
-  /** The memory of each incomplete request, oldest first. */
+  /** The number of bytes charged to the budget for each partly received request, oldest request first. */
   readonly #arriving = new Map<BudgetWaiter, number>()
   #arrivingBytes = 0
   #wholeBytes = 0
@@ -71,7 +73,7 @@ export class RequestBudget {
     return true
   }
 
-  /** Returns the memory of complete requests to the budget. */
+  /** Releases `bytes` of the memory that fully received requests were using, and resumes the waiting connections. */
   release(bytes: number): void {
     this.#wholeBytes -= bytes
     if (this.#waiting.size === 0) return

@@ -18,9 +18,9 @@ export const MAX_BYTES_IN_FLIGHT = 8 * 1024 * 1024
  * The maximum number of bytes that a connection reads from its socket in advance while its next request has to wait.
  */
 export const MAX_BYTES_READ_AHEAD = 64 * 1024
-/** Unsent response bytes above which no further request starts. */
+/** While a connection has more unsent response bytes than this, it starts no further requests. */
 export const MAX_BYTES_UNSENT = 256 * 1024
-/** Limit for the requests that one connection starts in one turn of the event loop. */
+/** The maximum number of requests that one connection starts in one turn of the event loop. */
 const MAX_STARTS_A_TURN = 64
 /** Time for the client to read the last responses before a closing connection is destroyed. */
 const MAX_ENDING_MS = 10_000
@@ -33,7 +33,7 @@ export interface ConnectionOptions {
   clock: Clock
   timers: Timers
   maxRequestBytes: number
-  /** Whether responses may contain file ranges, if the socket accepts them. */
+  /** Whether a response may be sent directly from a range of a file. This is done only if the socket supports it. */
   sendsFiles?: boolean
   budget: RequestBudget
   unsent: UnsentBytes
@@ -44,7 +44,7 @@ export interface ConnectionOptions {
   onRequest?: ((header: IncomingRequest['header']) => void) | undefined
   /** Authenticates the client. Only listeners with SASL have an authenticator. */
   authenticator?: Authenticator | undefined
-  /** Returns whether the next request can start before this one has its response. */
+  /** Returns whether the next request may start while a request of this API is still waiting for its response. */
   pipelined(apiKey: number): boolean
   /** Returns whether the request buffer can be reused after the response, except for parts retained with hold(). */
   reusesRequestBuffer(apiKey: number): boolean

@@ -29,7 +29,7 @@ export class FrameError extends Error {
  */
 export class FrameReader {
   #maxBytes: number
-  /** Configuration key of the limit, for the error message. */
+  /** The configuration key that sets `#maxBytes`. The error message for an oversized frame names this key. */
   #limitKey: string | undefined
   readonly #slabs: SlabPool | undefined
   /** Copies of received chunks, each retained with hold(). */
@@ -188,7 +188,10 @@ export class FrameReader {
     return this.#slabs?.take(bytes) ?? Buffer.allocUnsafe(bytes)
   }
 
-  /** Returns a buffer for a frame, or undefined if too little of it has arrived. */
+  /**
+   * Returns a buffer to hold a frame, or undefined if too few of the frame's bytes have arrived to justify allocating
+   * one.
+   */
   #place(size: number, arrived: number): Buffer | undefined {
     if (arrived >= size / MAX_ALLOCATION_FACTOR) return this.#allocate(size)
     const slab = this.#slabs?.takeAhead(size)

@@ -40,7 +40,7 @@ export class PeerPool {
       if (error instanceof EncodeError || (error instanceof PeerError && error.code === 'EVERSION')) {
         throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION, error.message, { cause: error })
       }
-      // Close the connection, because after a timeout it may be dead without having been closed.
+      // Close the connection. After a timeout it may be broken even though the socket still appears to be open.
       peer.close()
       throw error
     }

@@ -48,7 +48,7 @@ export interface PeerOptions {
    */
   slabs?: SlabPool
   connectTimeoutMs?: number
-  /** Time limit from `send` to the response. */
+  /** The maximum time between a call to `send` and the arrival of the response. */
   requestTimeoutMs?: number
 }
 
@@ -82,7 +82,7 @@ interface Pending {
 /** The client side of one connection, which can have many requests in flight. A closed peer cannot be used again. */
 export class Peer {
   readonly address: HostPort
-  /** API versions of the peer, by key. */
+  /** The range of versions that the peer supports for each API key. */
   readonly versions: ReadonlyMap<number, readonly [oldest: number, newest: number]> = new Map()
   readonly #options: PeerOptions
   readonly #socket: Socket
@@ -158,7 +158,10 @@ export class Peer {
     return this.#pending.length
   }
 
-  /** Returns the newest version that both sides support. @throws PeerError EVERSION */
+  /**
+   * Returns the newest version of an API that both sides support. If there is no such version, throws a PeerError with
+   * the code EVERSION.
+   */
   versionFor(key: ApiKey): number {
     const api: Api = apiByKey(key)
     const { oldest, newest } = api.request
@@ -170,7 +173,10 @@ export class Peer {
     throw new PeerError('EVERSION', reason)
   }
 
-  /** Sends a request and returns the decoded response. @throws PeerError */
+  /**
+   * Sends a request and returns the decoded response. Throws a PeerError if the connection fails, the request times
+   * out, or the peer supports no suitable version of the API.
+   */
   async send<Key extends ApiKey>(
     key: Key,
     body: ApiOf<Key>['request']['Input'],

@@ -1,7 +1,7 @@
 import { API_KEY, type ApiKey, type ApiOf } from '../../protocol/api/index.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 
-/** Maximum number of tokens in one exchange; SCRAM has two. */
+/** The maximum number of tokens that the client sends in one SASL exchange. SCRAM needs only two. */
 const MAX_TOKENS = 10
 
 /** Credentials of this client for SASL. */

@@ -61,12 +61,14 @@ export interface NetServerOptions {
   onRequest?: ConnectionOptions['onRequest']
   /** Called when a connection is closed for a failed TLS handshake or login, or for an invalid first request. */
   onRefused?(connection: Connection, reason: string): void
-  /** Creates the authenticator of a connection; undefined for listeners without SASL. */
+  /** Creates the authenticator for a new connection. Returns undefined if the listener does not use SASL. */
   authenticator?(listener: string): Authenticator | undefined
   /** Returns the TLS settings of a listener; undefined for a listener without TLS. */
   tls?(listener: string): ListenerTls | undefined
   pipelined(apiKey: number): boolean
-  /** Returns whether the buffer of a request can be reused after its response. Default: false. */
+  /**
+   * Returns whether a request's buffer can be reused once the request has been answered. By default it is not reused.
+   */
   reusesRequestBuffer?(apiKey: number): boolean
   slabs?: SlabPool
 }
@@ -139,7 +141,7 @@ export class NetServer {
     this.#serveWaiting()
   }
 
-  /** Slows down or closes new connections that exceed these rates. */
+  /** Limits the rate of new connections. If they arrive faster than `rates` allows, they are delayed or closed. */
   limitAcceptRates(rates: AcceptRates): void {
     this.#throttle = new AcceptThrottle({
       rates,
@@ -150,7 +152,10 @@ export class NetServer {
     })
   }
 
-  /** Binds all listeners, or none. @throws NetworkError with a message for the user */
+  /**
+   * Binds all listeners. If one cannot be bound, closes the others and throws a NetworkError with a message for the
+   * user.
+   */
   async open(): Promise<void> {
     try {
       for (const spec of this.#options.listeners) this.#listeners.push(await this.#openListener(spec))

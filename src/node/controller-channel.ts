@@ -71,7 +71,10 @@ export class ControllerChannel {
     return this.#closed
   }
 
-  /** Closes the connection to the former leader, which may be dead without having closed it. */
+  /**
+   * Closes the connection to the quorum's former leader, because that node may have died without closing the
+   * connection.
+   */
   leaderChanged(): void {
     const { id, endpoint } = this.#options.leader()
     if (id >= 0) this.#pool.retainOnly(endpoint === undefined || id === this.#options.nodeId ? [] : [endpoint])

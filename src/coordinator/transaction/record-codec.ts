@@ -6,7 +6,10 @@ import { PartitionSet } from './partition-set.ts'
 import type { ClientTransactionVersion, TopicPartition } from './ports.ts'
 import { MAX_EPOCH, type StoredState, type Transaction } from './transaction.ts'
 
-/** Record of `__transaction_state`. Null removes the transactional id. */
+/**
+ * A record of `__transaction_state`. If `transaction` is null, the record is a tombstone that removes the transactional
+ * id.
+ */
 export interface TransactionRecord {
   readonly transactionalId: string
   readonly transaction: Transaction | null

@@ -31,13 +31,16 @@ import { TransactionShard } from './transaction-shard.ts'
 export interface TransactionCoordinatorOptions {
   readonly config: TransactionConfig
   readonly log: CoordinatorLog
-  /** Allocates producer ids that no other producer of the cluster has. Rejects with ProtocolError. */
+  /**
+   * Allocates producer ids that are unique in the cluster. If no id can be allocated, `next` rejects with a
+   * ProtocolError.
+   */
   readonly producerIds: { next(): Promise<number> }
   readonly markers: MarkerPorts
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  /** Returns the number of partitions of `__transaction_state`; undefined until it exists. */
+  /** Returns the number of partitions of `__transaction_state`, or undefined if that topic does not exist yet. */
   readonly partitionCount?: () => number | undefined
   /** Returns the finalized level of the feature transaction.version. */
   readonly transactionVersion: () => number

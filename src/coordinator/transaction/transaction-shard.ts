@@ -83,7 +83,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     return this.#transactions.getCommitted(transactionalId)
   }
 
-  /** Whether a change of the transactional id is written but not committed. */
+  /** Whether a change to the state of this transactional id has been written to the log but is not committed yet. */
   isChanging(transactionalId: string): boolean {
     return this.#transactions.get(transactionalId) !== this.get(transactionalId)
   }
@@ -117,7 +117,7 @@ export class TransactionShard implements CoordinatorState<TransactionRecord> {
     else this.#prepared.delete(transactionalId)
   }
 
-  /** Does nothing: the topic has no records that belong to a transaction. */
+  /** Does nothing, because the records of `__transaction_state` are never written as part of a transaction. */
   endTransaction(): void {}
 
   loaded(): void {

@@ -24,7 +24,10 @@ export interface Transaction {
    * out of epochs and has been replaced.
    */
   readonly previousProducerId: number
-  /** Producer id that replaces the current one when the markers are written, or -1 (KIP-890). */
+  /**
+   * The producer id that will replace the current one once the transaction markers are written (KIP-890). It is -1 if
+   * the producer keeps its id.
+   */
   readonly nextProducerId: number
   readonly timeoutMs: number
   readonly partitions: PartitionSet

@@ -7,7 +7,7 @@ import { count } from '../words.ts'
 /** A gap of a single offset is not reported, since some clients never commit past the marker that ends a transaction. */
 const MIN_OFFSETS = 2
 
-/** The offsets from `from` up to `to` that were deleted before a group had read them. */
+/** A range of offsets whose records were deleted before a group had read them. */
 interface Gap extends TopicPartition {
   readonly groupId: string
   readonly from: number

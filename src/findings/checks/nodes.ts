@@ -13,7 +13,7 @@ import {
 } from '../nodes.ts'
 import { duration, listed, sentence, withCommas } from '../words.ts'
 
-/** A node that does not take part in the cluster. */
+/** A node that is down, or that has lost contact with the active controller. */
 export interface DownNode {
   readonly id: number
   readonly isBroker: boolean

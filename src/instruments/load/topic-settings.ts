@@ -11,7 +11,10 @@ import type { TopicToCreate } from '../../node/config/config-sources.ts'
  * and those that name its brokers.
  */
 const OF_THE_SOURCE = /^remote\.|^local\.retention\.|\.throttled\.replicas$/
-/** Records that retention would remove within this time after the load count as expired already. */
+/**
+ * If retention would delete a record within this time after the dump is loaded, the record is treated as already
+ * expired.
+ */
 const EXPIRES_SOON_MS = 10 * 60_000
 
 /**

@@ -24,9 +24,9 @@ export interface CompactionPlan {
   readonly to: number
   /** Bytes below `to` that have not been compacted. */
   readonly dirtyBytes: number
-  /** The dirty bytes as a share of all bytes below `to`. */
+  /** `dirtyBytes` divided by the total number of bytes below the offset `to`. */
   readonly dirtyRatio: number
-  /** Whether a record has waited for longer than max.compaction.lag.ms. */
+  /** Whether a record has been waiting for compaction for longer than max.compaction.lag.ms. */
   readonly isOverdue: boolean
 }
 
@@ -39,7 +39,7 @@ export interface CompactionResources extends Pace {
   readonly loadFactor: number
 }
 
-/** Largest offset of a segment relative to its base. */
+/** The largest allowed distance between an offset in a segment and the segment's base offset. */
 const MAX_OFFSETS = 2 ** 31 - 1
 
 /**

@@ -56,7 +56,7 @@ export interface LogCleanerOptions {
  */
 export class LogCleaner {
   readonly #options: LogCleanerOptions
-  /** Logs with damaged records, which are not compacted until the next start. */
+  /** The logs that contain damaged records. The cleaner skips these logs until the broker restarts. */
   readonly #damaged = new WeakSet<Log>()
   metrics = noMetrics()
   /**
@@ -81,7 +81,7 @@ export class LogCleaner {
     tasks.after(config['log.cleaner.backoff.ms'], compact)
   }
 
-  /** Removes the old segments of all logs now, instead of at the next check. */
+  /** Deletes the segments that are beyond retention in all logs now, without waiting for the next periodic check. */
   async removeOldSegments(): Promise<void> {
     await this.#removeOldSegments(false)
     await this.#removeOldSegments(true)
@@ -98,7 +98,9 @@ export class LogCleaner {
     return this.#inTurn(() => this.#compactDirtiest())
   }
 
-  /** Compacts all logs with new records in closed segments now, however low their dirty ratio is. */
+  /**
+   * Immediately compacts every log that has uncompacted records in its closed segments, however low its dirty ratio is.
+   */
   compactNow(): Promise<void> {
     return this.#inTurn(async () => {
       if (!this.#options.config['log.cleaner.enable']) return
@@ -150,7 +152,9 @@ export class LogCleaner {
     return due.sort((one, other) => other.dirtyRatio - one.dirtyRatio).map(({ log }) => log)
   }
 
-  /** Plans the compaction of a log, which reads its files. Returns undefined if a read fails. */
+  /**
+   * Plans the compaction of a log. Planning reads the log's files, and if a read fails, this method returns undefined.
+   */
   #plan(log: Log): CompactionPlan | undefined {
     try {
       return log.compaction.plan()

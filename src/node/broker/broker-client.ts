@@ -11,11 +11,11 @@ export interface BrokerClientOptions {
   readonly listener: string
   readonly connector: Connector
   image(): MetadataImage
-  /** Handles a request to this broker itself, without the network. */
+  /** Handles a request that this broker sends to itself. Such a request does not go over the network. */
   callLocal(key: ApiKey, body: unknown): Promise<unknown>
 }
 
-/** Sends requests to brokers. Keeps connections to the inter-broker listener of each. */
+/** Sends requests to brokers, and keeps connections open to each broker's inter-broker listener. */
 export class BrokerClient {
   readonly #options: BrokerClientOptions
   readonly #pool: PeerPool

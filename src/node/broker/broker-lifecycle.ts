@@ -11,7 +11,7 @@ import type { OpenListener } from '../../net/server.ts'
 import type { ControllerChannel } from '../controller-channel.ts'
 import { registeredFeatures, registeredListeners } from '../registration-fields.ts'
 
-/** Interval of heartbeats until the broker is unfenced; as in Apache Kafka. */
+/** The interval between heartbeats until the broker is unfenced. Apache Kafka uses the same interval. */
 const STARTING_HEARTBEAT_MS = 10
 const FIRST_REGISTRATION_RETRY_MS = 100
 const LAST_REGISTRATION_RETRY_MS = 1000
@@ -59,7 +59,7 @@ export interface LifecycleOptions {
   readonly previousBrokerEpoch: bigint
   /** Returns the offset of the last metadata record that the broker has applied. */
   metadataOffset(): number
-  /** Returns the ids of log directories that have failed since the start. */
+  /** Returns the ids of the log directories that have failed since the broker started. */
   offlineLogDirs(): readonly string[]
   /** Returns the ids of log directories that must not get new replicas (KIP-1066). */
   cordonedLogDirs(): readonly string[]

@@ -56,7 +56,7 @@ export class BrokerMetadataPublisher {
     this.#options = options
   }
 
-  /** Offset of the last metadata record that has been applied; -1 before the first. */
+  /** The offset of the last metadata record that has been applied, or -1 if none has been applied yet. */
   get appliedOffset(): Offset {
     return this.#appliedOffset
   }

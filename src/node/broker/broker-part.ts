@@ -132,7 +132,7 @@ export class BrokerPart {
     this.server = this.#netServer(measurements)
   }
 
-  /** Resolves when the broker is registered, unfenced and serves clients. */
+  /** Resolves when the broker has registered, has been unfenced, and has started to serve clients. */
   async start(caughtUp: Promise<void>, beforeServing: () => Promise<void>): Promise<void> {
     const { quorum, logs, setup } = this.#resources
     const { publisher, lifecycle, server } = this
@@ -207,7 +207,7 @@ export class BrokerPart {
     return connectors.toBrokers.connect(address, { clientId: `broker-${this.nodeId}-admin` })
   }
 
-  /** Creates the topics that do not exist yet. @throws ConfigError */
+  /** Creates those of `topics` that do not exist yet. Throws a ConfigError if a topic cannot be created. */
   async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
     const creating = topics.map(async ({ name, partitions, replicationFactor, configs }) => {
       const { errorCode, errorMessage } = await this.#client.createTopic({

@@ -4,7 +4,7 @@ import type { Timers } from '../../base/time.ts'
 import type { LocalChanges } from '../../metadata/topics-delta.ts'
 import type { ControllerChannel } from '../controller-channel.ts'
 
-/** Limit for the assignments in one request, as in Apache Kafka. */
+/** The maximum number of assignments in one AssignReplicasToDirs request, as in Apache Kafka. */
 const MAX_ASSIGNMENTS = 2250
 const FIRST_RETRY_MS = 100
 const LAST_RETRY_MS = 10_000

@@ -2,7 +2,7 @@ import type { TopicDirectory } from '../../coordinator/group/group-coordinator.t
 import { topicHash } from '../../coordinator/group/metadata-hash.ts'
 import { type MetadataImage, RESOURCE, type TopicImage } from '../../metadata/image.ts'
 
-/** Returns the topics of the current metadata image, for the group coordinator. */
+/** Returns the object through which the group coordinator looks up topics in the current metadata image. */
 export function topicDirectory(image: () => MetadataImage): TopicDirectory {
   // Consecutive metadata images share their unchanged objects, so a comparison by identity detects a change.
   let seen: Partial<Pick<MetadataImage, 'topics' | 'cluster'>> = {}

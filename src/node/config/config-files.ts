@@ -3,7 +3,10 @@ import { parseJavaProperties } from '../../../protocol/checkpoint/java-propertie
 import { decodeTextFile } from '../../base/text-file.ts'
 import { ConfigError } from './config-sources.ts'
 
-/** Size limit of a file that the configuration refers to. A bundle of all public CAs has 0.3 MB. */
+/**
+ * The size limit for a file that the configuration refers to. For comparison, a bundle of all public CA certificates is
+ * about 0.3 MB.
+ */
 const MAX_REFERRED_BYTES = 8 * 1024 * 1024
 
 /**
@@ -35,7 +38,7 @@ export const readNodeConfig = (path: string): Record<'file' | 'environment', Rec
 export function readReferredFile(path: string): string {
   const stat = statSync(path, { throwIfNoEntry: false })
   if (stat === undefined) throw new Error('there is no such file')
-  // Docker mounts an empty directory in place of a file that is missing on the host.
+  // A directory is a likely mistake here, because Docker mounts an empty directory if the file is missing on the host.
   if (!stat.isFile()) throw new Error(stat.isDirectory() ? 'it is a directory' : 'it is not a regular file')
   if (stat.size > MAX_REFERRED_BYTES) throw new Error(`it has more than ${MAX_REFERRED_BYTES} bytes`)
   return decodeTextFile(readFileSync(path), 'latin1')

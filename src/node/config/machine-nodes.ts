@@ -20,7 +20,9 @@ export interface MachineNodes {
   readonly first: NodeSetup
   /** Brokers without the controller role. */
   readonly others: readonly StartOptions[]
-  /** Names of the data directories that no node uses, because an earlier run had more processes. */
+  /**
+   * The names of the data directories that no node uses. They are left over from an earlier run with more processes.
+   */
   readonly unused: readonly string[]
 }
 

@@ -33,7 +33,9 @@ export interface StartOptions {
   file?: Readonly<Record<string, string>>
   /** A test's own validator for the tokens of OAUTHBEARER. It replaces the configured validator. */
   validateToken?: TokenValidator | undefined
-  /** Passwords of SCRAM users that are not stored in the metadata, by user. */
+  /**
+   * The passwords of additional SCRAM users, keyed by user name. These users are not stored in the cluster metadata.
+   */
   scramUsers?: Readonly<Record<string, string>> | undefined
   /** Warnings to log before the warnings about the configuration. */
   warnings?: readonly string[]
@@ -44,7 +46,7 @@ export interface StartOptions {
 export interface NodeSetup {
   readonly config: ResolvedConfig & Pick<StartOptions, 'validateToken' | 'scramUsers'>
   readonly topics: readonly TopicToCreate[]
-  /** Schemas that the schema registry registers at the start. */
+  /** The schemas that the schema registry registers when the node starts. */
   readonly schemas?: readonly StartSchema[] | undefined
   /**
    * The copy of topics and group offsets, written by `odradek dump`, that the node loads at startup. The code in
@@ -58,11 +60,14 @@ export interface NodeSetup {
    */
   readonly freshClusterId?: string | undefined
   readonly dataDirs: readonly string[]
-  /** Whether the data directory is temporary and is removed at the end. */
+  /** Whether the data directory is temporary. A temporary directory is removed when the node stops. */
   readonly temporary: boolean
   readonly logLevel: LogLevel
   readonly logFormat: 'text' | 'json'
-  /** Feature levels that the node supports. Default: those of this release. Tests set it. */
+  /**
+   * The feature levels that the node supports. By default they are the levels of this release, but tests can override
+   * them.
+   */
   readonly features?: ReadonlyMap<string, VersionRange>
   /**
    * The hooks through which a test injects faults and sets the clock. Undefined unless the node was started with these

@@ -75,7 +75,7 @@ function isIgnoredForListener(name: string, value: string, keyOf: (name: string)
   })
 }
 
-/** Returns the keys that are set on a topic or a group, and that have no effect here. */
+/** Returns the keys among the configs of a topic or a group that have no effect in Odradek. */
 export const overridesWithoutEffect = (table: ConfigTable, overrides: ReadonlyMap<string, string>): string[] =>
   [...overrides].flatMap(([name, value]) => {
     const key = ownKey(table, name)
@@ -98,7 +98,8 @@ function unknownKey(
   const mayBeRight = isForPlugin || variable !== undefined
   const meant = intendedKey({ ...table, ...acceptedKeys() }, name, mayBeRight ? MAX_TYPO_EDITS : undefined)
   if (meant !== undefined) return `${warning}: did you mean ${meant}?`
-  // Clients and other programs use KAFKA_ variables too. Only KAFKA_CFG_ is reserved for brokers.
+  // Clients and other programs also use environment variables that begin with KAFKA_. Only the prefix KAFKA_CFG_ is
+  // reserved for brokers.
   const isForOthers = variable !== undefined && !variable.startsWith('KAFKA_CFG_')
   return isForPlugin || isForOthers || OF_LISTENER.test(name) ? undefined : warning
 }
@@ -126,7 +127,10 @@ function isPluginClass(name: string, key: ConfigKey | undefined, value: string):
   return namesClass && value.trim() !== '' && !value.startsWith('org.apache.kafka.')
 }
 
-/** Returns the most similar known key, at most `mostEdits` edits away. */
+/**
+ * Returns the known key that the user probably meant by `name`. A misspelling is matched only if it is at most
+ * `mostEdits` edits away from that key.
+ */
 function intendedKey(known: ConfigTable, name: string, mostEdits: number | undefined): string | undefined {
   const ofVariable = keyOfVariable(name)
   if (ofVariable !== undefined && ownKey(known, ofVariable)) return ofVariable

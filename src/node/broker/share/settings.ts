@@ -7,7 +7,7 @@ import type { ShareSettings } from '../../../replica/share/ports.ts'
 /** The lowest level of the feature share.version that supports dead-letter topics (KIP-1191). */
 const DEAD_LETTERS_SINCE = 2
 
-/** Returns the configs of a share group that the leaders of partitions use. */
+/** Returns the settings that a partition leader needs in order to serve a share group. */
 export function shareSettings({ image, config }: Services, groupId: string): ShareSettings {
   const { configs, features } = image()
   const own = configs.of(RESOURCE.GROUP, groupId)

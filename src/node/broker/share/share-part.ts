@@ -30,7 +30,7 @@ export interface SharePartOptions {
    * that waits for replicas delays later requests on its connection.
    */
   readonly client: BrokerClient
-  /** The clock and timers for record locks, which a test may move forward. */
+  /** The clock and timers that make record locks expire. A test may move this clock forward. */
   readonly time: { readonly clock: Clock; readonly timers: Timers }
 }
 
@@ -40,9 +40,14 @@ export interface SharePartOptions {
 export class SharePart {
   readonly coordinator: ShareCoordinator
   readonly partitions: SharePartitions
-  /** Reads and writes share state, whichever broker is its coordinator. */
+  /**
+   * Reads and writes the state of share partitions, whether their share coordinator is on this broker or on another
+   * one.
+   */
   readonly states: ShareStates
-  /** The functions through which the group coordinator reaches share state and end offsets. */
+  /**
+   * The functions through which the group coordinator accesses the state of share partitions and looks up end offsets.
+   */
   readonly ports: SharePorts
   readonly #client: BrokerClient
   readonly #retries: Retries
