@@ -53,7 +53,7 @@ t.test('unknown topics and partitions are refused', async (t) => {
 })
 
 t.test(
-  "an epoch newer than the controller's is reported before a stale leader epoch, and a stale partition epoch last",
+  'the controller checks first for an epoch newer than its own, then for a stale leader epoch, and then for a stale partition epoch',
   async (t) => {
     const all = { leaderEpoch: 6, partitionEpoch: 8, broker: 2 }
     t.equal(propose(image, all).errorCode, ErrorCode.NOT_CONTROLLER, 'newer leader epoch')
@@ -112,18 +112,21 @@ t.test('replicas on unavailable or restarted brokers cannot join the ISR', async
   t.equal(propose(wide, { isr: [1, 2], version: 2 }).errorCode, ErrorCode.NONE)
 })
 
-t.test('a replica on a new disk joins the ISR once its directory is known', async (t) => {
-  const at = (second: string) =>
-    withTopic(cluster, {
-      replicas: [1, 2],
-      isr: [1],
-      directories: [directoryOf(1), directoryOf(second === 'old' ? 7 : 2)],
-    })
-  t.equal(propose(at('old'), { isr: [1, 2] }).errorCode, ErrorCode.INELIGIBLE_REPLICA)
-  t.equal(propose(at('new'), { isr: [1, 2] }).errorCode, ErrorCode.NONE)
-})
+t.test(
+  'a replica on a new disk can join the ISR only once the partition metadata names its new log directory',
+  async (t) => {
+    const at = (second: string) =>
+      withTopic(cluster, {
+        replicas: [1, 2],
+        isr: [1],
+        directories: [directoryOf(1), directoryOf(second === 'old' ? 7 : 2)],
+      })
+    t.equal(propose(at('old'), { isr: [1, 2] }).errorCode, ErrorCode.INELIGIBLE_REPLICA)
+    t.equal(propose(at('new'), { isr: [1, 2] }).errorCode, ErrorCode.NONE)
+  },
+)
 
-t.test('an accepted ISR is returned with its new partition epoch', async (t) => {
+t.test('the response to an accepted ISR change contains the new ISR and the new partition epoch', async (t) => {
   const shrunk = propose(image, { isr: [1, 2] })
   t.match(shrunk, { errorCode: 0, isr: [1, 2], leaderId: 1, leaderEpoch: 5, partitionEpoch: 10 })
   const after = replayed(image, shrunk.records)

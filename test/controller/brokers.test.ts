@@ -135,24 +135,27 @@ t.test('a heartbeat from an unknown broker, or with a wrong broker epoch, is ref
 
 // The expected records of the next tests are those that Apache Kafka 4.3.0 writes in the same situation.
 
-t.test('after an unclean restart the last known leader is elected and must recover', async (t) => {
-  const { log, controller: former, settle, mark } = await running()
-  const duplicate = await settle(former.registerBroker(registrationOf(1, 1), 4))
-  t.equal(duplicate.errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION, 'the former process is still live')
-  const controller = controllerOver(log, { image: former.image, isOnlyVoter: true })
-  await controller.activate([], false)
-  const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1, 1), 4))
-  await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, log.nextOffset)))
-  t.match(summaryOf(log.records.slice(mark)), [
-    { type: 'PartitionChange', partitionId: 0, isr: [], leader: -1, lastKnownElr: [1] },
-    { type: 'RegisterBroker', fenced: true },
-    { type: 'BrokerRegistrationChange', fenced: -1 },
-    { type: 'PartitionChange', isr: [1], leader: 1, leaderRecoveryState: 1, lastKnownElr: [] },
-  ])
-  const partition = controller.image.topics.byName.get('t')!.partitions.get(0)
-  t.match(partition, { leader: 1, leaderEpoch: 2, partitionEpoch: 2, isr: [1], lastKnownElr: [] })
-  t.equal(brokerEpoch, BigInt(mark), 'the broker epoch is the offset of the first record of the registration')
-})
+t.test(
+  'after an unclean restart the last known leader is elected, and its leader recovery state is RECOVERING',
+  async (t) => {
+    const { log, controller: former, settle, mark } = await running()
+    const duplicate = await settle(former.registerBroker(registrationOf(1, 1), 4))
+    t.equal(duplicate.errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION, 'the former process is still live')
+    const controller = controllerOver(log, { image: former.image, isOnlyVoter: true })
+    await controller.activate([], false)
+    const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1, 1), 4))
+    await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, log.nextOffset)))
+    t.match(summaryOf(log.records.slice(mark)), [
+      { type: 'PartitionChange', partitionId: 0, isr: [], leader: -1, lastKnownElr: [1] },
+      { type: 'RegisterBroker', fenced: true },
+      { type: 'BrokerRegistrationChange', fenced: -1 },
+      { type: 'PartitionChange', isr: [1], leader: 1, leaderRecoveryState: 1, lastKnownElr: [] },
+    ])
+    const partition = controller.image.topics.byName.get('t')!.partitions.get(0)
+    t.match(partition, { leader: 1, leaderEpoch: 2, partitionEpoch: 2, isr: [1], lastKnownElr: [] })
+    t.equal(brokerEpoch, BigInt(mark), 'the broker epoch is the offset of the first record of the registration')
+  },
+)
 
 t.test('an oversized registration request leaves the heartbeat session of the broker unchanged', async (t) => {
   const { log, controller, settle, epoch } = await running()
@@ -169,18 +172,21 @@ t.test('an oversized registration request leaves the heartbeat session of the br
   t.match(reply, { isCaughtUp: true, isFenced: false })
 })
 
-t.test('a delayed registration cannot replace a broker that is starting', async (t) => {
-  const { log, controller, settle } = await node()
-  const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1, 1), 4))
-  const late = await settle(controller.registerBroker(registrationOf(1, 0), 4))
-  t.equal(late.errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)
-  const heartbeat = heartbeatOf(1, brokerEpoch, log.nextOffset, { fence: true })
-  t.match(await settle(controller.brokerHeartbeat(heartbeat)), { errorCode: ErrorCode.NONE, isFenced: true })
-  const leave = heartbeatOf(1, brokerEpoch, log.nextOffset, { shutDown: true })
-  t.match(await settle(controller.brokerHeartbeat(leave)), { shouldShutDown: true })
-  const next = await settle(controller.registerBroker(registrationOf(1, 2), 4))
-  t.equal(next.errorCode, ErrorCode.NONE, 'after the shutdown')
-})
+t.test(
+  'a delayed registration request cannot replace the registration of a broker that is still starting',
+  async (t) => {
+    const { log, controller, settle } = await node()
+    const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1, 1), 4))
+    const late = await settle(controller.registerBroker(registrationOf(1, 0), 4))
+    t.equal(late.errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION)
+    const heartbeat = heartbeatOf(1, brokerEpoch, log.nextOffset, { fence: true })
+    t.match(await settle(controller.brokerHeartbeat(heartbeat)), { errorCode: ErrorCode.NONE, isFenced: true })
+    const leave = heartbeatOf(1, brokerEpoch, log.nextOffset, { shutDown: true })
+    t.match(await settle(controller.brokerHeartbeat(leave)), { shouldShutDown: true })
+    const next = await settle(controller.registerBroker(registrationOf(1, 2), 4))
+    t.equal(next.errorCode, ErrorCode.NONE, 'after the shutdown')
+  },
+)
 
 t.test('in a controlled shutdown a broker loses leadership before it is fenced', async (t) => {
   const { log, controller, settle, epoch, mark } = await running()
@@ -194,21 +200,24 @@ t.test('in a controlled shutdown a broker loses leadership before it is fenced',
   ])
 })
 
-t.test('after a clean restart the leader is elected from the ELR without recovery', async (t) => {
-  const { log, controller, settle, epoch } = await running()
-  for (let i = 0; i < 2; i++) {
-    await settle(controller.brokerHeartbeat(heartbeatOf(1, epoch, log.nextOffset, { shutDown: true })))
-  }
-  const mark = log.records.length
-  const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1, 1, epoch), 4))
-  await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, log.nextOffset)))
-  t.match(summaryOf(log.records.slice(mark)), [
-    { type: 'RegisterBroker', fenced: true },
-    { type: 'BrokerRegistrationChange', fenced: -1 },
-    { type: 'PartitionChange', isr: [1], leader: 1, eligibleLeaderReplicas: [], lastKnownElr: [] },
-  ])
-  t.equal(controller.image.topics.byName.get('t')!.partitions.get(0)!.leaderRecoveryState, 0)
-})
+t.test(
+  'after a clean restart the leader is elected from the ELR, and its leader recovery state is RECOVERED',
+  async (t) => {
+    const { log, controller, settle, epoch } = await running()
+    for (let i = 0; i < 2; i++) {
+      await settle(controller.brokerHeartbeat(heartbeatOf(1, epoch, log.nextOffset, { shutDown: true })))
+    }
+    const mark = log.records.length
+    const { brokerEpoch = -1n } = await settle(controller.registerBroker(registrationOf(1, 1, epoch), 4))
+    await settle(controller.brokerHeartbeat(heartbeatOf(1, brokerEpoch, log.nextOffset)))
+    t.match(summaryOf(log.records.slice(mark)), [
+      { type: 'RegisterBroker', fenced: true },
+      { type: 'BrokerRegistrationChange', fenced: -1 },
+      { type: 'PartitionChange', isr: [1], leader: 1, eligibleLeaderReplicas: [], lastKnownElr: [] },
+    ])
+    t.equal(controller.image.topics.byName.get('t')!.partitions.get(0)!.leaderRecoveryState, 0)
+  },
+)
 
 t.test('with ELR disabled, the last in-sync replica stays in the ISR', async (t) => {
   const image = withoutElr(clusterOf(1))

@@ -40,7 +40,7 @@ t.test('quotas are set, changed and removed', async (t) => {
   t.strictSame(alter([entry(both, { request_percentage: null })], { on: removed.after }).quotas, {})
 })
 
-t.test('a response has the client id before the user, whatever the order of the request', (t) => {
+t.test('an entity in the response lists the client id before the user, whatever their order in the request', (t) => {
   const request = { entries: [entry({ user: 'u', 'client-id': 'c' }, { producer_byte_rate: 1 })], validateOnly: false }
   const { entity } = alterClientQuotas(EMPTY_IMAGE, request).response.entries[0]!
   t.strictSame(entity, [
@@ -51,7 +51,7 @@ t.test('a response has the client id before the user, whatever the order of the 
 })
 
 t.test(
-  'quotas can be set only for a valid user, client id or IP address, or for the default entity of these types',
+  'quotas can be set only for a valid user, client id or IP address, or for the default user, client id or IP address',
   async (t) => {
     const rate = { producer_byte_rate: 1 }
     t.equal(code({ user: null }, rate), NONE, 'default user')
@@ -91,7 +91,7 @@ t.test(
   },
 )
 
-t.test('the quota changes of one entity are applied either all or not at all', async (t) => {
+t.test('either all quota changes of an entity are applied or none of them is', async (t) => {
   const fine = entry({ user: 'a' }, { producer_byte_rate: 1 })
   const half = entry({ user: 'b' }, { producer_byte_rate: 1, nonsense: 1 })
   const one = alter([half, fine])

@@ -50,7 +50,7 @@ t.test('a new cluster gets its feature levels in one metadata transaction', asyn
 })
 
 t.test(
-  'a new controller writes no bootstrap records if the log has a metadata.version, and aborts an open transaction',
+  'if the log already has a metadata.version, a new controller aborts any open metadata transaction and writes no bootstrap records',
   async (t) => {
     t.strictSame(activationRecords(clusterOf(1), freshFeatureRecords(), 1, false), [])
     const aborts = activationRecords(clusterOf(1), freshFeatureRecords(), 1, true)
@@ -100,7 +100,7 @@ t.test(
   },
 )
 
-t.test('after timeoutMs the response is REQUEST_TIMED_OUT, but the topic may be created', async (t) => {
+t.test('CreateTopics returns REQUEST_TIMED_OUT after timeoutMs, but the topic may still be created', async (t) => {
   const system = createMemorySystem(1)
   const log = new ManualLog()
   const controller = controllerOver(log, { image: clusterOf(1), system })
@@ -144,32 +144,35 @@ t.test('if the log fails, pending and later operations fail, and onFault is call
   t.strictSame(faults, [broken])
 })
 
-t.test('a broker without heartbeats for the session timeout is fenced, and its id can register again', async (t) => {
-  const system = createMemorySystem(1)
-  const log = new ManualLog()
-  const controller = controllerOver(log, { image: clusterOf(2, 3), system })
-  const settle = async <T>(operation: Promise<T>): Promise<T> => {
-    log.commit()
-    return operation
-  }
-  await settle(controller.activate([], false))
-  t.equal(
-    await settle(controller.fenceSilentBroker()),
-    false,
-    'brokers have one session timeout to contact a new controller',
-  )
-  system.time.advance(8999)
-  await settle(controller.brokerHeartbeat(heartbeatOf(3, 3n, 0)))
-  t.match(await settle(controller.registerBroker(registrationOf(2, 1), 4)), {
-    errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-  })
-  system.time.advance(1)
-  t.equal(await settle(controller.fenceSilentBroker()), true)
-  t.equal(await settle(controller.fenceSilentBroker()), false)
-  const fenced = (image: MetadataImage) => [...image.cluster.brokers.values()].map((broker) => broker.fenced)
-  t.strictSame(fenced(controller.image), [true, false])
-  t.equal((await settle(controller.registerBroker(registrationOf(2, 1), 4))).errorCode, ErrorCode.NONE)
-})
+t.test(
+  'a broker that sends no heartbeat within the session timeout is fenced, and a broker with the same id can then register',
+  async (t) => {
+    const system = createMemorySystem(1)
+    const log = new ManualLog()
+    const controller = controllerOver(log, { image: clusterOf(2, 3), system })
+    const settle = async <T>(operation: Promise<T>): Promise<T> => {
+      log.commit()
+      return operation
+    }
+    await settle(controller.activate([], false))
+    t.equal(
+      await settle(controller.fenceSilentBroker()),
+      false,
+      'brokers have one session timeout to contact a new controller',
+    )
+    system.time.advance(8999)
+    await settle(controller.brokerHeartbeat(heartbeatOf(3, 3n, 0)))
+    t.match(await settle(controller.registerBroker(registrationOf(2, 1), 4)), {
+      errorCode: ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+    })
+    system.time.advance(1)
+    t.equal(await settle(controller.fenceSilentBroker()), true)
+    t.equal(await settle(controller.fenceSilentBroker()), false)
+    const fenced = (image: MetadataImage) => [...image.cluster.brokers.values()].map((broker) => broker.fenced)
+    t.strictSame(fenced(controller.image), [true, false])
+    t.equal((await settle(controller.registerBroker(registrationOf(2, 1), 4))).errorCode, ErrorCode.NONE)
+  },
+)
 
 t.test('a controller registration is stored in the metadata image', async (t) => {
   const log = new ManualLog()

@@ -19,12 +19,15 @@ const image = clusterOf(1, 2, 3)
 const codeOf = (topic: ReturnType<typeof newTopic>, on = image) =>
   createTopics(on, createRequest(topic), contextOf()).response.topics[0]!.errorCode
 
-t.test('a topic name has at most 249 letters, digits, dots, dashes and underscores', async (t) => {
-  for (const name of ['', '.', '..', 'a b', 'ä', 'x'.repeat(250), 'a/b', 'a\n']) {
-    t.equal(codeOf(newTopic(name)), ErrorCode.INVALID_TOPIC_EXCEPTION, JSON.stringify(name))
-  }
-  for (const name of ['a', '...', 'A.b_c-9', 'x'.repeat(249)]) t.equal(codeOf(newTopic(name)), ErrorCode.NONE, name)
-})
+t.test(
+  'a topic name has at most 249 characters, and contains only letters, digits, dots, dashes and underscores',
+  async (t) => {
+    for (const name of ['', '.', '..', 'a b', 'ä', 'x'.repeat(250), 'a/b', 'a\n']) {
+      t.equal(codeOf(newTopic(name)), ErrorCode.INVALID_TOPIC_EXCEPTION, JSON.stringify(name))
+    }
+    for (const name of ['a', '...', 'A.b_c-9', 'x'.repeat(249)]) t.equal(codeOf(newTopic(name)), ErrorCode.NONE, name)
+  },
+)
 
 t.test('a name that differs from an existing one only in dots and underscores is refused', async (t) => {
   const made = createTopics(image, createRequest(newTopic('a.b_c'), newTopic('plain')), contextOf())
@@ -39,23 +42,26 @@ t.test('__cluster_metadata cannot be created, but other internal topics can', as
   t.equal(codeOf(newTopic('__consumer_offsets')), ErrorCode.NONE)
 })
 
-t.test('existing, repeated and unauthorized topics are refused, and the others are created', async (t) => {
-  const made = createTopics(image, createRequest(newTopic('there')), contextOf())
-  const access = { ...FULL_ACCESS, mayCreate: (name: string) => name !== 'forbidden' }
-  const request = createRequest(...['there', 'two', 'forbidden', 'fine', 'two'].map((name) => newTopic(name)))
-  const { response, records } = createTopics(replayed(image, made.records), request, contextOf({ access }))
-  t.strictSame(Object.fromEntries(response.topics.map(({ name, errorCode }) => [name, errorCode])), {
-    there: ErrorCode.TOPIC_ALREADY_EXISTS,
-    two: ErrorCode.INVALID_REQUEST,
-    forbidden: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-    fine: ErrorCode.NONE,
-  })
-  t.equal(response.topics.length, 4, 'one result for the repeated name')
-  t.strictSame(
-    records.map(({ type }) => type),
-    ['TopicRecord', 'PartitionRecord'],
-  )
-})
+t.test(
+  'a topic is refused if it exists, is listed twice or may not be created by the client, and the other topics are created',
+  async (t) => {
+    const made = createTopics(image, createRequest(newTopic('there')), contextOf())
+    const access = { ...FULL_ACCESS, mayCreate: (name: string) => name !== 'forbidden' }
+    const request = createRequest(...['there', 'two', 'forbidden', 'fine', 'two'].map((name) => newTopic(name)))
+    const { response, records } = createTopics(replayed(image, made.records), request, contextOf({ access }))
+    t.strictSame(Object.fromEntries(response.topics.map(({ name, errorCode }) => [name, errorCode])), {
+      there: ErrorCode.TOPIC_ALREADY_EXISTS,
+      two: ErrorCode.INVALID_REQUEST,
+      forbidden: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+      fine: ErrorCode.NONE,
+    })
+    t.equal(response.topics.length, 4, 'one result for the repeated name')
+    t.strictSame(
+      records.map(({ type }) => type),
+      ['TopicRecord', 'PartitionRecord'],
+    )
+  },
+)
 
 t.test('the replication factor is checked before the partition count', async (t) => {
   const both = newTopic('x', { replicationFactor: 0, numPartitions: 0 })
@@ -154,7 +160,7 @@ t.test('validateOnly returns the same response and writes nothing', async (t) =>
 })
 
 t.test(
-  'the response has partition count, replication factor and the effective configs, sorted and with their source',
+  'the response has the partition count, the replication factor and a sorted list of the effective configs with their sources',
   async (t) => {
     const topic = newTopic('x', {
       numPartitions: 2,

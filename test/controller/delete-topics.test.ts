@@ -116,7 +116,7 @@ t.test('clients without DELETE cannot find out which id a topic has', async (t) 
   }
 })
 
-t.test('a client with DELETE but without DESCRIBE can delete a topic by id only', async (t) => {
+t.test('a client with DELETE but without DESCRIBE permission can delete a topic by id, but not by name', async (t) => {
   const unseen = restricted({ mayDescribe: () => false })
   t.match(deleteTopics(image, mixed({ topicId: idOf('a') }), 6, unseen).response.responses, [{ errorCode: 0 }])
   t.match(deleteTopics(image, mixed({ name: 'a' }), 6, unseen).response.responses, [

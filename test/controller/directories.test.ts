@@ -33,7 +33,7 @@ function beat(image: MetadataImage, offlineLogDirs: string[]) {
 }
 
 t.test(
-  'when a log directory fails, its replicas stop leading and it is removed from the broker registration',
+  'when a log directory fails, its replicas stop leading and the directory is removed from the broker registration',
   async (t) => {
     const { records, after } = beat(broken(), [ONE])
     t.strictSame(
@@ -59,18 +59,21 @@ t.test(
   },
 )
 
-t.test('a broker that is unfenced does not lead replicas in a directory that failed', async (t) => {
-  const unled = { replicas: [1], isr: [], elr: [1], leader: -1 }
-  const cluster = broken({ fenced: true })
-  const image = withTopic(
-    { ...cluster, topics: clusterOf(1).topics },
-    { ...unled, directories: [ONE] },
-    { ...unled, directories: [TWO] },
-  )
-  const { after } = beat(image, [ONE])
-  t.equal(after.cluster.brokers.get(1)!.fenced, false)
-  t.match([partitionIn(after, 0), partitionIn(after, 1)], [{ leader: -1 }, { leader: 1 }])
-})
+t.test(
+  'a broker that is unfenced does not become the leader of partitions that it stores in a failed log directory',
+  async (t) => {
+    const unled = { replicas: [1], isr: [], elr: [1], leader: -1 }
+    const cluster = broken({ fenced: true })
+    const image = withTopic(
+      { ...cluster, topics: clusterOf(1).topics },
+      { ...unled, directories: [ONE] },
+      { ...unled, directories: [TWO] },
+    )
+    const { after } = beat(image, [ONE])
+    t.equal(after.cluster.brokers.get(1)!.fenced, false)
+    t.match([partitionIn(after, 0), partitionIn(after, 1)], [{ leader: -1 }, { leader: 1 }])
+  },
+)
 
 t.test('failed directories are ignored below metadata.version 17', async (t) => {
   const old = replayed(broken(), [

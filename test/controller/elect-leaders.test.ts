@@ -71,17 +71,20 @@ t.test('an unclean election accepts any live replica', async (t) => {
   t.strictSame(elect(nobody, UNCLEAN, [0]).codes, [[0, ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE]])
 })
 
-t.test('leader balancing elects preferred leaders, and leaves no partition without a leader', async (t) => {
-  const { records, more } = balanceLeaders(image, decisionConfig)
-  t.equal(more, false)
-  const after = replayed(image, records)
-  t.strictSame(
-    [0, 1, 2, 3].map((index) => partitionIn(after, index).leader),
-    [1, 2, 1, -1],
-  )
-})
+t.test(
+  'leader balancing elects the preferred leaders that are available, and leaves the other partitions unchanged',
+  async (t) => {
+    const { records, more } = balanceLeaders(image, decisionConfig)
+    t.equal(more, false)
+    const after = replayed(image, records)
+    t.strictSame(
+      [0, 1, 2, 3].map((index) => partitionIn(after, index).leader),
+      [1, 2, 1, -1],
+    )
+  },
+)
 
-t.test('periodic unclean elections are only for topics that allow them', async (t) => {
+t.test('the controller runs periodic unclean elections only for topics that allow unclean elections', async (t) => {
   t.strictSame(electUncleanly(image, decisionConfig).records, [])
   const config = { resourceType: 2, resourceName: TOPIC.name, name: 'unclean.leader.election.enable', value: 'true' }
   const allowed = replayed(image, [record('ConfigRecord', 0, config)])

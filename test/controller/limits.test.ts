@@ -17,17 +17,20 @@ t.test('a client request that would write more metadata records than fit into on
   t.equal(controller.image, image)
 })
 
-t.test('fencing a broker can take several batches', async (t) => {
-  const log = new ManualLog()
-  const controller = controllerOver(log, { image })
-  const beat = controller.brokerHeartbeat(heartbeatOf(1, 1n, 0, { fence: true }))
-  log.commit()
-  t.equal((await beat).isFenced, true)
-  t.strictSame(
-    log.batches.map(({ length }) => length),
-    [MAX_RECORDS, 2],
-  )
-})
+t.test(
+  'the metadata records that fence a broker are split into several batches if there are too many for one',
+  async (t) => {
+    const log = new ManualLog()
+    const controller = controllerOver(log, { image })
+    const beat = controller.brokerHeartbeat(heartbeatOf(1, 1n, 0, { fence: true }))
+    log.commit()
+    t.equal((await beat).isFenced, true)
+    t.strictSame(
+      log.batches.map(({ length }) => length),
+      [MAX_RECORDS, 2],
+    )
+  },
+)
 
 const registration = (hosts: readonly string[]) => ({
   controllerId: 1,
@@ -37,17 +40,20 @@ const registration = (hosts: readonly string[]) => ({
   features: [],
 })
 
-t.test('an operation that would write more bytes than fit into one batch is refused', async (t) => {
-  const log = new ManualLog()
-  const controller = controllerOver(log, { image })
-  const hosts = Array.from({ length: 300 }, () => 'x'.repeat(30_000))
-  await t.rejects(controller.registerController(registration(hosts)), { code: ErrorCode.POLICY_VIOLATION })
-  t.equal(log.records.length, 0)
-  t.equal(controller.image, image)
-})
+t.test(
+  'an operation is refused if its metadata records exceed the maximum size in bytes of a metadata log batch',
+  async (t) => {
+    const log = new ManualLog()
+    const controller = controllerOver(log, { image })
+    const hosts = Array.from({ length: 300 }, () => 'x'.repeat(30_000))
+    await t.rejects(controller.registerController(registration(hosts)), { code: ErrorCode.POLICY_VIOLATION })
+    t.equal(log.records.length, 0)
+    t.equal(controller.image, image)
+  },
+)
 
 t.test(
-  'a request is refused if replacing its invalid UTF-8 makes a string too long for a metadata record',
+  'a request is refused if one of its strings becomes too long for a metadata record when invalid UTF-8 bytes are replaced',
   async (t) => {
     const log = new ManualLog()
     const controller = controllerOver(log, { image })

@@ -8,20 +8,23 @@ import { createMemorySystem } from '../../src/testing/memory-system.ts'
 import { clusterOf, controllerOver, createRequest, ManualLog, newTopic, replayed } from './harness.ts'
 import { TOPIC, withTopic } from './partitions.ts'
 
-t.test('brokers, topics, offline partitions and leader imbalance are counted', async (t) => {
-  const cluster = clusterOf(1, 2, { id: 3, fenced: true })
-  t.strictSame(
-    clusterCounts(withTopic(cluster, {}, { leader: 2 }, { replicas: [3, 1], isr: [], elr: [3], leader: -1 })),
-    {
-      activeBrokers: 2,
-      fencedBrokers: 1,
-      topics: 1,
-      partitions: 3,
-      offlinePartitions: 1,
-      preferredReplicaImbalance: 2,
-    },
-  )
-})
+t.test(
+  'the metrics count brokers, topics, offline partitions and partitions that are not led by their preferred leader',
+  async (t) => {
+    const cluster = clusterOf(1, 2, { id: 3, fenced: true })
+    t.strictSame(
+      clusterCounts(withTopic(cluster, {}, { leader: 2 }, { replicas: [3, 1], isr: [], elr: [3], leader: -1 })),
+      {
+        activeBrokers: 2,
+        fencedBrokers: 1,
+        topics: 1,
+        partitions: 3,
+        offlinePartitions: 1,
+        preferredReplicaImbalance: 2,
+      },
+    )
+  },
+)
 
 /** Elects broker 3 as leader of a partition that has no leader, and returns the election counters. */
 async function elected(partition: Partial<PartitionImage>) {
@@ -50,7 +53,7 @@ t.test('unclean elections and elections from the ELR are counted', async (t) => 
   t.strictSame(await elected({ isr: [3] }), { uncleanElections: 0, electionsFromElr: 0 })
 })
 
-t.test('operations and their timeouts are counted', async (t) => {
+t.test('the metrics count the operations of the controller and how many of them timed out', async (t) => {
   const system = createMemorySystem(1)
   const controller = controllerOver(new ManualLog(), { image: clusterOf(1), system })
   const asked = controller.createTopics({ ...createRequest(newTopic('a')), timeoutMs: 5 })

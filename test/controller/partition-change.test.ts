@@ -43,14 +43,17 @@ t.test('no metadata record is written if nothing about the partition changes', a
   t.equal(change({}, [1, 2, 3]), undefined)
 })
 
-t.test('the leader stays if it is valid, else the first valid replica is elected', async (t) => {
-  t.strictSame(change({}, [1, 2], { isr: [1, 2] }), { isr: [1, 2] }, 'same leader epoch')
-  t.strictSame(change({}, [2, 3], { isr: [2, 3] }), { isr: [2, 3], leader: 2 })
-  t.strictSame(change({ leader: 3 }, [1, 2, 3], { election: 'PREFERRED' }), { leader: 1 })
-  t.equal(change({ leader: 3 }, [2, 3], { election: 'PREFERRED' }), undefined)
-})
+t.test(
+  'the current leader stays if it is still eligible, and otherwise the first eligible replica is elected',
+  async (t) => {
+    t.strictSame(change({}, [1, 2], { isr: [1, 2] }), { isr: [1, 2] }, 'same leader epoch')
+    t.strictSame(change({}, [2, 3], { isr: [2, 3] }), { isr: [2, 3], leader: 2 })
+    t.strictSame(change({ leader: 3 }, [1, 2, 3], { election: 'PREFERRED' }), { leader: 1 })
+    t.equal(change({ leader: 3 }, [2, 3], { election: 'PREFERRED' }), undefined)
+  },
+)
 
-t.test('a replica that leaves an ISR below min.insync.replicas joins the ELR', async (t) => {
+t.test('a replica that leaves the ISR joins the ELR if the ISR is then smaller than min.insync.replicas', async (t) => {
   t.strictSame(change({ isr: [1, 2] }, [1], { isr: [1] }), { isr: [1], eligibleLeaderReplicas: [2] })
   t.strictSame(change({ isr: [1], elr: [2] }, [1, 3], { isr: [1, 3] }), { isr: [1, 3], eligibleLeaderReplicas: [] })
 })
@@ -64,7 +67,7 @@ t.test('when the last replica leaves the ISR, the former leader is stored as the
   })
 })
 
-t.test('a leader is elected from the ELR, which keeps its other members', async (t) => {
+t.test('when a leader is elected from the ELR, the other members of the ELR stay in it', async (t) => {
   const unled = { isr: [], elr: [2, 1], lastKnownElr: [1], leader: -1 }
   t.strictSame(change(unled, [2]), { isr: [2], leader: 2, eligibleLeaderReplicas: [1], lastKnownElr: [] })
   t.equal(change(unled, [3]), undefined, 'not in the ELR')
@@ -77,7 +80,7 @@ t.test('if ISR and ELR are empty, the last known leader is elected uncleanly onc
   t.equal(change({ ...lost, lastKnownElr: [] }, [1, 2, 3]), undefined)
 })
 
-t.test('an unclean election clears the ELR and requires recovery', async (t) => {
+t.test('an unclean election clears the ELR and sets the leader recovery state to RECOVERING', async (t) => {
   const lost = { isr: [], elr: [1], lastKnownElr: [1], leader: -1 }
   t.strictSame(change(lost, [3], { election: 'UNCLEAN' }), {
     isr: [3],

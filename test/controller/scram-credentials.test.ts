@@ -50,7 +50,7 @@ t.test('the stored SCRAM keys validate the example authentication exchange of RF
   t.strictSame(createHash('sha256').update(clientKey).digest(), storedKey)
 })
 
-t.test('credentials of both mechanisms are set, replaced and removed', async (t) => {
+t.test('SCRAM-SHA-256 and SCRAM-SHA-512 credentials can be set, replaced and removed', async (t) => {
   const { codes, after, keys } = alter([set('a', SHA_512), set('b')], [], alter([set('a')]).after)
   t.strictSame(codes, { a: NONE, b: NONE })
   t.strictSame(keys.sort(), ['1:a', '1:b', '2:a'])
@@ -84,7 +84,10 @@ t.test('if one credential change of a user is invalid, all changes of that user 
   t.strictSame(alter([set('b')], [], replayed(clusterOf(1), [level])).codes, { b: ErrorCode.UNSUPPORTED_VERSION })
 })
 
-t.test('a request that names a user with both mechanisms is refused, as in Apache Kafka', async (t) => {
-  const { codes, keys } = alter([set('a'), set('a', SHA_512), set('b')])
-  t.strictSame([codes, keys], [{ a: DUPLICATE_RESOURCE, b: NONE }, ['1:b']])
-})
+t.test(
+  'if one request changes the credentials of a user for both SCRAM mechanisms, that user is refused, as in Apache Kafka',
+  async (t) => {
+    const { codes, keys } = alter([set('a'), set('a', SHA_512), set('b')])
+    t.strictSame([codes, keys], [{ a: DUPLICATE_RESOURCE, b: NONE }, ['1:b']])
+  },
+)

@@ -10,7 +10,7 @@ function unregister(image: MetadataImage, brokerId: number) {
   return { records, response, after: replayed(image, records) }
 }
 
-t.test('an unknown broker is refused', async (t) => {
+t.test('a request to unregister an unknown broker is refused', async (t) => {
   const { records, response } = unregister(clusterOf(1), 9)
   t.equal(response.errorCode, ErrorCode.BROKER_ID_NOT_REGISTERED)
   t.strictSame(records, [])

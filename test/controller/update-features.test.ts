@@ -60,7 +60,7 @@ t.test(
   },
 )
 
-t.test('a level that a node does not support is refused', async (t) => {
+t.test('an update to a feature level that one of the nodes does not support is refused', async (t) => {
   t.equal(update([[GROUP_VERSION, 2]]).code, INVALID_UPDATE_VERSION)
   t.equal(update([[GROUP_VERSION, -1, SAFE]]).code, INVALID_UPDATE_VERSION)
   t.equal(update([[METADATA_VERSION, 34]]).code, INVALID_UPDATE_VERSION)

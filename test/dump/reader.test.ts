@@ -27,7 +27,7 @@ t.test('a dump is verified when it is opened', async (t) => {
     changed('manifest.json', encodeManifest({ ...content, ...change } as DumpContent))
   const withTopic = (change: object) => withManifest({ topics: [{ ...content.topics[0], ...change }] })
 
-  t.test('a change of any byte of a segment file is refused with the name of the file', async (t) => {
+  t.test('a segment file in which any byte has changed is refused with an error that names the file', async (t) => {
     const dir = changed(SEGMENT, bytes)
     const accepted: number[] = []
     for (let at = 0; at < bytes.length; at++) {
@@ -38,7 +38,7 @@ t.test('a dump is verified when it is opened', async (t) => {
     t.same(accepted, [])
   })
 
-  t.test('a segment file that is cut or missing is refused with the name of the file', async (t) => {
+  t.test('a truncated or missing segment file is refused with an error that names the file', async (t) => {
     await t.rejects(
       Dump.open(changed(SEGMENT, (file) => truncateSync(file, 80))),
       /07\.log cannot be loaded: it has 80 bytes/,
@@ -46,13 +46,16 @@ t.test('a dump is verified when it is opened', async (t) => {
     await t.rejects(Dump.open(changed(SEGMENT, rmSync)), /07\.log cannot be loaded: the file is missing/)
   })
 
-  t.test('a dump without a manifest is refused as interrupted, and a wrong path is named', async (t) => {
-    await t.rejects(Dump.open(changed('manifest.json', rmSync)), /manifest\.json is missing: .* was interrupted/)
-    await t.rejects(Dump.open(path('none')), /none does not exist/)
-    await t.rejects(Dump.open(join(whole, 'manifest.json')), /is a file: name the directory/)
-  })
+  t.test(
+    'a dump without a manifest is refused as interrupted, and the error for a wrong dump path names that path',
+    async (t) => {
+      await t.rejects(Dump.open(changed('manifest.json', rmSync)), /manifest\.json is missing: .* was interrupted/)
+      await t.rejects(Dump.open(path('none')), /none does not exist/)
+      await t.rejects(Dump.open(join(whole, 'manifest.json')), /is a file: name the directory/)
+    },
+  )
 
-  t.test('a manifest that is cut, changed or of a later format is refused', async (t) => {
+  t.test('a manifest is refused if it is truncated, has been modified or has a newer format', async (t) => {
     const open = (manifest: string) => Dump.open(changed('manifest.json', manifest))
     await t.rejects(open(text.slice(0, 100)), /manifest\.json cannot be loaded: .*JSON/)
     await t.rejects(open(text.replace('"startOffset": 7', '"startOffset": 8')), /manifest\.json .* checksum is wrong/)
@@ -67,18 +70,28 @@ t.test('a dump is verified when it is opened', async (t) => {
       t.same((await Dump.open(changed('manifest.json', manifest))).manifest, JSON.parse(text))
   })
 
-  t.test('a name in a manifest with a correct checksum cannot lead out of the directory', async (t) => {
-    for (const name of ['../whole/orders', '..', '/orders', 'a\\..\\b', ''])
-      await t.rejects(Dump.open(withTopic({ name })), /is not a valid topic name/)
-    const partitions = [{ startOffset: 7, endOffset: 13, segments: [{ baseOffset: '../x', bytes: 1, crc32c: '' }] }]
-    await t.rejects(Dump.open(withTopic({ partitions })), /topics\[0\]\.partitions\[0\]\.segments\[0\]\.baseOffset is/)
-  })
+  t.test(
+    'a name in the manifest cannot point outside the dump directory, even if the checksum of the manifest is correct',
+    async (t) => {
+      for (const name of ['../whole/orders', '..', '/orders', 'a\\..\\b', ''])
+        await t.rejects(Dump.open(withTopic({ name })), /is not a valid topic name/)
+      const partitions = [{ startOffset: 7, endOffset: 13, segments: [{ baseOffset: '../x', bytes: 1, crc32c: '' }] }]
+      await t.rejects(
+        Dump.open(withTopic({ partitions })),
+        /topics\[0\]\.partitions\[0\]\.segments\[0\]\.baseOffset is/,
+      )
+    },
+  )
 
-  t.test('a symbolic link cannot lead out of the directory', { skip: withoutFileModes }, async (t) => {
-    const dir = changed(SEGMENT, rmSync)
-    symlinkSync(join(whole, SEGMENT), join(dir, SEGMENT))
-    await t.rejects(Dump.open(dir), /07\.log cannot be loaded: a symbolic link leads out/)
-  })
+  t.test(
+    'a symbolic link cannot make the reader open a file outside the dump directory',
+    { skip: withoutFileModes },
+    async (t) => {
+      const dir = changed(SEGMENT, rmSync)
+      symlinkSync(join(whole, SEGMENT), join(dir, SEGMENT))
+      await t.rejects(Dump.open(dir), /07\.log cannot be loaded: a symbolic link leads out/)
+    },
+  )
 
   t.test('a manifest with a correct checksum is refused if it contradicts itself or its files', async (t) => {
     const [partition] = content.topics[0]!.partitions
@@ -100,12 +113,15 @@ t.test('a dump is verified when it is opened', async (t) => {
   })
 })
 
-t.test('a batch that is larger than one read is read whole, and a gap above 2^31 begins a new file', async (t) => {
-  const batches = [batchAt([0]), batchAt([1], { padding: 3_000_000 }), batchAt([2 ** 32])]
-  const dump = await Dump.open(makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions: [batches] }]))
-  const [topic] = dump.manifest.topics
-  const read: Buffer[] = []
-  for await (const chunk of dump.batches(topic!, 0)) read.push(...chunk.map(({ bytes }) => bytes))
-  t.ok(Buffer.concat(read).equals(Buffer.concat(batches.map(({ bytes }) => bytes))))
-  t.match(topic!.partitions[0]!.segments, [{ baseOffset: 0 }, { baseOffset: 2 ** 32 }])
-})
+t.test(
+  'a batch that is larger than the read buffer is read whole, and an offset gap above 2^31 starts a new segment file',
+  async (t) => {
+    const batches = [batchAt([0]), batchAt([1], { padding: 3_000_000 }), batchAt([2 ** 32])]
+    const dump = await Dump.open(makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions: [batches] }]))
+    const [topic] = dump.manifest.topics
+    const read: Buffer[] = []
+    for await (const chunk of dump.batches(topic!, 0)) read.push(...chunk.map(({ bytes }) => bytes))
+    t.ok(Buffer.concat(read).equals(Buffer.concat(batches.map(({ bytes }) => bytes))))
+    t.match(topic!.partitions[0]!.segments, [{ baseOffset: 0 }, { baseOffset: 2 ** 32 }])
+  },
+)

@@ -9,14 +9,19 @@ import { connect, consume, findingOf, KEEP_SESSIONS, kindsOf } from './setup.ts'
 const GIB = 2 ** 30
 const OF_CONSOLE = { clientId: 'odradek-console' }
 
-t.test('a disk is nearly full below 1% of its size, or below both 10% and 1 GiB', async (t) => {
-  const broker = { id: 1, host: 'a', port: 1, rack: null, isFenced: false }
-  const of = (totalBytes: number, usableBytes: number) =>
-    diskFindings({ ...broker, logDirs: [{ path: '/data', isOnline: true, totalBytes, usableBytes }] })
-  t.match(of(4000 * GIB, 39 * GIB), [{ kind: 'disk-nearly-full', evidence: [/has 39,936 MiB free of 4,096,000 MiB/] }])
-  t.match(of(5 * GIB, 0.4 * GIB), [{ kind: 'disk-nearly-full', nodeId: 1 }])
-  t.same([of(500 * GIB, 20 * GIB), of(GIB, GIB / 2), of(-1, -1)].flat(), [])
-})
+t.test(
+  'a disk is reported as nearly full if its free space is below 1% of its size, or below both 10% and 1 GiB',
+  async (t) => {
+    const broker = { id: 1, host: 'a', port: 1, rack: null, isFenced: false }
+    const of = (totalBytes: number, usableBytes: number) =>
+      diskFindings({ ...broker, logDirs: [{ path: '/data', isOnline: true, totalBytes, usableBytes }] })
+    t.match(of(4000 * GIB, 39 * GIB), [
+      { kind: 'disk-nearly-full', evidence: [/has 39,936 MiB free of 4,096,000 MiB/] },
+    ])
+    t.match(of(5 * GIB, 0.4 * GIB), [{ kind: 'disk-nearly-full', nodeId: 1 }])
+    t.same([of(500 * GIB, 20 * GIB), of(GIB, GIB / 2), of(-1, -1)].flat(), [])
+  },
+)
 
 t.test('a log directory that the broker describes as offline is reported', async (t) => {
   const { broker } = await start(t)
@@ -25,7 +30,7 @@ t.test('a log directory that the broker describes as offline is reported', async
   t.match(findings, [{ kind: 'disk-offline', nodeId: 1 }])
 })
 
-t.test('the state of a broker that hangs is returned without waiting for the broker, and is not healthy', async (t) => {
+t.test('clusterState does not keep waiting for a broker that hangs, and reports that broker as down', async (t) => {
   const { broker } = await start(t)
   const client = await connect(t, broker.port)
   await client.topics([])
@@ -33,7 +38,7 @@ t.test('the state of a broker that hangs is returned without waiting for the bro
   t.match(await clusterState(client, { withinMs: 100 }), { down: [1], findings: [{ kind: 'broker-down' }] })
 })
 
-t.test('lagging and isolated nodes are reported, and waits do not trust an old high watermark', async (t) => {
+t.test('lagging and isolated nodes are reported, and waitForNoLag does not trust a stale high watermark', async (t) => {
   const config = { 'replica.lag.time.max.ms': 1000, 'min.insync.replicas': 2, 'offsets.topic.num.partitions': 1 }
   const cluster = await startCluster({ topics: { orders: 1 }, config })
   t.teardown(() => cluster.stop())
@@ -62,7 +67,7 @@ t.test('lagging and isolated nodes are reported, and waits do not trust an old h
   })
 
   await t.test(
-    'waitForNoLag does not resolve while the leader has only the high watermark from its disk',
+    'waitForNoLag does not resolve while the leader knows only the high watermark that it read from its disk',
     async (t) => {
       const consumer = await consume(t, clientOf(cluster), 'orders')
       await cluster.waitForNoLag('billing', { timeoutMs: 100_000 })

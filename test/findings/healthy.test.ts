@@ -16,7 +16,7 @@ async function staysHealthy(t: Test, broker: TestControls, options: FindingsOpti
 }
 
 t.test(
-  'healthy: a producer and a consumer group have no findings and no errors, and their topics are known',
+  'healthy: a producer and a consumer group have no findings and no errors, and the client list shows which topics they use',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 2, users: 1 })
     const producer = await producerOf(t, kafka)
@@ -77,7 +77,7 @@ t.test('healthy: two groups that read different topics have no findings', async 
   await staysHealthy(t, broker)
 })
 
-t.test('healthy: a batch job is not stuck while it is stopped, nor when it starts again', async (t) => {
+t.test('healthy: a batch job is not reported as stuck while it is stopped, nor when it starts again', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })
   await broker.produce('orders', ['a'])
   const job = await consume(t, kafka, 'orders')

@@ -32,7 +32,7 @@ const withoutHistory = (key: ApiKey, body: object) =>
     ? Promise.resolve({ results: [{ errorCode: 0, configs: [] }] })
     : undefined
 
-t.test('doctor exits with 0 for a healthy Kafka that keeps no history', async (t) => {
+t.test('doctor exits with 0 for a healthy Kafka cluster that lacks the event history of Odradek brokers', async (t) => {
   const { broker } = await start(t, { orders: {} })
   intercept(t, withoutHistory)
   const stdout = /^Not checked:\n.*Only Odradek brokers.*\n\nNo findings in what could be checked\.\n$/
@@ -73,13 +73,16 @@ t.test('a check that gets no answer gives exit code 3 in doctor, and not-checked
   t.same(others, [])
 })
 
-t.test('a check that reaches its limit of items says so, and does not count as failed', async (t) => {
-  const { broker } = await start(t)
-  const survey = await Survey.take(await connect(t, broker.port))
-  t.same(survey.firstOf(['a', 'b', 'c'], 1, 'topic'), ['a'])
-  t.same([...survey.unchecked.sentences], ['2 topics could not be checked. The limit is 1 at a time.'])
-  t.equal(survey.unchecked.failures.size, 0)
-})
+t.test(
+  'a check that has more topics than it may examine reports how many it skipped, and does not count as failed',
+  async (t) => {
+    const { broker } = await start(t)
+    const survey = await Survey.take(await connect(t, broker.port))
+    t.same(survey.firstOf(['a', 'b', 'c'], 1, 'topic'), ['a'])
+    t.same([...survey.unchecked.sentences], ['2 topics could not be checked. The limit is 1 at a time.'])
+    t.equal(survey.unchecked.failures.size, 0)
+  },
+)
 
 const BROKER = { id: 1, host: 'a', port: 1, rack: null, isFenced: false, registered: [] }
 
@@ -109,12 +112,15 @@ t.test('a controller that has not fetched for 5 seconds, or has never fetched, i
   }
 })
 
-t.test('no controller is reported as down if the Kafka does not tell when its controllers have fetched', async (t) => {
-  t.same(findingsOf(withControllers(-1, -1, -1)), [])
-})
+t.test(
+  'no controller is reported as down if the cluster does not report the last fetch times of its controllers',
+  async (t) => {
+    t.same(findingsOf(withControllers(-1, -1, -1)), [])
+  },
+)
 
 t.test(
-  'a broker that knows no leader of the quorum reveals a lost quorum, even if no controller can be asked',
+  'a lost quorum is reported if a broker knows no quorum leader, even if no controller can be queried',
   async (t) => {
     const withLeader = (leaderId: number, quorum: Error): Nodes => {
       const evidence = { metadataOffset: 0, quorum: { leaderId, voters: [7, 8, 9] }, outOfSync: [] }
@@ -127,13 +133,16 @@ t.test(
   },
 )
 
-t.test('a replica that a reassignment adds is not reported as out of sync by a Kafka without a history', async (t) => {
-  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
-  const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]
-  const move = { topic: 'orders', partitionIndex: 0, replicas: [1, 2, 3], addingReplicas: [3], removingReplicas: [] }
-  const findings = await replicasOutOfSync(topics, [BROKER], [], async () => [move])
-  t.same(
-    findings.map(({ nodeId }) => nodeId),
-    [2],
-  )
-})
+t.test(
+  'in a cluster without an event history, a replica that a reassignment is adding is not reported as out of sync',
+  async (t) => {
+    const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2, 3], isrNodes: [1] }]
+    const topics = [{ name: 'orders', topicId: '', isInternal: false, partitions }]
+    const move = { topic: 'orders', partitionIndex: 0, replicas: [1, 2, 3], addingReplicas: [3], removingReplicas: [] }
+    const findings = await replicasOutOfSync(topics, [BROKER], [], async () => [move])
+    t.same(
+      findings.map(({ nodeId }) => nodeId),
+      [2],
+    )
+  },
+)

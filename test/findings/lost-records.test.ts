@@ -27,12 +27,19 @@ function findingsOf(byNode: readonly TruncationEvidence[][], acksOneClient?: str
   return lostRecords({ truncations, acksOneClients, nowMs: 0 } as unknown as Survey)
 }
 
-t.test('records below the high watermark that two replicas remove are reported once', async (t) => {
-  const [finding, ...others] = findingsOf([truncated(9), truncated(10)])
-  t.same(others, [])
-  t.match(finding, { severity: 'error', summary: 'Partition orders-0 lost 6 acknowledged records.', advice: /unclean/ })
-  t.match(finding!.evidence, [/^Broker 2 removed offsets 4 to 9 /])
-})
+t.test(
+  'if two replicas truncate the same records below the high watermark, the loss is reported only once',
+  async (t) => {
+    const [finding, ...others] = findingsOf([truncated(9), truncated(10)])
+    t.same(others, [])
+    t.match(finding, {
+      severity: 'error',
+      summary: 'Partition orders-0 lost 6 acknowledged records.',
+      advice: /unclean/,
+    })
+    t.match(finding!.evidence, [/^Broker 2 removed offsets 4 to 9 /])
+  },
+)
 
 t.test(
   'a truncation of uncommitted records by a restarted broker causes a warning only if the partition has a producer with acks=1',

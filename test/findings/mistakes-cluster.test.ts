@@ -22,14 +22,17 @@ t.test('a cluster that loses one node and then a second node is never reported a
     voters: [1, 2, 3],
   })
 
-  await t.test('mistake: a topic whose min.insync.replicas needs all its replicas is reported', async (t) => {
-    const admin = clientOf(cluster).admin()
-    const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
-    await admin.createTopics({ topics: [{ topic: 'strict', replicationFactor: 3, configEntries }] })
-    await admin.disconnect()
-    const advice = 'Lower the limit: odradek topics alter strict --config min.insync.replicas=2'
-    t.match(await onlyFinding(t, cluster), { kind: 'min-insync-replicas', topic: 'strict', advice })
-  })
+  await t.test(
+    'mistake: a topic is reported if its min.insync.replicas requires all of its replicas to be in sync',
+    async (t) => {
+      const admin = clientOf(cluster).admin()
+      const configEntries = [{ name: 'min.insync.replicas', value: '3' }]
+      await admin.createTopics({ topics: [{ topic: 'strict', replicationFactor: 3, configEntries }] })
+      await admin.disconnect()
+      const advice = 'Lower the limit: odradek topics alter strict --config min.insync.replicas=2'
+      t.match(await onlyFinding(t, cluster), { kind: 'min-insync-replicas', topic: 'strict', advice })
+    },
+  )
 
   await t.test('mistake: a dead broker is reported as down, even before the controller has fenced it', async (t) => {
     await cluster.node(1).kill()

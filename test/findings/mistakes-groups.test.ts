@@ -164,7 +164,7 @@ t.test('mistake: two applications with one group id and different topics are rep
 })
 
 t.test(
-  'mistake: records that were deleted before a group read them are reported, also after it has moved on',
+  'mistake: records that were deleted before a group read them are reported, even after the group has moved past them',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: { config: { 'retention.ms': 3_600_000 } } })
     await broker.produce('orders', ['a'])

@@ -18,7 +18,7 @@ async function afterFailures(t: Test, broker: TestControls, attempt: () => Promi
 }
 
 t.test(
-  'mistake: until the client has logged in, its wrong password is reported, also in the error of a wait that fails',
+  'mistake: a wrong password is reported in the findings and in the errors of waitFor calls until the client logs in successfully',
   async (t) => {
     const config = { 'connection.failed.authentication.delay.ms': 0 }
     const { broker } = await start(t, { orders: {} }, { sasl: { users: { alice: 'secret' } }, config })
@@ -38,11 +38,14 @@ t.test(
   },
 )
 
-t.test('mistake: a client that sends plain text to a TLS port is reported by its host', async (t) => {
-  const { broker } = await start(t, { orders: {} }, { tls: true })
-  const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker)))
-  t.match(finding, { summary: /^A client on \S+ keeps failing .*TLS_HANDSHAKE_FAILED/, advice: /uses TLS/ })
-})
+t.test(
+  'mistake: a client that sends plain text to a TLS port is reported, and the finding identifies the client by its host',
+  async (t) => {
+    const { broker } = await start(t, { orders: {} }, { tls: true })
+    const finding = await afterFailures(t, broker, () => producerOf(t, impatient(broker)))
+    t.match(finding, { summary: /^A client on \S+ keeps failing .*TLS_HANDSHAKE_FAILED/, advice: /uses TLS/ })
+  },
+)
 
 t.test('a client that uses TLS at a port without TLS is reported', async (t) => {
   const { broker } = await start(t)
@@ -100,7 +103,7 @@ t.test('mistake: records without a key on a compacted topic are reported', async
 })
 
 t.test(
-  'mistake: two producers with one transactional id are reported, although either succeeds at times',
+  'mistake: two producers with the same transactional id are reported, even though each of them succeeds at times',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: {} })
     const begin = async () => (await producerOf(t, kafka, { transactionalId: 'checkout' })).transaction()

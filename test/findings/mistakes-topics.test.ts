@@ -72,7 +72,7 @@ t.test('compaction is reported as overdue on a broker whose log cleaner is off',
 })
 
 t.test(
-  'names that differ in case, separators, a plural or one typo count as similar, but names in a series do not',
+  'topic names count as similar if they differ in case, separators, a plural or one typo, but not if they form a series such as orders-1 and orders-2',
   async (t) => {
     const areTwins = (pair: string) => new SimilarNames([pair.split(' ')[0]!]).of(pair.split(' ')[1]!).length === 1
     const twins = [
@@ -93,7 +93,7 @@ t.test(
 )
 
 t.test(
-  'mistake: a producer that writes to a missing topic is reported with the similar topic that exists',
+  'mistake: a producer that writes to a missing topic is reported, and the finding suggests an existing topic with a similar name',
   async (t) => {
     const { broker } = await start(t, { payments: {} }, { config: { 'auto.create.topics.enable': false } })
     await t.rejects(send(await producerOf(t, impatient(broker)), 'paymnets'))
@@ -102,16 +102,19 @@ t.test(
   },
 )
 
-t.test('mistake: a producer that creates a misspelled topic beside a used topic is reported', async (t) => {
-  const { broker, kafka } = await start(t, { orders: {} })
-  const producer = await producerOf(t, kafka)
-  await send(producer, 'orders')
-  await consume(t, kafka, 'orders')
-  await send(producer, 'oredrs')
-  await broker.clock.advance('15s', KEEP_SESSIONS)
-  const summary = 'Client kafkajs has created topic oredrs, which no consumer reads, beside topic orders.'
-  t.match(await onlyFinding(t, broker), { kind: 'twin-topic', topic: 'oredrs', summary })
-})
+t.test(
+  'mistake: a producer is reported if it auto-creates a topic whose name is a misspelling of a topic that is in use',
+  async (t) => {
+    const { broker, kafka } = await start(t, { orders: {} })
+    const producer = await producerOf(t, kafka)
+    await send(producer, 'orders')
+    await consume(t, kafka, 'orders')
+    await send(producer, 'oredrs')
+    await broker.clock.advance('15s', KEEP_SESSIONS)
+    const summary = 'Client kafkajs has created topic oredrs, which no consumer reads, beside topic orders.'
+    t.match(await onlyFinding(t, broker), { kind: 'twin-topic', topic: 'oredrs', summary })
+  },
+)
 
 t.test('mistake: an application that creates a new producer for each record is reported', async (t) => {
   const { broker, kafka } = await start(t, { orders: {} })

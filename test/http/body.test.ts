@@ -40,14 +40,14 @@ t.test(
   },
 )
 
-t.test('invalid JSON is refused, wherever a long list is split for parsing', async (t) => {
+t.test('invalid JSON is refused, no matter where the parser splits a long array into parts', async (t) => {
   const url = await serve(t, echo)
   const item = `"${'a'.repeat(70_000)}"`
   for (const list of [`[${item},]`, `[${item},,1]`, `[${item},1}`, `[${item},1`, `[${item},x]`, `[${item},1],"a":2`])
     t.match(await post(url, `{"a":${list}}`), /^400 the body must be a JSON object/, list.slice(70_000))
 })
 
-t.test('a body with too many values is refused before it is parsed', async (t) => {
+t.test('a request body with too many JSON values is refused before it is parsed', async (t) => {
   const url = await serve(t, echo)
   t.equal(await post(url, `{"a":${listOf(1_000_000, '1')}}`), '413 a request has at most 1000000 JSON values')
   const many = listOf(100_001, '1')
@@ -62,7 +62,7 @@ t.test('a body with too many values is refused before it is parsed', async (t) =
 })
 
 t.test(
-  'all HTTP servers share one memory budget for bodies, and small bodies still pass when it is used up',
+  'all HTTP servers share one memory budget for request bodies, and small bodies are still accepted when it is used up',
   async (t) => {
     const holder = new EventTarget()
     const holding = await serve(t, async (request) => {

@@ -60,16 +60,19 @@ t.test('a streamed response ends when its client disconnects', async (t) => {
   await once(ended.signal, 'abort')
 })
 
-t.test('cross-site requests from scripts are refused, but a link on another site can open the page', async (t) => {
-  const url = await serve(t, [HELLO], sameOrigin)
-  t.equal(await ask(url), '200 hello')
-  t.equal(await ask(url, { origin: url }), '200 hello')
-  t.equal(await ask(url, { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }), '200 hello')
-  for (const headers of [{ origin: 'http://localhost:1' }, { origin: 'null' }, { 'sec-fetch-site': 'same-site' }])
-    t.match(await ask(url, headers), /^403 /, JSON.stringify(headers))
-})
+t.test(
+  'cross-site requests from scripts are refused, but a link on another site can open a page of the server',
+  async (t) => {
+    const url = await serve(t, [HELLO], sameOrigin)
+    t.equal(await ask(url), '200 hello')
+    t.equal(await ask(url, { origin: url }), '200 hello')
+    t.equal(await ask(url, { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }), '200 hello')
+    for (const headers of [{ origin: 'http://localhost:1' }, { origin: 'null' }, { 'sec-fetch-site': 'same-site' }])
+      t.match(await ask(url, headers), /^403 /, JSON.stringify(headers))
+  },
+)
 
-t.test('a server on loopback refuses requests with a foreign Host header', async (t) => {
+t.test('a server that listens on a loopback address refuses requests whose Host header is not local', async (t) => {
   const url = await serve(t, [HELLO], localHost('use localhost'))
   t.equal(await ask(url, { host: '[::1]:80' }), '200 hello')
   t.equal(await ask(url, { host: 'localhost.example:80' }), '403 use localhost')

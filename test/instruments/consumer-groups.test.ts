@@ -79,7 +79,7 @@ t.test('a consumer group of KIP-848', async (t) => {
   })
 
   await t.test(
-    'loses a member without heartbeats when the clock is advanced, and the group events give the reason',
+    'removes a member that sends no heartbeats when the clock is advanced, and the group events give the reason',
     async (t) => {
       const silent = memberOf(test, 'silent')
       await silent.join()

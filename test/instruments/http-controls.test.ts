@@ -143,7 +143,7 @@ t.test('the controls are described in OpenAPI', async (t) => {
   })
 })
 
-t.test('web pages and clients without the token cannot control a broker', async (t) => {
+t.test('the HTTP controls refuse requests from web pages, and requests that lack the configured token', async (t) => {
   const { ask } = await start(t)
   t.equal((await ask('POST /reset', {}, { origin: 'http://localhost' })).status, 403)
   const { ask: askWithToken } = await start(t, { 'odradek.controls.token': 'secret' })

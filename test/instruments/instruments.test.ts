@@ -4,7 +4,8 @@ import { QUICK, start } from './setup.ts'
 t.test('a producer retries after injected errors for one topic, while other topics get their records', async (t) => {
   const { broker, kafka } = await start(t, { orders: 1, other: 1 })
   const fault = broker.faults.error('Produce', 'NOT_ENOUGH_REPLICAS', { topic: 'orders', times: 2 })
-  // Without idempotence kafkajs would write the records of the other topic again with each retry.
+  // The producer is idempotent because kafkajs would otherwise write the record for the topic `other` again each time
+  // it retries the write to `orders`.
   const producer = kafka.producer({ idempotent: true })
   await producer.connect()
   const sent = await producer.sendBatch({

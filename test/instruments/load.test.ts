@@ -44,79 +44,96 @@ function nodeWith(t: Test, dump: Dump, dataDir: string) {
   return { warned, ...instrumentedNode(createSystem(), setup, { logger: silentLogger, warnings, onFatal: t.threw }) }
 }
 
-t.test('a load restores record offsets, group offsets and schema ids, and a reset returns to that state', async (t) => {
-  const more = {
-    groups: [groupAt('billing', 'orders', 9)],
-    schemas: [schemaAt(1, 'orders-value'), schemaAt(40, 'b', '"int"')],
-  }
-  const load = makeDump(pathsOf(t)('dump'), [ORDERS], more)
-  const { broker } = await start(t, ['other'], { load, schemaRegistry: { schemas: { own: { schema: '"long"' } } } })
-  const { bootstrapServers: servers, schemaRegistryUrl: url } = broker
-  for (const round of ['start', 'reset']) {
-    t.same(await offsetsIn(broker, 'orders'), [7, 9, 41_207], round)
-    t.same(await rangesOf(servers, 'orders'), ['7..41208', '5..5', '0..0'])
-    t.same(await positionsOf(servers, 'billing'), ['orders-0@9 note'])
-    t.match(await jsonAt(`${url}/subjects/orders-value/versions/latest`), { id: 1, version: 3, schema: '"string"' })
-    t.match(await jsonAt(`${url}/subjects/own/versions/1`), { id: 41 }, 'the schemas of the options get later ids')
-    t.same(await broker.produce('orders', [{ value: 'new', partition: 1 }]), [{ partition: 1, offset: 5 }])
-    await runCommand(['consume', 'orders', '-e', '-G', 'billing', '-b', servers])
-    await broker.reset()
-  }
-})
+t.test(
+  'loading a dump restores record offsets, group offsets and schema ids, and a reset returns to that state',
+  async (t) => {
+    const more = {
+      groups: [groupAt('billing', 'orders', 9)],
+      schemas: [schemaAt(1, 'orders-value'), schemaAt(40, 'b', '"int"')],
+    }
+    const load = makeDump(pathsOf(t)('dump'), [ORDERS], more)
+    const { broker } = await start(t, ['other'], { load, schemaRegistry: { schemas: { own: { schema: '"long"' } } } })
+    const { bootstrapServers: servers, schemaRegistryUrl: url } = broker
+    for (const round of ['start', 'reset']) {
+      t.same(await offsetsIn(broker, 'orders'), [7, 9, 41_207], round)
+      t.same(await rangesOf(servers, 'orders'), ['7..41208', '5..5', '0..0'])
+      t.same(await positionsOf(servers, 'billing'), ['orders-0@9 note'])
+      t.match(await jsonAt(`${url}/subjects/orders-value/versions/latest`), { id: 1, version: 3, schema: '"string"' })
+      t.match(await jsonAt(`${url}/subjects/own/versions/1`), { id: 41 }, 'the schemas of the options get later ids')
+      t.same(await broker.produce('orders', [{ value: 'new', partition: 1 }]), [{ partition: 1, offset: 5 }])
+      await runCommand(['consume', 'orders', '-e', '-G', 'billing', '-b', servers])
+      await broker.reset()
+    }
+  },
+)
 
-t.test('producer ids, transactions and leader epochs of the source have no effect after a load', async (t) => {
-  const producer = { producerId: 0, producerEpoch: 5, leaderEpoch: 30 }
-  const open = { ...producer, baseSequence: 70, isTransactional: true }
-  const marker = buildMarker({ ...producer, baseOffset: 2, isCommit: true, coordinatorEpoch: 9, timestamp: Date.now() })
-  const partitions = [[batchAt([0, 1], open), BatchView.at(marker), batchAt([3], open)]]
-  const { broker, kafka } = await start(t, {}, { load: makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions }]) })
-  const first = kafka.producer({ idempotent: true })
-  await first.connect()
-  t.match(
-    await first.send({ topic: 'a', messages: [{ value: 'x' }] }),
-    [{ baseOffset: '4' }],
-    'the new producer 0 writes',
-  )
-  await first.disconnect()
-  t.same(await offsetsIn(broker, 'a'), [0, 1, 3, 4], 'no open transaction holds back read_committed')
-})
-
-t.test('all replicas get a log with gaps, and still have it after a kill', async (t) => {
-  const path = pathsOf(t)
-  const offsets = Array.from({ length: 24 }, (_, i) => 1000 * (i + 1))
-  const partitions = [offsets.map((offset) => batchAt([offset], { padding: 200_000 })), 5]
-  const configs = { 'segment.bytes': String(2 ** 20) }
-  const topics = [
-    { name: 'kept', configs, partitions },
-    { name: 'compacted', configs: { ...configs, 'cleanup.policy': 'compact' }, partitions },
-  ]
-  const cluster = await startCluster({ load: makeDump(path('dump'), topics), dataDir: path('data') })
-  t.teardown(() => cluster.stop())
-  const logsOf = (id: number) =>
-    topics.map(({ name }) => {
-      const dir = path('data', `node-${id}`, `${name}-0`)
-      return Buffer.concat(
-        readdirSync(dir).flatMap((file) => (file.endsWith('.log') ? readFileSync(join(dir, file)) : [])),
-      )
+t.test(
+  'the producer ids, transactions and leader epochs of the dumped cluster have no effect after the dump is loaded',
+  async (t) => {
+    const producer = { producerId: 0, producerEpoch: 5, leaderEpoch: 30 }
+    const open = { ...producer, baseSequence: 70, isTransactional: true }
+    const marker = buildMarker({
+      ...producer,
+      baseOffset: 2,
+      isCommit: true,
+      coordinatorEpoch: 9,
+      timestamp: Date.now(),
     })
-  const bytes = offsets.length * 200_000
-  for (const id of [1, 2, 3])
-    t.ok(
-      logsOf(id).every((log, at) => log.length >= bytes && log.equals(logsOf(1)[at]!)),
-      `node ${id}`,
+    const partitions = [[batchAt([0, 1], open), BatchView.at(marker), batchAt([3], open)]]
+    const { broker, kafka } = await start(t, {}, { load: makeDump(pathsOf(t)('dump'), [{ name: 'a', partitions }]) })
+    const first = kafka.producer({ idempotent: true })
+    await first.connect()
+    t.match(
+      await first.send({ topic: 'a', messages: [{ value: 'x' }] }),
+      [{ baseOffset: '4' }],
+      'the new producer 0 writes',
     )
-  await cluster.node(3).kill()
-  await cluster.node(3).start()
-  for (const { name } of topics) {
-    for (const partition of [0, 1]) await cluster.moveLeader(name, partition, 3)
-    t.same(await offsetsIn(cluster, name), offsets)
-    t.same(await rangesOf(cluster.bootstrapServers, name), ['1000..24001', '5..5'])
-  }
-  await cluster.stop()
-  t.match(await runCommand(['dump-log', '--verify', ...[1, 2, 3].map((id) => path('data', `node-${id}`))]), { code: 0 })
-})
+    await first.disconnect()
+    t.same(await offsetsIn(broker, 'a'), [0, 1, 3, 4], 'no open transaction holds back read_committed')
+  },
+)
 
-t.test('a load can change topics although the first node is not the active controller', async (t) => {
+t.test(
+  'a dumped log with offset gaps is loaded into all replicas, and a replica still has it after its node is killed',
+  async (t) => {
+    const path = pathsOf(t)
+    const offsets = Array.from({ length: 24 }, (_, i) => 1000 * (i + 1))
+    const partitions = [offsets.map((offset) => batchAt([offset], { padding: 200_000 })), 5]
+    const configs = { 'segment.bytes': String(2 ** 20) }
+    const topics = [
+      { name: 'kept', configs, partitions },
+      { name: 'compacted', configs: { ...configs, 'cleanup.policy': 'compact' }, partitions },
+    ]
+    const cluster = await startCluster({ load: makeDump(path('dump'), topics), dataDir: path('data') })
+    t.teardown(() => cluster.stop())
+    const logsOf = (id: number) =>
+      topics.map(({ name }) => {
+        const dir = path('data', `node-${id}`, `${name}-0`)
+        return Buffer.concat(
+          readdirSync(dir).flatMap((file) => (file.endsWith('.log') ? readFileSync(join(dir, file)) : [])),
+        )
+      })
+    const bytes = offsets.length * 200_000
+    for (const id of [1, 2, 3])
+      t.ok(
+        logsOf(id).every((log, at) => log.length >= bytes && log.equals(logsOf(1)[at]!)),
+        `node ${id}`,
+      )
+    await cluster.node(3).kill()
+    await cluster.node(3).start()
+    for (const { name } of topics) {
+      for (const partition of [0, 1]) await cluster.moveLeader(name, partition, 3)
+      t.same(await offsetsIn(cluster, name), offsets)
+      t.same(await rangesOf(cluster.bootstrapServers, name), ['1000..24001', '5..5'])
+    }
+    await cluster.stop()
+    t.match(await runCommand(['dump-log', '--verify', ...[1, 2, 3].map((id) => path('data', `node-${id}`))]), {
+      code: 0,
+    })
+  },
+)
+
+t.test('loading a dump can change topics even if the first node is not the active controller', async (t) => {
   const partitions = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS })]]
   const load = makeDump(pathsOf(t)('dump'), [{ name: 'old', partitions }])
   const cluster = await startCluster({ load, topics: ['old'], logLevel: 'error' })
@@ -144,26 +161,29 @@ t.test('a restart on the same data directory does not load the dump again', asyn
   })
 })
 
-t.test('a load changes nothing if a topic has records, or if a schema id is taken', async (t) => {
-  const path = pathsOf(t)
-  const options = { dataDir: path('data'), schemaRegistry: true }
-  const own = { topics: { orders: { seed: ['mine'] } }, schemaRegistry: { schemas: { own: { schema: '"long"' } } } }
-  await withBroker({ ...options, ...own }, async () => {})
-  const fresh = { name: 'fresh', partitions: [[batchAt([1])]] }
-  await t.rejects(
-    startBroker({ ...options, load: makeDump(path('topic'), [fresh, ORDERS]) }),
-    /orders-0 has records already/,
-  )
-  const load = makeDump(path('schema'), [fresh], { schemas: [schemaAt(9, 'a'), schemaAt(1, 'b', '"int"')] })
-  await t.rejects(startBroker({ ...options, load }), /The id 1 belongs to another schema/)
-  await withBroker(options, async (broker) => {
-    t.match(await broker.messages('orders'), [{ offset: 0, value: 'mine' }])
-    await t.rejects(broker.messages('fresh'), /there is no topic fresh/)
-    t.same(await jsonAt(`${broker.schemaRegistryUrl}/subjects`), ['own'])
-  })
-})
+t.test(
+  'loading a dump changes nothing if one of its topics already has records, or if one of its schema ids is taken',
+  async (t) => {
+    const path = pathsOf(t)
+    const options = { dataDir: path('data'), schemaRegistry: true }
+    const own = { topics: { orders: { seed: ['mine'] } }, schemaRegistry: { schemas: { own: { schema: '"long"' } } } }
+    await withBroker({ ...options, ...own }, async () => {})
+    const fresh = { name: 'fresh', partitions: [[batchAt([1])]] }
+    await t.rejects(
+      startBroker({ ...options, load: makeDump(path('topic'), [fresh, ORDERS]) }),
+      /orders-0 has records already/,
+    )
+    const load = makeDump(path('schema'), [fresh], { schemas: [schemaAt(9, 'a'), schemaAt(1, 'b', '"int"')] })
+    await t.rejects(startBroker({ ...options, load }), /The id 1 belongs to another schema/)
+    await withBroker(options, async (broker) => {
+      t.match(await broker.messages('orders'), [{ offset: 0, value: 'mine' }])
+      await t.rejects(broker.messages('fresh'), /there is no topic fresh/)
+      t.same(await jsonAt(`${broker.schemaRegistryUrl}/subjects`), ['own'])
+    })
+  },
+)
 
-t.test('the settings of a topic in the options override those of the dump', async (t) => {
+t.test('the topic settings in the start options override the topic settings in the dump', async (t) => {
   const configs = { 'max.message.bytes': '5000', 'segment.ms': '1000000' }
   const load = makeDump(pathsOf(t)('dump'), [{ ...ORDERS, configs }])
   const { broker } = await start(t, { orders: { config: { 'max.message.bytes': 7000 } } }, { load })
@@ -196,7 +216,7 @@ for (const [where, topic, partition] of [
   ['at an offset that the dump also has', 'late', 0],
   ['in a partition that is empty in the dump', 'orders', 2],
 ] as const) {
-  t.test(`an interrupted load does not begin again if a client has written a record ${where}`, async (t) => {
+  t.test(`an interrupted load of a dump is not restarted if a client has written a record ${where}`, async (t) => {
     const path = pathsOf(t)
     const dataDir = path('data')
     const load = makeDump(path('dump'), [ORDERS, { name: 'late', partitions: [[batchAt([0]), batchAt([1])]] }])
@@ -220,54 +240,60 @@ for (const [where, topic, partition] of [
   })
 }
 
-t.test('the first start with a schema registry adds the schemas that an earlier load has left out', async (t) => {
-  const path = pathsOf(t)
-  const load = makeDump(path('dump'), [ORDERS], { schemas: [schemaAt(21, 'a')] })
-  const options = { load, dataDir: path('data'), logLevel: 'error' } as const
-  await withBroker(options, async () => {})
-  await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
-    t.match(await jsonAt(`${url}/subjects/a/versions/latest`), { id: 21 })
-    for (const query of ['', '?permanent=true']) await fetch(`${url}/subjects/a${query}`, { method: 'DELETE' })
-  })
-  await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
-    t.same(await jsonAt(`${url}/subjects`), [], 'a later start does not bring back a deleted subject')
-  })
-})
+t.test(
+  'if a dump was loaded without a schema registry, its schemas are added at the first start that enables the registry',
+  async (t) => {
+    const path = pathsOf(t)
+    const load = makeDump(path('dump'), [ORDERS], { schemas: [schemaAt(21, 'a')] })
+    const options = { load, dataDir: path('data'), logLevel: 'error' } as const
+    await withBroker(options, async () => {})
+    await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
+      t.match(await jsonAt(`${url}/subjects/a/versions/latest`), { id: 21 })
+      for (const query of ['', '?permanent=true']) await fetch(`${url}/subjects/a${query}`, { method: 'DELETE' })
+    })
+    await withBroker({ ...options, schemaRegistry: true }, async ({ schemaRegistryUrl: url }) => {
+      t.same(await jsonAt(`${url}/subjects`), [], 'a later start does not bring back a deleted subject')
+    })
+  },
+)
 
-t.test('a load keeps expired records and leaves out unusable configs, and warns about both', async (t) => {
-  const path = pathsOf(t)
-  const old = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS }), batchAt([8])]]
-  const foreign = {
-    'confluent.value.schema.validation': 'true',
-    'remote.storage.enable': 'true',
-    'segment.bytes': '14',
-  }
-  const strict = { 'min.insync.replicas': '2', 'message.timestamp.before.max.ms': '1000', 'max.message.bytes': '70' }
-  const topics = [
-    { name: 'old', partitions: old, configs: { ...foreign, ...strict } },
-    { name: 'large', partitions: [[batchAt([1])]], configs: { 'retention.bytes': '0' } },
-    { name: 'young', partitions: [[batchAt([1])]], configs: { 'retention.ms': String(DAY_MS) } },
-  ]
-  const dump = await Dump.open(makeDump(path('dump'), topics, { schemas: [schemaAt(1, 'a')] }))
-  const { node, controls, warned, stop } = nodeWith(t, dump, path('data'))
-  await node.start()
-  t.match(warned, [
-    /topic old is loaded without .*: confluent\.value\.schema\.validation=true, remote\.storage\.enable=true, segment\.bytes=14$/,
-    /schemas of the dump are not loaded.*--schema-registry/,
-    /topic old is loaded with retention\.ms=-1, because retention\.ms=604800000 would remove/,
-    /topic large is loaded with retention\.bytes=-1/,
-  ])
-  t.equal(warned.length, 4)
-  await controls.clock.advance(2 * DAY_MS)
-  t.same(await Promise.all(topics.map(({ name }) => offsetsIn(controls, name))), [[7, 8], [1], []])
-  const tiny = { value: '', timestamp: Date.now() + 2 * DAY_MS + 60_000 }
-  t.match(
-    await controls.produce('old', [tiny]),
-    [{ offset: 9 }],
-    'one node takes acks=all despite min.insync.replicas=2',
-  )
-  await stop()
-})
+t.test(
+  'loading a dump keeps records that are past their retention and leaves out unusable configs, and warns about both',
+  async (t) => {
+    const path = pathsOf(t)
+    const old = [[batchAt([7], { timestamp: Date.now() - 30 * DAY_MS }), batchAt([8])]]
+    const foreign = {
+      'confluent.value.schema.validation': 'true',
+      'remote.storage.enable': 'true',
+      'segment.bytes': '14',
+    }
+    const strict = { 'min.insync.replicas': '2', 'message.timestamp.before.max.ms': '1000', 'max.message.bytes': '70' }
+    const topics = [
+      { name: 'old', partitions: old, configs: { ...foreign, ...strict } },
+      { name: 'large', partitions: [[batchAt([1])]], configs: { 'retention.bytes': '0' } },
+      { name: 'young', partitions: [[batchAt([1])]], configs: { 'retention.ms': String(DAY_MS) } },
+    ]
+    const dump = await Dump.open(makeDump(path('dump'), topics, { schemas: [schemaAt(1, 'a')] }))
+    const { node, controls, warned, stop } = nodeWith(t, dump, path('data'))
+    await node.start()
+    t.match(warned, [
+      /topic old is loaded without .*: confluent\.value\.schema\.validation=true, remote\.storage\.enable=true, segment\.bytes=14$/,
+      /schemas of the dump are not loaded.*--schema-registry/,
+      /topic old is loaded with retention\.ms=-1, because retention\.ms=604800000 would remove/,
+      /topic large is loaded with retention\.bytes=-1/,
+    ])
+    t.equal(warned.length, 4)
+    await controls.clock.advance(2 * DAY_MS)
+    t.same(await Promise.all(topics.map(({ name }) => offsetsIn(controls, name))), [[7, 8], [1], []])
+    const tiny = { value: '', timestamp: Date.now() + 2 * DAY_MS + 60_000 }
+    t.match(
+      await controls.produce('old', [tiny]),
+      [{ offset: 9 }],
+      'one node takes acks=all despite min.insync.replicas=2',
+    )
+    await stop()
+  },
+)
 
 // The fixture was written by the first release that had `odradek dump`. It must never be changed.
 t.test('a dump of format 1 is loaded', async (t) => {

@@ -7,30 +7,33 @@ import { start, valuesOf } from './setup.ts'
 
 const BYTES = Buffer.from([0, 0xff, 0xfe])
 
-t.test('bytes, repeated headers, timestamps and tombstones are read back, also through HTTP', async (t) => {
-  const { broker } = await start(t, { a: 1 }, { controls: 0 })
-  await broker.produce('a', [
-    { key: BYTES, value: { n: 1 }, headers: { h: ['x', BYTES] }, timestamp: new Date(2000) },
-    { key: 'k', value: null, timestamp: 1000 },
-  ])
-  const [first, second] = await broker.messages('a')
-  const headers = [Buffer.from('x'), BYTES].map((value) => ({ key: 'h', value }))
-  t.strictSame(first!.bytes, { key: BYTES, value: Buffer.from('{"n":1}'), headers })
-  // This message is listed second although it has the older timestamp. The expected value omits the property `bytes`,
-  // which is not enumerable and so is not compared.
-  const plain = { topic: 'a', partition: 0, offset: 1, timestamp: new Date(1000), key: 'k', value: null, headers: {} }
-  assert.deepEqual(second, plain)
+t.test(
+  'binary data, repeated headers, timestamps and tombstones can be produced and read back, both directly and over HTTP',
+  async (t) => {
+    const { broker } = await start(t, { a: 1 }, { controls: 0 })
+    await broker.produce('a', [
+      { key: BYTES, value: { n: 1 }, headers: { h: ['x', BYTES] }, timestamp: new Date(2000) },
+      { key: 'k', value: null, timestamp: 1000 },
+    ])
+    const [first, second] = await broker.messages('a')
+    const headers = [Buffer.from('x'), BYTES].map((value) => ({ key: 'h', value }))
+    t.strictSame(first!.bytes, { key: BYTES, value: Buffer.from('{"n":1}'), headers })
+    // This message is listed second although it has the older timestamp. The expected value omits the property `bytes`,
+    // which is not enumerable and so is not compared.
+    const plain = { topic: 'a', partition: 0, offset: 1, timestamp: new Date(1000), key: 'k', value: null, headers: {} }
+    assert.deepEqual(second, plain)
 
-  const url = (topic: string) => `${broker.controlsUrl}/topics/${topic}/messages`
-  const records = await (await fetch(`${url('a')}?format=records`)).json()
-  t.match(records, [{ key: 'AP/+', keyEncoding: 'base64' }])
-  const response = await fetch(url('created'), { method: 'POST', body: JSON.stringify({ records }) })
-  t.same(
-    await response.json(),
-    [0, 1].map((offset) => ({ partition: 0, offset })),
-  )
-  t.strictSame((await broker.messages('created'))[0]!.bytes, first!.bytes)
-})
+    const url = (topic: string) => `${broker.controlsUrl}/topics/${topic}/messages`
+    const records = await (await fetch(`${url('a')}?format=records`)).json()
+    t.match(records, [{ key: 'AP/+', keyEncoding: 'base64' }])
+    const response = await fetch(url('created'), { method: 'POST', body: JSON.stringify({ records }) })
+    t.same(
+      await response.json(),
+      [0, 1].map((offset) => ({ partition: 0, offset })),
+    )
+    t.strictSame((await broker.messages('created'))[0]!.bytes, first!.bytes)
+  },
+)
 
 t.test('a record with a key goes to the partition that Kafka clients choose for that key', async (t) => {
   const { broker, kafka } = await start(t, { a: 7 })

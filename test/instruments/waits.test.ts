@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  'a transaction whose commit gets an injected fencing error does not block consumers, and a reset forgets it',
+  'a transaction whose commit gets an injected fencing error does not block consumers, and a reset removes the transaction',
   async (t) => {
     const { broker, kafka } = await start(t, { orders: 1 })
     const [fenced, next] = [kafka.producer(TRANSACTIONAL), kafka.producer(TRANSACTIONAL)]

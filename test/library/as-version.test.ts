@@ -93,14 +93,17 @@ t.test('a new cluster has the feature levels of asVersion, and refuses higher le
   }
 })
 
-t.test('a broker on the data of a newer release reports the feature levels of its asVersion', async (t) => {
-  const dataDir = t.testdir()
-  const newer = await startBroker({ dataDir })
-  await newer.stop()
-  const broker = await TestBroker.start(t, { dataDir, asVersion: '3.9' })
-  t.strictSame((await offered(broker)).finalized, { 'metadata.version': 21, 'kraft.version': 1 })
-  await broker.stop()
-})
+t.test(
+  'a broker that starts on the data directory of a newer release reports the feature levels of its asVersion',
+  async (t) => {
+    const dataDir = t.testdir()
+    const newer = await startBroker({ dataDir })
+    await newer.stop()
+    const broker = await TestBroker.start(t, { dataDir, asVersion: '3.9' })
+    t.strictSame((await offered(broker)).finalized, { 'metadata.version': 21, 'kraft.version': 1 })
+    await broker.stop()
+  },
+)
 
 t.test('nodes replicate and forward requests in API versions that asVersion hides from clients', async (t) => {
   for (const asVersion of ['2.8', '3.3', '3.9']) {

@@ -33,16 +33,19 @@ function copyOfLibrary(t: Test) {
   return { cwd, node, caches }
 }
 
-t.test('the first broker stores the bytecode of the library, and the next process starts from it', async (t) => {
-  const { node, caches } = copyOfLibrary(t)
-  const first = await node(USE)
-  t.match(first, { usedCache: false, isOwn: true })
-  t.ok(['startBroker', 'startCluster', 'VERSION'].every((name) => first.names.includes(name)))
-  t.equal(caches().length, 1)
-  t.same(await node(USE), { ...first, usedCache: true })
-})
+t.test(
+  'the first broker that starts caches the bytecode of the library, and the next process loads that bytecode',
+  async (t) => {
+    const { node, caches } = copyOfLibrary(t)
+    const first = await node(USE)
+    t.match(first, { usedCache: false, isOwn: true })
+    t.ok(['startBroker', 'startCluster', 'VERSION'].every((name) => first.names.includes(name)))
+    t.equal(caches().length, 1)
+    t.same(await node(USE), { ...first, usedCache: true })
+  },
+)
 
-t.test('a damaged cache of the library is replaced', async (t) => {
+t.test('a damaged bytecode cache of the library is replaced', async (t) => {
   const { cwd, node, caches } = copyOfLibrary(t)
   await node(USE)
   const cache = join(cwd, 'dist', caches()[0]!)
@@ -51,9 +54,11 @@ t.test('a damaged cache of the library is replaced', async (t) => {
   t.match(await node(USE), { usedCache: true })
 })
 
-t.test('the bytecode is stored again when the first broker stops, with the code that has run since', async (t) => {
-  const { node } = copyOfLibrary(t)
-  const [atStart, atStop] = await node(`
+t.test(
+  'the bytecode cache is written again when the first broker stops, so that it includes the code that has run since the start',
+  async (t) => {
+    const { node } = copyOfLibrary(t)
+    const [atStart, atStop] = await node(`
     const fs = require('node:fs')
     const size = () => fs.statSync('dist/' + fs.readdirSync('dist').find((name) => name.endsWith('.cache'))).size
     process.uptime = () => 0
@@ -62,5 +67,6 @@ t.test('the bytecode is stored again when the first broker stops, with the code 
       await broker.stop()
       console.log(JSON.stringify([atStart, size()]))
     })`)
-  t.ok(atStop > atStart)
-})
+    t.ok(atStop > atStart)
+  },
+)

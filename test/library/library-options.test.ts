@@ -15,7 +15,7 @@ async function partitionsOf(port: number): Promise<Record<string, number>> {
 }
 
 t.test(
-  'topics may be given as a list, with partition counts or with options; config values may be numbers or booleans',
+  'topics can be given as a list of names, or as an object of partition counts or topic options, and config values can be numbers or booleans',
   async (t) => {
     const cases: [BrokerOptions & ClusterOptions, Record<string, number>][] = [
       [
@@ -65,7 +65,7 @@ t.test('a misspelt config key causes one warning per process, which suggests the
   t.match(stderr, /^\S.* warn +unknown configuration key num\.partition: did you mean num\.partitions\?\n$/)
 })
 
-t.test('an uncaught error shows its message and not the source of the bundle', async (t) => {
+t.test('an uncaught error prints its message, but not the source code of the library bundle', async (t) => {
   const stderr = await errorsOf("startBroker({ config: { 'num.partitions': 'many' } })")
   t.match(stderr, /ConfigError: num\.partitions=many: expected a whole number/)
   t.ok(stderr.length < 4000, `${stderr.length} characters`)

@@ -25,19 +25,25 @@ async function produce(servers: string, config: Partial<KafkaConfig>, value = 'h
   }
 }
 
-t.test('the options tls and sasl make clients present a certificate and log in, with each mechanism', async (t) => {
-  const broker = await startBroker({ tls: { clientAuth: 'required' }, sasl: { users }, topics: ['orders'] })
-  const { bootstrapServers, tls: ssl } = broker
-  for (const mechanism of ['plain', 'scram-sha-256', 'scram-sha-512'] as const)
-    await t.resolves(produce(bootstrapServers, { ssl: ssl!, sasl: { mechanism, ...alice } as never }), mechanism)
-  const sasl = { mechanism: 'scram-sha-256', ...alice } as const
-  await t.rejects(produce(bootstrapServers, { ssl: ssl!, sasl: { ...sasl, password: 'no' } }), /Authentication failed/)
-  await t.rejects(produce(bootstrapServers, { ssl: { ca: ssl!.ca }, sasl }))
-  await broker.stop()
-})
+t.test(
+  'with the options tls and sasl, clients must present a certificate and log in, and every SASL mechanism works',
+  async (t) => {
+    const broker = await startBroker({ tls: { clientAuth: 'required' }, sasl: { users }, topics: ['orders'] })
+    const { bootstrapServers, tls: ssl } = broker
+    for (const mechanism of ['plain', 'scram-sha-256', 'scram-sha-512'] as const)
+      await t.resolves(produce(bootstrapServers, { ssl: ssl!, sasl: { mechanism, ...alice } as never }), mechanism)
+    const sasl = { mechanism: 'scram-sha-256', ...alice } as const
+    await t.rejects(
+      produce(bootstrapServers, { ssl: ssl!, sasl: { ...sasl, password: 'no' } }),
+      /Authentication failed/,
+    )
+    await t.rejects(produce(bootstrapServers, { ssl: { ca: ssl!.ca }, sasl }))
+    await broker.stop()
+  },
+)
 
 t.test(
-  'a cluster can present an expired certificate, and a broker can present a certificate for another host',
+  'the tls option can give a cluster an expired certificate, and can give a broker a certificate for the wrong host',
   async (t) => {
     const cluster = await startCluster({ brokers: 2, tls: { certificate: 'expired' }, topics: ['orders'] })
     await t.rejects(produce(cluster.bootstrapServers, { ssl: cluster.tls! }), /certificate has expired/)

@@ -88,7 +88,7 @@ t.test('after a leader is killed, the new leader has all acknowledged records (s
 })
 
 t.test(
-  'a sole in-sync replica refuses acks=all and hides records of acks=1 from consumers (scenario F3)',
+  'a leader that has lost all its followers fails writes with acks=all, and consumers do not see the records written with acks=1 (scenario F3)',
   async (t) => {
     const config = {
       'min.insync.replicas': '2',

@@ -69,7 +69,7 @@ t.test('broker configs for logs have the types, defaults and bounds of Apache Ka
   }
 })
 
-t.test('topic defaults come from the first broker synonym that is set', async (t) => {
+t.test('the default of a topic config comes from the first of its broker config synonyms that is set', async (t) => {
   const broker = {
     ...defaultsOf(logConfig),
     'log.retention.hours': 2,

@@ -248,34 +248,37 @@ function withRoot(disk: MemoryDisk): void {
   disk.hook = hook
 }
 
-t.test('a full disk or an I/O error at any operation loses no written record, and the log reports it', async (t) => {
-  for (let at = 1; ; at++) {
-    const disk = new MemoryDisk()
-    const trace: Trace = { appended: new Map(), written: 0, flushed: 0 }
-    let operations = 0
-    let failed = false
-    disk.hook = ({ kind, bytes }) => {
-      if (++operations < at) return undefined
-      const error = new DiskError('ENOSPC', 'no space left')
-      return kind === 'write' && operations === at ? { written: bytes >> 1, error } : error
+t.test(
+  'a full disk or an I/O error at any disk operation loses no written record, and the log reports the failure',
+  async (t) => {
+    for (let at = 1; ; at++) {
+      const disk = new MemoryDisk()
+      const trace: Trace = { appended: new Map(), written: 0, flushed: 0 }
+      let operations = 0
+      let failed = false
+      disk.hook = ({ kind, bytes }) => {
+        if (++operations < at) return undefined
+        const error = new DiskError('ENOSPC', 'no space left')
+        return kind === 'write' && operations === at ? { written: bytes >> 1, error } : error
+      }
+      let world: LogWorld | undefined
+      try {
+        world = new LogWorld(SMALL, { disk, onFailure: () => (failed = true) })
+        await run(world, trace)
+      } catch (error) {
+        if (error instanceof DiskError || world?.log.failure) {
+          if (world !== undefined) {
+            const { log } = world
+            t.ok(failed, `operation ${at}: reported`)
+            t.throws(() => log.read({ offset: 0, maxBytes: 1, upTo: 1, minOneBatch: true }), { code: 56 })
+            t.throws(() => world?.append(batch()), { code: 56 })
+          }
+        } else throw error
+      }
+      if (operations < at) break
+      disk.hook = undefined
+      disk.crash('written')
+      check(t, { disk, trace }, `operation ${at}`)
     }
-    let world: LogWorld | undefined
-    try {
-      world = new LogWorld(SMALL, { disk, onFailure: () => (failed = true) })
-      await run(world, trace)
-    } catch (error) {
-      if (error instanceof DiskError || world?.log.failure) {
-        if (world !== undefined) {
-          const { log } = world
-          t.ok(failed, `operation ${at}: reported`)
-          t.throws(() => log.read({ offset: 0, maxBytes: 1, upTo: 1, minOneBatch: true }), { code: 56 })
-          t.throws(() => world?.append(batch()), { code: 56 })
-        }
-      } else throw error
-    }
-    if (operations < at) break
-    disk.hook = undefined
-    disk.crash('written')
-    check(t, { disk, trace }, `operation ${at}`)
-  }
-})
+  },
+)

@@ -62,7 +62,7 @@ function withManyProducers(): LogWorld {
 }
 
 t.test(
-  'a segment roll writes a large producer snapshot in several steps, with the state at the time of the roll',
+  'a large producer snapshot is written in several steps after a segment roll, and holds the producer state at the time of the roll',
   async (t) => {
     const w = withManyProducers()
     w.log.roll()

@@ -50,24 +50,27 @@ t.test('a kill during a truncation leaves a prefix of the log, with no records m
   }
 })
 
-t.test('a start finds a missing or shortened segment below the recovery point, also after a clean stop', async (t) => {
-  const damages: [(disk: MemoryDisk) => void, from: number][] = [
-    [(disk) => disk.remove(name(3)), 3],
-    [(disk) => disk.open(name(3)).truncate(0), 3],
-    [(disk) => disk.open(name(3)).truncate(450), 4],
-    [(disk) => disk.open(name(3)).truncate(600), 5],
-  ]
-  for (const [damage, from] of damages) {
-    for (const clean of [true, false]) {
-      const w = await filled()
-      await w.log.close()
-      damage(w.disk)
-      const log = w.open({ clean, recoveryPoint: 9 })
-      t.same(log.holes, [{ from, to: 6 }])
-      t.match(log, { wasIncomplete: true, logEndOffset: 10 })
+t.test(
+  'opening a log detects a missing or shortened segment below the recovery point, even after a clean shutdown',
+  async (t) => {
+    const damages: [(disk: MemoryDisk) => void, from: number][] = [
+      [(disk) => disk.remove(name(3)), 3],
+      [(disk) => disk.open(name(3)).truncate(0), 3],
+      [(disk) => disk.open(name(3)).truncate(450), 4],
+      [(disk) => disk.open(name(3)).truncate(600), 5],
+    ]
+    for (const [damage, from] of damages) {
+      for (const clean of [true, false]) {
+        const w = await filled()
+        await w.log.close()
+        damage(w.disk)
+        const log = w.open({ clean, recoveryPoint: 9 })
+        t.same(log.holes, [{ from, to: 6 }])
+        t.match(log, { wasIncomplete: true, logEndOffset: 10 })
+      }
     }
-  }
-})
+  },
+)
 
 t.test('a damaged index entry is not mistaken for lost records', async (t) => {
   for (const entry of ['0000000200000123', '00000002ffffffff', '0000000200100000', '0000000700000258']) {
@@ -135,7 +138,7 @@ async function compactedWithoutList(): Promise<LogWorld> {
 }
 
 t.test(
-  'after an upgrade, offset gaps in the compacted range of a cleanly closed log are not mistaken for lost records',
+  'if a cleanly closed log has no segment-gap-checkpoint file yet, offset gaps in its compacted range are not mistaken for lost records',
   async (t) => {
     const w = await compactedWithoutList()
     t.match(w.open({ clean: true, compactedTo: 9 }), { holeOffset: undefined, wasIncomplete: false })
@@ -174,35 +177,38 @@ t.test('retention does not move the log start past a range of lost records', asy
   t.match(log, { logStartOffset: 3, holeOffset: 6 })
 })
 
-t.test('aborted transactions stay aborted if both a compaction and its recovery are killed', async (t) => {
-  const w = new LogWorld({ 'cleanup.policy': ['compact'] })
-  const producer = { producerId: 1, producerEpoch: 0 }
-  w.append(batch({ ...producer, baseSequence: 0, isTransactional: true }))
-  const marker = buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS })
-  w.append(marker, { origin: 'coordinator' })
-  w.log.roll()
-  w.log.highWatermark = 2
-  await w.log.flush()
-  // Makes a disk list its directories in reverse order, because a real file system guarantees no order.
-  const backwards = (disk: MemoryDisk) => {
-    const list = disk.list.bind(disk)
-    disk.list = (path) => list(path).reverse()
-    return disk
-  }
-  const wrong: string[] = []
-  const check = (disk: MemoryDisk) => {
-    const files = [...disk.files().keys()].join(' ')
-    const { log } = recover(disk, { recoveryPoint: 2 })
-    if (log.segments[0]!.txnIndex.entries().length !== 1) wrong.push(files)
-  }
-  for (const killed of await killsDuring(w.disk, () => compact(w))) {
-    for (const disk of [killed.copy(), backwards(killed)]) {
-      const disks = await killsDuring(disk, () => recover(disk, { recoveryPoint: 2 }))
-      disks.forEach(check)
+t.test(
+  'aborted transactions stay aborted if the broker is killed during a compaction and again during the recovery that follows',
+  async (t) => {
+    const w = new LogWorld({ 'cleanup.policy': ['compact'] })
+    const producer = { producerId: 1, producerEpoch: 0 }
+    w.append(batch({ ...producer, baseSequence: 0, isTransactional: true }))
+    const marker = buildMarker({ ...producer, isCommit: false, coordinatorEpoch: 0, timestamp: NOW_MS })
+    w.append(marker, { origin: 'coordinator' })
+    w.log.roll()
+    w.log.highWatermark = 2
+    await w.log.flush()
+    // Makes a disk list its directories in reverse order, because a real file system guarantees no order.
+    const backwards = (disk: MemoryDisk) => {
+      const list = disk.list.bind(disk)
+      disk.list = (path) => list(path).reverse()
+      return disk
     }
-  }
-  t.same(wrong, [])
-})
+    const wrong: string[] = []
+    const check = (disk: MemoryDisk) => {
+      const files = [...disk.files().keys()].join(' ')
+      const { log } = recover(disk, { recoveryPoint: 2 })
+      if (log.segments[0]!.txnIndex.entries().length !== 1) wrong.push(files)
+    }
+    for (const killed of await killsDuring(w.disk, () => compact(w))) {
+      for (const disk of [killed.copy(), backwards(killed)]) {
+        const disks = await killsDuring(disk, () => recover(disk, { recoveryPoint: 2 }))
+        disks.forEach(check)
+      }
+    }
+    t.same(wrong, [])
+  },
+)
 
 t.test('a truncation that fails at its second segment leaves a prefix of the log', async (t) => {
   const w = await filled()

@@ -206,7 +206,7 @@ t.test('transaction index', async (t) => {
     },
   )
 
-  t.test('truncation removes entries according to the offset of their abort marker', async (t) => {
+  t.test('truncation removes the entries whose abort marker is at or above the truncation offset', async (t) => {
     const d = disk()
     const index = new TxnIndex(d, '/d/x', true)
     index.append(entry)
@@ -256,7 +256,7 @@ t.test(
 )
 
 t.test(
-  'the oldest large closed index is dropped from memory at the shared limit, and small indexes are not counted',
+  'when closed indexes exceed their shared memory limit, the oldest large one is dropped from memory, and small ones do not count towards the limit',
   async (t) => {
     const memory = new IndexMemory(20_000)
     const released: string[] = []

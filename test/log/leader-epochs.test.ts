@@ -64,13 +64,13 @@ t.test(
   },
 )
 
-t.test('a log start below the first epoch changes nothing', async (t) => {
+t.test('a log start offset below the start of the first epoch leaves the epochs unchanged', async (t) => {
   const { cache, list } = epochs([1, 10])
   cache.truncateStart(5)
   t.same(list(), [[1, 10]])
 })
 
-t.test('truncation removes epochs that begin at or above the new end', async (t) => {
+t.test('truncation removes the epochs that begin at or above the new log end offset', async (t) => {
   const { cache, list } = epochs([0, 0], [1, 10], [2, 20])
   cache.truncateEnd(20)
   t.same(list(), [
@@ -103,7 +103,7 @@ t.test('epochs are read back from the file', async (t) => {
   t.same(again.entries, cache.entries)
 })
 
-t.test('an epoch is written only once it has records', async (t) => {
+t.test('an epoch is written to the checkpoint file only once it has records', async (t) => {
   const { disk, cache, text } = epochs([1, 10], [3, 20])
   t.equal(cache.isUnsaved(10), false)
   t.equal(await text(20), '0\n1\n1 10\n')

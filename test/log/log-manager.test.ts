@@ -64,18 +64,24 @@ t.test('a new log directory gets a meta.properties file, whose ids stay the same
   t.equal(again.dirs[0]?.id, dir?.id)
 })
 
-t.test('directories of another node or cluster, or with equal ids, are rejected', async (t) => {
-  const w = new World()
-  await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
-  await t.rejects(w.open({ identity: { nodeId: 2 } }), { name: 'LogDirError', message: /node 1, not to 2/ })
-  await t.rejects(w.open({ identity: { nodeId: 1, clusterId: 'other' } }), { message: /belongs to cluster/ })
-  w.disk.replaceFile('/b/meta.properties', w.text('/a/meta.properties'))
-  await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two log directories/ })
-  w.disk.replaceFile('/b/meta.properties', w.text('/a/meta.properties').replace(/cluster.id=.*/, 'cluster.id=another'))
-  await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /belongs to cluster/ })
-})
+t.test(
+  'log directories are rejected if they belong to another node or cluster, or if two of them have the same directory id',
+  async (t) => {
+    const w = new World()
+    await (await w.open({ dirs: ['/a', '/b'] })).shutdown()
+    await t.rejects(w.open({ identity: { nodeId: 2 } }), { name: 'LogDirError', message: /node 1, not to 2/ })
+    await t.rejects(w.open({ identity: { nodeId: 1, clusterId: 'other' } }), { message: /belongs to cluster/ })
+    w.disk.replaceFile('/b/meta.properties', w.text('/a/meta.properties'))
+    await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /two log directories/ })
+    w.disk.replaceFile(
+      '/b/meta.properties',
+      w.text('/a/meta.properties').replace(/cluster.id=.*/, 'cluster.id=another'),
+    )
+    await t.rejects(w.open({ dirs: ['/a', '/b'] }), { message: /belongs to cluster/ })
+  },
+)
 
-t.test('a start loads the logs of all directories concurrently, and logs its progress', async (t) => {
+t.test('at startup the logs of all directories are loaded concurrently, and the progress is reported', async (t) => {
   const w = new World()
   const dirs = ['/a', '/b']
   const first = await w.open({ dirs })
@@ -398,15 +404,18 @@ t.test('after a crash, a recreated topic does not inherit the checkpointed offse
   t.match((await w.open()).get('t', 0), { logStartOffset: 0, compactedTo: undefined, logEndOffset: 30 })
 })
 
-t.test('a long topic name is shortened in the name of a deleted directory', async (t) => {
-  const w = new World()
-  const manager = await w.open()
-  const topic = 'x'.repeat(249)
-  create(manager, topic)
-  manager.delete(topic, 0)
-  const [name] = w.names('/a').filter((entry) => entry.endsWith('-delete'))
-  t.equal(name?.length, 255)
-})
+t.test(
+  'when the directory of a partition is renamed for deletion, a long topic name is shortened in the new name',
+  async (t) => {
+    const w = new World()
+    const manager = await w.open()
+    const topic = 'x'.repeat(249)
+    create(manager, topic)
+    manager.delete(topic, 0)
+    const [name] = w.names('/a').filter((entry) => entry.endsWith('-delete'))
+    t.equal(name?.length, 255)
+  },
+)
 
 t.test('directories marked for deletion are removed after a start', async (t) => {
   const w = new World()
@@ -419,7 +428,7 @@ t.test('directories marked for deletion are removed after a start', async (t) =>
   t.notOk(w.disk.exists(name))
 })
 
-t.test('logs that are not assigned to this broker are renamed to -stray', async (t) => {
+t.test('the directories of logs that are not assigned to this broker get the suffix -stray', async (t) => {
   const w = new World()
   const manager = await w.open()
   create(manager, 'known')
@@ -663,7 +672,7 @@ t.test(
   },
 )
 
-t.test('future logs that are not assigned to this broker are renamed to -stray', async (t) => {
+t.test('the directories of future logs that are not assigned to this broker get the suffix -stray', async (t) => {
   const w = new World()
   const manager = await w.open({ dirs: ['/a', '/b'] })
   manager.createFuture(create(manager, 't', 0, manager.dirs[0]!.id), '/b')

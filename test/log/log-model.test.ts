@@ -206,7 +206,7 @@ t.test('a follower that fetches from a leader has the same log', async (t) => {
   )
 })
 
-t.test('batches are read back as they were validated', async (t) => {
+t.test('the bytes that Log.batches returns can be parsed as the batch that was appended', async (t) => {
   const world = new LogWorld()
   world.append(batch({ count: 2 }))
   t.same(

@@ -36,7 +36,7 @@ t.test('a log refuses a topic id that differs from its own', async (t) => {
   t.equal((await w.reopenClean()).topicId, TOPIC_ID)
 })
 
-t.test('appended records are not readable before they are written', async (t) => {
+t.test('appended records are not readable until they have been written to the segment file', async (t) => {
   const w = new LogWorld()
   const info = w.log.appendAsLeader(batch({ count: 3 }), { leaderEpoch: 0, origin: 'client', nowMs: NOW_MS })
   t.match(info, { firstOffset: 0, lastOffset: 2, logAppendTimeMs: -1, duplicate: false })
@@ -88,7 +88,7 @@ t.test('appending an incomplete legacy message set adds no records to the log', 
   t.match(w.append(Buffer.alloc(5), { version: 1 }), { firstOffset: -1 })
 })
 
-t.test('the offset index has an entry per 4096 bytes', async (t) => {
+t.test('the offset index gets one entry for every 4096 bytes of the segment', async (t) => {
   const w = new LogWorld()
   for (let i = 0; i < 100; i++) w.append(batchOf(4096))
   const { offsetIndex } = w.log.segments[0]!
@@ -103,7 +103,7 @@ t.test('the offset index has an entry per 4096 bytes', async (t) => {
   )
 })
 
-t.test('index entries are added per batch, also within one append', async (t) => {
+t.test('each batch can get its own index entry, even if several batches are appended in one call', async (t) => {
   const w = new LogWorld({ 'index.interval.bytes': 100 })
   const fetched = [0, 1, 2, 3].map((i) => batchOf(200, { baseOffset: i, leaderEpoch: 2, timestamp: NOW_MS + 10 * i }))
   w.log.appendAsFollower(Buffer.concat(fetched), { leaderEpoch: 2 })
@@ -225,31 +225,34 @@ t.test('a read begins with the batch that holds the offset, or with the next bat
   }
 })
 
-t.test('a read returns at most maxBytes, but at least one batch if requested', async (t) => {
-  for (const cold of [false, true]) {
-    const w = new LogWorld()
-    for (let i = 0; i < 4; i++) w.append(batchOf(500))
-    if (cold) w.forgetTail()
-    const read = async (offset: number, maxBytes: number, minOneBatch: boolean) => {
-      const { bytes, firstBatchIncomplete, position } = await w.log.read({
-        ...all(w.log, offset),
-        maxBytes,
-        minOneBatch,
-      })
-      return [bytes, firstBatchIncomplete, position]
+t.test(
+  'a read returns at most maxBytes, except that with minOneBatch it returns the first batch even if that batch is larger',
+  async (t) => {
+    for (const cold of [false, true]) {
+      const w = new LogWorld()
+      for (let i = 0; i < 4; i++) w.append(batchOf(500))
+      if (cold) w.forgetTail()
+      const read = async (offset: number, maxBytes: number, minOneBatch: boolean) => {
+        const { bytes, firstBatchIncomplete, position } = await w.log.read({
+          ...all(w.log, offset),
+          maxBytes,
+          minOneBatch,
+        })
+        return [bytes, firstBatchIncomplete, position]
+      }
+      t.same(await read(1, 10, true), [500, false, 500])
+      t.same(await read(1, 10, false), [10, true, 500])
+      t.same(await read(1, 0, false), [0, true, 500])
+      t.same(await read(0, 1200, false), [1200, false, 0])
+      t.same(await read(0, 1200, true), [1200, false, 0])
+      t.same(await read(0, 5000, true), [2000, false, 0])
+      t.same(await read(2, 1000, true), [1000, false, 1000])
     }
-    t.same(await read(1, 10, true), [500, false, 500])
-    t.same(await read(1, 10, false), [10, true, 500])
-    t.same(await read(1, 0, false), [0, true, 500])
-    t.same(await read(0, 1200, false), [1200, false, 0])
-    t.same(await read(0, 1200, true), [1200, false, 0])
-    t.same(await read(0, 5000, true), [2000, false, 0])
-    t.same(await read(2, 1000, true), [1000, false, 1000])
-  }
-})
+  },
+)
 
 t.test(
-  'a read outside the log fails with OFFSET_OUT_OF_RANGE, and a read returns no batch that reaches its upper offset limit',
+  'a read outside the log fails with OFFSET_OUT_OF_RANGE, and a read omits any batch that has an offset at or above upTo',
   async (t) => {
     for (const cold of [false, true]) {
       const w = new LogWorld()
@@ -373,7 +376,7 @@ t.test('moving a log while it is read or flushed does not take its directory off
   t.notOk(failed)
 })
 
-t.test('a flush is counted only if there was something to flush', async (t) => {
+t.test('the flush metric counts a flush only if there was something to flush', async (t) => {
   const w = new LogWorld()
   const { flushes } = w.environment
   w.append(batch())
@@ -544,7 +547,7 @@ t.test(
   },
 )
 
-t.test('an old message set is stored as one batch', async (t) => {
+t.test('a message set in the legacy format v0 is stored as one record batch', async (t) => {
   const w = new LogWorld()
   const records = [0, 1].map((offset) => ({ offset, timestamp: NOW_MS, key: null, value: Buffer.from('v') }))
   t.match(w.append(buildMessageSet({ magic: 0, records }), { version: 0 }), { firstOffset: 0, lastOffset: 1 })

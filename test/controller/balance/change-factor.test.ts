@@ -46,22 +46,25 @@ t.test('new replicas go to unused racks and are balanced', async (t) => {
   t.same(moves.flatMap(copied).sort(), [3, 3, 4, 4])
 })
 
-t.test('replicas out of sync are removed first, and the preferred leader last', async (t) => {
-  const factor = (factor: number, isInSync: (index: number, id: number) => boolean) =>
-    planFactor(view([null, null, null], [[1, 2, 3]]), 't', factor, isInSync)![0]!.to
-  t.same(
-    factor(2, (_, id) => id !== 2),
-    [1, 3],
-  )
-  t.same(
-    factor(1, (_, id) => id !== 2),
-    [1],
-  )
-  t.same(
-    factor(1, (_, id) => id === 3),
-    [3],
-  )
-})
+t.test(
+  'lowering the replication factor removes out-of-sync replicas first and removes the preferred leader last',
+  async (t) => {
+    const factor = (factor: number, isInSync: (index: number, id: number) => boolean) =>
+      planFactor(view([null, null, null], [[1, 2, 3]]), 't', factor, isInSync)![0]!.to
+    t.same(
+      factor(2, (_, id) => id !== 2),
+      [1, 3],
+    )
+    t.same(
+      factor(1, (_, id) => id !== 2),
+      [1],
+    )
+    t.same(
+      factor(1, (_, id) => id === 3),
+      [3],
+    )
+  },
+)
 
 t.test('removing replicas leaves the brokers balanced', async (t) => {
   const all = [

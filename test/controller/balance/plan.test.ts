@@ -99,14 +99,17 @@ t.test('every partition keeps its replication factor, and only available brokers
   )
 })
 
-t.test('after a plan the numbers of replicas and leaders differ by at most one', async () => {
-  fc.assert(
-    fc.property(allMembers, (view) => {
-      const { replicas, leaders } = unevenness(after(view, planRebalance(view)))
-      return replicas <= 1 && leaders <= 1
-    }),
-  )
-})
+t.test(
+  'after a plan is applied, any two brokers differ by at most one in their replica counts and in their leader counts',
+  async () => {
+    fc.assert(
+      fc.property(allMembers, (view) => {
+        const { replicas, leaders } = unevenness(after(view, planRebalance(view)))
+        return replicas <= 1 && leaders <= 1
+      }),
+    )
+  },
+)
 
 t.test('a balanced cluster needs no moves', async () => {
   fc.assert(fc.property(anyView, (view) => planRebalance(after(view, planRebalance(view))).length === 0))
@@ -122,7 +125,7 @@ t.test('a plan does not depend on the order of brokers and partitions', async ()
 })
 
 t.test(
-  'draining moves every replica that another broker can take, while a briefly absent broker keeps its replicas',
+  'a broker that is being drained loses every replica that another broker can take, but a briefly absent broker keeps its replicas',
   async () => {
     fc.assert(
       fc.property(anyView, (view) => {
@@ -233,20 +236,23 @@ t.test('the replicas of a drained broker go to the others, and nothing else is c
   )
 })
 
-t.test('leaders of partitions with one replica are balanced by exchanging replicas', async (t) => {
-  const view = {
-    brokers: [member(1), member(2)],
-    partitions: [
-      ...[0, 1, 2, 3].map((i) => partitionOf('single', i, [1])),
-      ...[0, 1, 2, 3].map((i) => partitionOf('other', i, [2])),
-      partitionOf('pair', 0, [1, 2]),
-      partitionOf('pair', 1, [1, 2]),
-    ],
-  }
-  t.same(unevenness(after(view, planRebalance(view))), { replicas: 0, leaders: 0 })
-})
+t.test(
+  'a plan balances replica and leader counts in a cluster where most partitions have only one replica',
+  async (t) => {
+    const view = {
+      brokers: [member(1), member(2)],
+      partitions: [
+        ...[0, 1, 2, 3].map((i) => partitionOf('single', i, [1])),
+        ...[0, 1, 2, 3].map((i) => partitionOf('other', i, [2])),
+        partitionOf('pair', 0, [1, 2]),
+        partitionOf('pair', 1, [1, 2]),
+      ],
+    }
+    t.same(unevenness(after(view, planRebalance(view))), { replicas: 0, leaders: 0 })
+  },
+)
 
-t.test('bytes are balanced by exchanging large replicas for small ones', async (t) => {
+t.test('a plan balances the disk usage of brokers by exchanging large replicas for small ones', async (t) => {
   const partitions = [
     ...Array.from({ length: 10 }, (_, i) => partitionOf('big', i, [1, 2], 1000 * MIB)),
     ...Array.from({ length: 10 }, (_, i) => partitionOf('small', i, [3, 4], 10 * MIB)),

@@ -238,7 +238,7 @@ t.test(
   },
 )
 
-t.test('the throttle configs of Kafka are set while data moves and removed afterwards', async (t) => {
+t.test('the replication throttle configs are set while replicas are copied, and are removed afterwards', async (t) => {
   const cluster = new TestCluster(rotating(12), { 'odradek.rebalance.throttle.bytes.per.second': 1_000_000 })
   await cluster.activate()
   await cluster.join(4)

@@ -12,7 +12,7 @@ t.test('the hash of the group id determines the __consumer_offsets partition of 
   t.equal(g.coordinator.partitionFor('polygenelubricants'), 0, 'hash of -2147483648')
 })
 
-t.test('the metrics count the groups that have members or offsets, and their offsets', async (t) => {
+t.test('the metrics count the committed offsets, and the groups that have members or committed offsets', async (t) => {
   const g = await Harness.start()
   const counts = () => {
     const { groups, offsets } = g.coordinator.counts()
@@ -92,27 +92,30 @@ t.test('ListGroups filters by state and type, ignoring case', async (t) => {
   t.same(await list(5, { typesFilter: ['consumer'] }), [])
 })
 
-t.test('requests fail with COORDINATOR_LOAD_IN_PROGRESS while the partition loads, except heartbeats', async (t) => {
-  const g = await Harness.start({ isElected: false })
-  t.match(await g.now(g.list(5)), { errorCode: 0, groups: [] })
-  void g.coordinator.leadership.onElection(0, 0)
-  const answers = [
-    g.list(5),
-    g.heartbeat(4, { memberId: 'm' }),
-    g.join(9, {}),
-    g.sync(5, { memberId: 'm' }),
-    g.leave(5, { members: [{ memberId: 'm' }] }),
-    g.describe(6, 'g'),
-    g.delete('g'),
-  ]
-  await g.time.settle()
-  const loading = { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }
-  t.match(
-    answers.map(({ value }) => value),
-    [loading, { errorCode: 0 }, loading, loading, loading, { groups: [loading] }, { results: [loading] }],
-  )
-  t.match(await g.now(g.list(5)), { errorCode: 0, groups: [] })
-})
+t.test(
+  'while a __consumer_offsets partition loads, all requests except heartbeats fail with COORDINATOR_LOAD_IN_PROGRESS',
+  async (t) => {
+    const g = await Harness.start({ isElected: false })
+    t.match(await g.now(g.list(5)), { errorCode: 0, groups: [] })
+    void g.coordinator.leadership.onElection(0, 0)
+    const answers = [
+      g.list(5),
+      g.heartbeat(4, { memberId: 'm' }),
+      g.join(9, {}),
+      g.sync(5, { memberId: 'm' }),
+      g.leave(5, { members: [{ memberId: 'm' }] }),
+      g.describe(6, 'g'),
+      g.delete('g'),
+    ]
+    await g.time.settle()
+    const loading = { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }
+    t.match(
+      answers.map(({ value }) => value),
+      [loading, { errorCode: 0 }, loading, loading, loading, { groups: [loading] }, { results: [loading] }],
+    )
+    t.match(await g.now(g.list(5)), { errorCode: 0, groups: [] })
+  },
+)
 
 t.test('DeleteGroups deletes groups without members, and their offsets', async (t) => {
   const g = await Harness.start()

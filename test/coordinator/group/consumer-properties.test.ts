@@ -12,7 +12,7 @@ const keysOfTarget = (target: Partitions) =>
   keysOf([...target].map(([topicId, partitions]) => ({ topicId, partitions })))
 
 t.test(
-  'the assignors give each partition to one subscriber, and the uniform assignor balances with the fewest moves',
+  'the assignors give each partition to exactly one subscriber, and the uniform assignor moves as few partitions as possible to balance the group',
   async (t) => {
     const counts = fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 3, maxLength: 3 })
     const subscriptions = fc.array(fc.subarray(['0', '1', '2']), { minLength: 2, maxLength: 7 })

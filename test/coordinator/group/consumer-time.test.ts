@@ -6,20 +6,23 @@ const config = { 'group.consumer.assignment.interval.ms': 0 }
 const orders = (...partitions: number[]) => [{ topicId: ORDERS_ID, partitions }]
 const memberIds = (g: Harness) => g.coordinator.consumers.describe('g').members.map(({ memberId }) => memberId)
 
-t.test('a silent member is removed after the session timeout, also by a new coordinator', async (t) => {
-  const first = await Harness.start({ config })
-  await first.now(first.beat('a', 0))
-  await first.time.run(30_000)
-  const g = await first.restart({ config })
-  await g.time.run(44_999)
-  t.same(memberIds(g), ['a'])
-  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
-  await g.time.run(1)
-  t.same(memberIds(g), ['a'], 'the removal could not be written')
-  await g.time.run(500)
-  t.same(memberIds(g), [], 'it is tried again')
-  t.equal(g.events.at(-1)?.reason, 'member a sent no heartbeat for 45000 ms')
-})
+t.test(
+  'a member that stops sending heartbeats is removed after the session timeout, even if the coordinator has changed',
+  async (t) => {
+    const first = await Harness.start({ config })
+    await first.now(first.beat('a', 0))
+    await first.time.run(30_000)
+    const g = await first.restart({ config })
+    await g.time.run(44_999)
+    t.same(memberIds(g), ['a'])
+    g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+    await g.time.run(1)
+    t.same(memberIds(g), ['a'], 'the removal could not be written')
+    await g.time.run(500)
+    t.same(memberIds(g), [], 'it is tried again')
+    t.equal(g.events.at(-1)?.reason, 'member a sent no heartbeat for 45000 ms')
+  },
+)
 
 t.test('a member that keeps revoked partitions is removed after its rebalance timeout', async (t) => {
   const g = await Harness.start({ config })
@@ -34,7 +37,7 @@ t.test('a member that keeps revoked partitions is removed after its rebalance ti
 })
 
 t.test(
-  'a member that confirms a revocation gets the partition back if the target assignment has returned it meanwhile',
+  'a member that confirms a revocation gets the partition back if a newer target assignment gives it to that member again',
   async (t) => {
     const g = await Harness.start({ config })
     await g.now(g.beat('a', 0))
@@ -46,7 +49,7 @@ t.test(
   },
 )
 
-t.test('members that join within the assignment interval share one assignment', async (t) => {
+t.test('one new target assignment covers all members that join within the same assignment interval', async (t) => {
   const g = await Harness.start()
   for (const memberId of ['a', 'b', 'c']) await g.now(g.beat(memberId, 0))
   t.match(g.coordinator.consumers.describe('g'), { groupState: 'Assigning', groupEpoch: 4, assignmentEpoch: 2 })

@@ -103,12 +103,15 @@ t.test(
   },
 )
 
-t.test('an unused member id expires after the session timeout', async (t) => {
-  const g = await Harness.start()
-  const { memberId } = (await g.now(g.join(4, {})))!
-  await g.time.run(10_000)
-  t.match(await g.now(g.join(4, { memberId })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID, memberId })
-})
+t.test(
+  'a member id from a MEMBER_ID_REQUIRED response expires if nobody joins with it within the session timeout',
+  async (t) => {
+    const g = await Harness.start()
+    const { memberId } = (await g.now(g.join(4, {})))!
+    await g.time.run(10_000)
+    t.match(await g.now(g.join(4, { memberId })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID, memberId })
+  },
+)
 
 t.test('empty group ids, invalid session timeouts and unknown member ids are refused', async (t) => {
   const g = await Harness.start()
@@ -205,7 +208,7 @@ t.test('the initial rebalance delay is extended while members keep joining', asy
   t.match([first.value, second.value], [{ generationId: 1 }, { generationId: 1 }])
 })
 
-t.test('the initial delay ends after the rebalance timeout of the first member', async (t) => {
+t.test('the initial rebalance delay is not extended beyond the rebalance timeout of the first member', async (t) => {
   const g = await Harness.start({ config: { 'group.initial.rebalance.delay.ms': 3000 } })
   const first = g.join(3, { rebalanceTimeoutMs: 7000 }, 'a')
   for (let i = 0; i < 6; i++) {
@@ -291,51 +294,57 @@ t.test(
   },
 )
 
-t.test('a new member that lost its connection during the join expires after five minutes', async (t) => {
-  const g = await Harness.start()
-  const { ids } = await g.stable('a')
-  // The member that joins below and loses its connection has a rebalance timeout of two hours. The group must not wait
-  // that long.
-  const { memberId } = { memberId: ids[0]! }
-  const lost = g.join(3, { rebalanceTimeoutMs: 7_200_000 }, 'lost')
-  for (let ms = 0; ms < 300_000; ms += 5000) {
-    t.match(await g.now(g.heartbeat(3, { memberId })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
-    t.equal(lost.value, undefined)
-    await g.time.run(5000)
-  }
-  t.match(lost.value, { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
-  const again = g.join(3, { memberId })
-  t.match(await g.now(again), { errorCode: 0, generationId: 2, members: [{ memberId }] })
-})
+t.test(
+  'a new member whose JoinGroup is still waiting is removed after five minutes, even if its rebalance timeout is longer',
+  async (t) => {
+    const g = await Harness.start()
+    const { ids } = await g.stable('a')
+    // The member that joins below and loses its connection has a rebalance timeout of two hours. The group must not wait
+    // that long.
+    const { memberId } = { memberId: ids[0]! }
+    const lost = g.join(3, { rebalanceTimeoutMs: 7_200_000 }, 'lost')
+    for (let ms = 0; ms < 300_000; ms += 5000) {
+      t.match(await g.now(g.heartbeat(3, { memberId })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+      t.equal(lost.value, undefined)
+      await g.time.run(5000)
+    }
+    t.match(lost.value, { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
+    const again = g.join(3, { memberId })
+    t.match(await g.now(again), { errorCode: 0, generationId: 2, members: [{ memberId }] })
+  },
+)
 
-t.test('a member that lost its connection during the join expires after the rebalance', async (t) => {
-  const g = await Harness.start()
-  const [leader, lost, last] = (await g.stable('a', 'b', 'c')).ids as [string, string, string]
-  const parked = [g.join(3, { memberId: leader }), g.join(3, { memberId: lost })]
-  // This loop advances the clock by more than the session timeout, so that a session that began before the loop would
-  // expire.
-  for (const _ of [1, 2, 3]) {
-    t.match(await g.now(g.heartbeat(3, { memberId: last })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
-    await g.time.run(5000)
-  }
-  t.match(await g.now(g.join(3, { memberId: last })), { generationId: 2 })
-  t.match(
-    parked.map(({ value }) => value),
-    [{ generationId: 2 }, { generationId: 2 }],
-  )
-  for (const memberId of [leader, lost, last]) {
-    t.match(await g.now(g.sync(3, { memberId, generationId: 2 })), { errorCode: 0 })
-  }
-  const beat = (memberId: string) => g.now(g.heartbeat(3, { memberId, generationId: 2 }))
-  for (const _ of [1, 2]) {
-    t.match([await beat(leader), await beat(last)], [{ errorCode: 0 }, { errorCode: 0 }])
-    await g.time.run(5000)
-  }
-  t.match(await beat(leader), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
-  const again = g.join(3, { memberId: leader })
-  g.join(3, { memberId: last })
-  t.match(await g.now(again), { generationId: 3, members: [{ memberId: leader }, { memberId: last }] })
-})
+t.test(
+  'a member that disconnects while its JoinGroup is waiting stays in the group during the rebalance, and expires afterwards',
+  async (t) => {
+    const g = await Harness.start()
+    const [leader, lost, last] = (await g.stable('a', 'b', 'c')).ids as [string, string, string]
+    const parked = [g.join(3, { memberId: leader }), g.join(3, { memberId: lost })]
+    // This loop advances the clock by more than the session timeout, so that a session that began before the loop would
+    // expire.
+    for (const _ of [1, 2, 3]) {
+      t.match(await g.now(g.heartbeat(3, { memberId: last })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+      await g.time.run(5000)
+    }
+    t.match(await g.now(g.join(3, { memberId: last })), { generationId: 2 })
+    t.match(
+      parked.map(({ value }) => value),
+      [{ generationId: 2 }, { generationId: 2 }],
+    )
+    for (const memberId of [leader, lost, last]) {
+      t.match(await g.now(g.sync(3, { memberId, generationId: 2 })), { errorCode: 0 })
+    }
+    const beat = (memberId: string) => g.now(g.heartbeat(3, { memberId, generationId: 2 }))
+    for (const _ of [1, 2]) {
+      t.match([await beat(leader), await beat(last)], [{ errorCode: 0 }, { errorCode: 0 }])
+      await g.time.run(5000)
+    }
+    t.match(await beat(leader), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+    const again = g.join(3, { memberId: leader })
+    g.join(3, { memberId: last })
+    t.match(await g.now(again), { generationId: 3, members: [{ memberId: leader }, { memberId: last }] })
+  },
+)
 
 t.test("a repeated JoinGroup replaces the member's earlier JoinGroup that is still waiting", async (t) => {
   const g = await Harness.start()
@@ -349,7 +358,7 @@ t.test("a repeated JoinGroup replaces the member's earlier JoinGroup that is sti
 })
 
 t.test(
-  'in CompletingRebalance, rejoining returns the current generation, or starts a rebalance if the metadata changed',
+  'in CompletingRebalance, a member that rejoins gets the current generation, or starts a rebalance if its protocol metadata has changed',
   async (t) => {
     const g = await Harness.start()
     const a = g.join(3, {}, 'a')

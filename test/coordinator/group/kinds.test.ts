@@ -30,7 +30,7 @@ const KINDS = Object.keys(JOIN) as GroupType[]
 
 const listed = async (g: Harness) => (await g.now(g.list(5)))!.groups.map(({ groupType }) => groupType).join()
 
-/** Returns a coordinator with a group whose only member has lost its session. */
+/** Returns a coordinator with a group that is empty because the session of its only member has expired. */
 async function withEmpty(kind: GroupType): Promise<Harness> {
   const g = await Harness.start({ config })
   await JOIN[kind](g, 'first')

@@ -97,33 +97,36 @@ t.test('a streams group is kept if its conversion to another group type cannot b
   t.match(await g.now(g.join(4, { groupId: 'c' })), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
 })
 
-t.test('a streams group with members refuses classic members and admin clients', async (t) => {
-  const g = await harnessWith(streamsGroup('c'), streamsTopology('c'), streamsMember('c', 'm'), offsetOf('c'))
-  t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
-  t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.NON_EMPTY_GROUP }] })
-  t.equal(await codeOfCommit(g, 'c'), ErrorCode.UNKNOWN_MEMBER_ID)
-  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
-  const deleted = await g.now(g.offsetDelete({ groupId: 'c', topics }))
-  t.equal(deleted!.topics[0]!.partitions[0]!.errorCode, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'NotReady', groupType: 'streams' }] })
+t.test(
+  'a streams group with members refuses classic members, and admin clients cannot delete it or change its offsets',
+  async (t) => {
+    const g = await harnessWith(streamsGroup('c'), streamsTopology('c'), streamsMember('c', 'm'), offsetOf('c'))
+    t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
+    t.match(await g.now(g.delete('c')), { results: [{ errorCode: ErrorCode.NON_EMPTY_GROUP }] })
+    t.equal(await codeOfCommit(g, 'c'), ErrorCode.UNKNOWN_MEMBER_ID)
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0 }] }]
+    const deleted = await g.now(g.offsetDelete({ groupId: 'c', topics }))
+    t.equal(deleted!.topics[0]!.partitions[0]!.errorCode, ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)
+    t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'NotReady', groupType: 'streams' }] })
 
-  await g.time.run(60_000)
-  t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Empty' }] }, 'sessions expired')
-  t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
-  t.same(g.newRecords().map(summaryOf), [
-    'streams c member assignment m deleted',
-    'streams c member target m deleted',
-    'streams c member m deleted',
-    'streams c group',
-    'streams c assignment',
-    'streams c assignment deleted',
-    'streams c group deleted',
-    'streams c topology deleted',
-    'group c gen=0 type= []',
-  ])
-})
+    await g.time.run(60_000)
+    t.match(await g.now(g.list(5)), { groups: [{ groupId: 'c', groupState: 'Empty' }] }, 'sessions expired')
+    t.match(await g.now(g.join(9, { groupId: 'c' })), { errorCode: ErrorCode.MEMBER_ID_REQUIRED })
+    t.same(g.newRecords().map(summaryOf), [
+      'streams c member assignment m deleted',
+      'streams c member target m deleted',
+      'streams c member m deleted',
+      'streams c group',
+      'streams c assignment',
+      'streams c assignment deleted',
+      'streams c group deleted',
+      'streams c topology deleted',
+      'group c gen=0 type= []',
+    ])
+  },
+)
 
-t.test('admin clients can commit to and delete an empty streams group', async (t) => {
+t.test('admin clients can commit offsets for an empty streams group, and can delete the group', async (t) => {
   const g = await harnessWith(streamsGroup('c'))
   t.equal(await codeOfCommit(g, 'c', 3, 'm'), ErrorCode.UNKNOWN_MEMBER_ID)
   t.equal(await codeOfCommit(g, 'c'), ErrorCode.NONE)

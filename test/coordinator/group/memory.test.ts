@@ -33,7 +33,7 @@ async function joinClassic(g: Harness, groupId: string, bytes: number, version =
 }
 
 t.test(
-  'large subscriptions are refused with an error that names the limit, while small ones are still accepted',
+  'large subscriptions are refused with an error that names the memory limit, while small ones are still accepted',
   async (t) => {
     const g = await Harness.start({ heapBytes, config: { 'group.streams.initial.rebalance.delay.ms': 0 } })
     const join = (memberId: string) => g.now(g.beat(memberId, 0, { subscribedTopicNames: namesOf(memberId, 4000) }))
@@ -68,30 +68,33 @@ t.test(
   },
 )
 
-t.test('the counted memory returns to zero when all groups have gone, and after a failed append', async (t) => {
-  const g = await Harness.start({ config: { 'offsets.retention.check.interval.ms': DAY_MS } })
-  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
-  await g.now(g.beat('a', 0))
-  t.equal(g.coordinator.heldBytes, 0)
-  const taskOffsets = [{ subtopologyId: '0', partition: 0, offset: 5n }]
-  const steps = [
-    () => g.now(g.beat('a', 0, { subscribedTopicRegex: 'pay.*' })),
-    () => joinShare(g, 'share', 'a'),
-    () => beat(g, 'a', 0, { groupId: 'streams' }),
-    () => beat(g, 'a', 1, { groupId: 'streams', taskOffsets }),
-    () => joinClassic(g, 'classic', 100),
-    () => joinClassic(g, 'classic', 100, 4),
-    () => commit(g, 'simple', 'text'),
-  ]
-  for (const [index, step] of steps.entries()) {
-    const before = g.coordinator.heldBytes
-    await step()
-    t.ok(g.coordinator.heldBytes > before, `step ${index} is counted`)
-  }
-  await g.time.run(9 * DAY_MS)
-  await g.now(g.delete('share'))
-  t.equal(g.coordinator.heldBytes, 0)
-})
+t.test(
+  'the memory usage that the coordinator tracks returns to zero after a failed append, and when all groups are gone',
+  async (t) => {
+    const g = await Harness.start({ config: { 'offsets.retention.check.interval.ms': DAY_MS } })
+    g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+    await g.now(g.beat('a', 0))
+    t.equal(g.coordinator.heldBytes, 0)
+    const taskOffsets = [{ subtopologyId: '0', partition: 0, offset: 5n }]
+    const steps = [
+      () => g.now(g.beat('a', 0, { subscribedTopicRegex: 'pay.*' })),
+      () => joinShare(g, 'share', 'a'),
+      () => beat(g, 'a', 0, { groupId: 'streams' }),
+      () => beat(g, 'a', 1, { groupId: 'streams', taskOffsets }),
+      () => joinClassic(g, 'classic', 100),
+      () => joinClassic(g, 'classic', 100, 4),
+      () => commit(g, 'simple', 'text'),
+    ]
+    for (const [index, step] of steps.entries()) {
+      const before = g.coordinator.heldBytes
+      await step()
+      t.ok(g.coordinator.heldBytes > before, `step ${index} is counted`)
+    }
+    await g.time.run(9 * DAY_MS)
+    await g.now(g.delete('share'))
+    t.equal(g.coordinator.heldBytes, 0)
+  },
+)
 
 t.test(
   'members that subscribe to the same list of topics count once towards the limit on topic names of a group',

@@ -17,7 +17,7 @@ async function codesOf(g: Harness, version: number, input: Parameters<Harness['c
   return answer?.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
 }
 
-/** Returns the offsets of a group as [partition, offset, code]. */
+/** Returns the committed offsets of a group as [partition, offset, error code]. */
 async function offsetsOf(g: Harness, groupId: string, requireStable = false) {
   const answer = await g.now(g.fetch(8, { groups: [{ groupId, topics: null }], requireStable }))
   return answer!.groups[0]!.topics.flatMap(({ name, partitions }) =>
@@ -113,7 +113,7 @@ t.test('v0 of OffsetCommit and OffsetFetch, which used ZooKeeper, is refused', a
   t.match(answer!.topics, [{ partitions: [{ committedOffset: -1, errorCode: ErrorCode.UNSUPPORTED_VERSION }] }])
 })
 
-t.test('invalid offsets are refused one by one, and the others are committed', async (t) => {
+t.test('the invalid offsets in an OffsetCommit request are refused, and its other offsets are committed', async (t) => {
   const g = await Harness.start()
   const topics = [
     { name: 'nowhere', partitions: [commitOf(0, 1)] },
@@ -150,7 +150,7 @@ t.test('OffsetCommit v1 stores the commit timestamp that the client sends', asyn
 })
 
 t.test(
-  'a commit without a member creates a group that has only offsets, unless the commit names a generation',
+  'an OffsetCommit for an unknown group creates a group without members, unless the request names a generation',
   async (t) => {
     const g = await Harness.start()
     t.same(await codesOf(g, 8, { groupId: '', topics: orders(commitOf(0, 1)) }), [0])
@@ -237,22 +237,25 @@ t.test('a partition without a committed offset has offset -1 in all versions', a
   })
 })
 
-t.test('an offset can be fetched once its record is committed, and requireStable waits for that', async (t) => {
-  const g = await Harness.start()
-  await codesOf(g, 6, { groupId: 'g', topics: orders(commitOf(0, 1)) })
-  g.log.isHeld = true
-  const commit = g.commit(6, { groupId: 'g', topics: orders(commitOf(0, 2)) })
-  t.equal(await g.now(commit), undefined)
-  t.same(await offsetsOf(g, 'g'), [['orders-0', 1, 0]])
-  t.match(await g.now(g.fetch(5, { groupId: 'g', topics: [{ name: 'orders', partitionIndexes: [0] }] })), {
-    topics: [{ partitions: [{ committedOffset: 1 }] }],
-  })
-  const stable = g.fetch(7, { groupId: 'g', topics: null, requireStable: true })
-  t.equal(await g.now(stable), undefined)
-  g.log.commitNext()
-  t.match(await g.now(stable), { topics: [{ partitions: [{ committedOffset: 2 }] }] })
-  t.same(await offsetsOf(g, 'g'), [['orders-0', 2, 0]])
-})
+t.test(
+  'an offset can be fetched once its record is committed, and an OffsetFetch with requireStable waits until then',
+  async (t) => {
+    const g = await Harness.start()
+    await codesOf(g, 6, { groupId: 'g', topics: orders(commitOf(0, 1)) })
+    g.log.isHeld = true
+    const commit = g.commit(6, { groupId: 'g', topics: orders(commitOf(0, 2)) })
+    t.equal(await g.now(commit), undefined)
+    t.same(await offsetsOf(g, 'g'), [['orders-0', 1, 0]])
+    t.match(await g.now(g.fetch(5, { groupId: 'g', topics: [{ name: 'orders', partitionIndexes: [0] }] })), {
+      topics: [{ partitions: [{ committedOffset: 1 }] }],
+    })
+    const stable = g.fetch(7, { groupId: 'g', topics: null, requireStable: true })
+    t.equal(await g.now(stable), undefined)
+    g.log.commitNext()
+    t.match(await g.now(stable), { topics: [{ partitions: [{ committedOffset: 2 }] }] })
+    t.same(await offsetsOf(g, 'g'), [['orders-0', 2, 0]])
+  },
+)
 
 t.test('a commit that cannot be written keeps the previous offset', async (t) => {
   const g = await Harness.start()
@@ -331,14 +334,17 @@ t.test(
   },
 )
 
-t.test('a group with a pending member id is not deleted', async (t) => {
-  const g = await Harness.start()
-  const { memberId } = (await g.now(g.join(4, { sessionTimeoutMs: 1_800_000 })))!
-  await g.time.run(700_000)
-  const join = g.join(4, { memberId, sessionTimeoutMs: 1_800_000 })
-  await g.time.run(0)
-  t.match(join.value, { errorCode: 0 })
-})
+t.test(
+  'a group is not deleted while a new member has received a member id but has not yet joined with it',
+  async (t) => {
+    const g = await Harness.start()
+    const { memberId } = (await g.now(g.join(4, { sessionTimeoutMs: 1_800_000 })))!
+    await g.time.run(700_000)
+    const join = g.join(4, { memberId, sessionTimeoutMs: 1_800_000 })
+    await g.time.run(0)
+    t.match(join.value, { errorCode: 0 })
+  },
+)
 
 t.test('deleting a topic deletes its offsets in all groups', async (t) => {
   let g = await Harness.start()
@@ -445,25 +451,28 @@ t.test('offsets of an open transaction are unstable and do not expire', async (t
   ])
 })
 
-t.test('deleting a topic visits only the groups that have offsets of it', async (t) => {
-  const g = await Harness.start()
-  const commit = (groupId: string, name: string) =>
-    g.commit(8, { groupId, topics: [{ name, partitions: [commitOf(0, 1)] }] })
-  for (let i = 0; i < 200; i++) commit(`other-${i}`, 'orders')
-  commit('reader', 'payments')
-  g.commitInTransaction(3, { groupId: 'pending', topics: [{ name: 'payments', partitions: [commitOf(0, 1)] }] })
-  await g.time.settle()
-  g.newRecords()
-  const visits = t.capture(OffsetStore.prototype, 'of', OffsetStore.prototype.of)
-  const deletePayments = async () => {
-    void g.coordinator.onTopicsDeleted([{ name: 'payments' }])
+t.test(
+  'when a topic is deleted, the coordinator visits only the groups that have committed offsets for that topic',
+  async (t) => {
+    const g = await Harness.start()
+    const commit = (groupId: string, name: string) =>
+      g.commit(8, { groupId, topics: [{ name, partitions: [commitOf(0, 1)] }] })
+    for (let i = 0; i < 200; i++) commit(`other-${i}`, 'orders')
+    commit('reader', 'payments')
+    g.commitInTransaction(3, { groupId: 'pending', topics: [{ name: 'payments', partitions: [commitOf(0, 1)] }] })
     await g.time.settle()
-    return visits.args().flat()
-  }
+    g.newRecords()
+    const visits = t.capture(OffsetStore.prototype, 'of', OffsetStore.prototype.of)
+    const deletePayments = async () => {
+      void g.coordinator.onTopicsDeleted([{ name: 'payments' }])
+      await g.time.settle()
+      return visits.args().flat()
+    }
 
-  g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
-  t.same(await deletePayments(), ['reader', 'pending'])
-  t.same(await deletePayments(), ['reader', 'pending'], 'the index is reverted with the offsets')
-  t.same(g.newRecords().map(summaryOf), ['offset reader payments-0 deleted', 'offset pending payments-0 deleted'])
-  t.same(await deletePayments(), [])
-})
+    g.log.failNext = ErrorCode.NOT_ENOUGH_REPLICAS
+    t.same(await deletePayments(), ['reader', 'pending'])
+    t.same(await deletePayments(), ['reader', 'pending'], 'the index is reverted with the offsets')
+    t.same(g.newRecords().map(summaryOf), ['offset reader payments-0 deleted', 'offset pending payments-0 deleted'])
+    t.same(await deletePayments(), [])
+  },
+)

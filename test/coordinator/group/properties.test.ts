@@ -235,53 +235,56 @@ t.test('when all clients stop, every waiting request is answered and the group b
   )
 })
 
-t.test('clients that follow the protocol reach Stable in one generation', async (t) => {
-  await fc.assert(
-    fc.asyncProperty(fc.constantFrom(3, 5, 9), fc.array(step, { maxLength: 30 }), async (version, steps) => {
-      const g = await Harness.start()
-      const clients = new TestClients(g, version)
-      for (const step of steps) await clients.take(step)
-      await clients.rest(100)
-      // From here on clients follow the protocol and no request is lost.
-      const settled = new Set<Client>()
-      const follow = async (client: Client): Promise<void> => {
-        for (let round = 0; round < 30 && settled.size < CLIENTS; round++) {
-          const instance = version >= 5 ? { groupInstanceId: client.instanceId } : {}
-          const protocols = [{ name: 'range', metadata: subscription('orders') }]
-          const input = { memberId: client.memberId, ...instance, protocols, rebalanceTimeoutMs: 20_000 }
-          const joined = await g.join(version, input, client.name).promise
-          if (joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED) client.memberId = joined.memberId
-          else if (joined.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) client.memberId = ''
-          else if (joined.errorCode === ErrorCode.FENCED_INSTANCE_ID) client.memberId = ''
-          if (joined.errorCode !== ErrorCode.NONE) continue
-          const { memberId, generationId } = joined
-          client.memberId = memberId
-          const assignment = Buffer.from(`of ${generationId}`)
-          const assignments = joined.members.map((member) => ({ memberId: member.memberId, assignment }))
-          const synced = await g.sync(3, { memberId, generationId, ...instance, assignments }).promise
-          if (synced.errorCode !== ErrorCode.NONE) continue
-          for (;;) {
-            settled.add(client)
-            if (settled.size === CLIENTS) return
-            await new Promise<void>((resolve) => g.time.after(1000, resolve))
-            const { errorCode } = await g.heartbeat(3, { memberId, generationId, ...instance }).promise
-            if (errorCode === ErrorCode.NONE) continue
-            settled.delete(client)
-            break
+t.test(
+  'once all clients follow the protocol, the group becomes Stable with all of them in the same generation',
+  async (t) => {
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(3, 5, 9), fc.array(step, { maxLength: 30 }), async (version, steps) => {
+        const g = await Harness.start()
+        const clients = new TestClients(g, version)
+        for (const step of steps) await clients.take(step)
+        await clients.rest(100)
+        // From here on clients follow the protocol and no request is lost.
+        const settled = new Set<Client>()
+        const follow = async (client: Client): Promise<void> => {
+          for (let round = 0; round < 30 && settled.size < CLIENTS; round++) {
+            const instance = version >= 5 ? { groupInstanceId: client.instanceId } : {}
+            const protocols = [{ name: 'range', metadata: subscription('orders') }]
+            const input = { memberId: client.memberId, ...instance, protocols, rebalanceTimeoutMs: 20_000 }
+            const joined = await g.join(version, input, client.name).promise
+            if (joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED) client.memberId = joined.memberId
+            else if (joined.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) client.memberId = ''
+            else if (joined.errorCode === ErrorCode.FENCED_INSTANCE_ID) client.memberId = ''
+            if (joined.errorCode !== ErrorCode.NONE) continue
+            const { memberId, generationId } = joined
+            client.memberId = memberId
+            const assignment = Buffer.from(`of ${generationId}`)
+            const assignments = joined.members.map((member) => ({ memberId: member.memberId, assignment }))
+            const synced = await g.sync(3, { memberId, generationId, ...instance, assignments }).promise
+            if (synced.errorCode !== ErrorCode.NONE) continue
+            for (;;) {
+              settled.add(client)
+              if (settled.size === CLIENTS) return
+              await new Promise<void>((resolve) => g.time.after(1000, resolve))
+              const { errorCode } = await g.heartbeat(3, { memberId, generationId, ...instance }).promise
+              if (errorCode === ErrorCode.NONE) continue
+              settled.delete(client)
+              break
+            }
           }
         }
-      }
-      const all = Promise.all(clients.clients.map(follow))
-      let isDone = false
-      void all.then(() => {
-        isDone = true
-      })
-      for (let i = 0; i < 400 && !isDone; i++) await g.time.run(500)
-      const group = await describeGroup(g)
-      t.equal(group.groupState, 'Stable')
-      t.equal(settled.size, CLIENTS)
-      g.coordinator.shutdown()
-    }),
-    { numRuns: 60 },
-  )
-})
+        const all = Promise.all(clients.clients.map(follow))
+        let isDone = false
+        void all.then(() => {
+          isDone = true
+        })
+        for (let i = 0; i < 400 && !isDone; i++) await g.time.run(500)
+        const group = await describeGroup(g)
+        t.equal(group.groupState, 'Stable')
+        t.equal(settled.size, CLIENTS)
+        g.coordinator.shutdown()
+      }),
+      { numRuns: 60 },
+    )
+  },
+)

@@ -80,7 +80,7 @@ t.test('the value version is 4 for an offset, 1 for an offset with an expiry tim
   t.equal(version({ type: 'group', groupId: 'g', value: null }), undefined)
 })
 
-t.test('offsets of all versions and of the old key type are decoded', async (t) => {
+t.test('offset records are decoded in all value versions, and also with the key type LegacyOffsetCommit', async (t) => {
   const key = { group: 'g', topic: 'orders', partition: 2 }
   for (const version of [0, 1, 2, 3, 4]) {
     const value = { offset: 7, metadata: 'm', commitTimestamp: 5, ...(version === 1 && { expireTimestamp: 9 }) }
@@ -109,10 +109,13 @@ t.test('offsets of all versions and of the old key type are decoded', async (t) 
   })
 })
 
-t.test('a newer value version is an error, and unknown key types are skipped', async (t) => {
-  const { key } = groupRecordCodec.encode({ type: 'group', groupId: 'g', value: null })
-  t.throws(() => groupRecordCodec.decode(key, Buffer.from([0, 5, 0, 0])), DecodeError)
-  t.throws(() => groupRecordCodec.decode(key.subarray(0, 3), null), DecodeError)
-  t.equal(groupRecordCodec.decode(Buffer.from([0, 99, 1]), Buffer.from([0, 9])), undefined)
-  t.equal(groupRecordCodec.decode(Buffer.from([0, 99, 1]), Buffer.from([0, 9])), undefined)
-})
+t.test(
+  'decoding fails for a value version newer than the supported ones, and skips records with an unknown key type',
+  async (t) => {
+    const { key } = groupRecordCodec.encode({ type: 'group', groupId: 'g', value: null })
+    t.throws(() => groupRecordCodec.decode(key, Buffer.from([0, 5, 0, 0])), DecodeError)
+    t.throws(() => groupRecordCodec.decode(key.subarray(0, 3), null), DecodeError)
+    t.equal(groupRecordCodec.decode(Buffer.from([0, 99, 1]), Buffer.from([0, 9])), undefined)
+    t.equal(groupRecordCodec.decode(Buffer.from([0, 99, 1]), Buffer.from([0, 9])), undefined)
+  },
+)

@@ -14,7 +14,7 @@ const isDistinct = (items: readonly string[]) => new Set(items).size === items.l
 const fresh = (processId: string): Candidate => ({ processId, assigned: NO_TASKS, taskOffsets: new Map() })
 
 t.test(
-  'the sticky assignor balances tasks, avoids moving them, and keeps a standby off the process of its active task',
+  'the sticky assignor balances tasks, avoids moving them, and never puts a standby task on the same process as its active task',
   async (t) => {
     const ranges = fc
       .array(fc.record({ count: fc.integer({ min: 1, max: 9 }), isStateful: fc.boolean() }), {

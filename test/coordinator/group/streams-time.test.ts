@@ -26,7 +26,7 @@ t.test(
   },
 )
 
-t.test('a new coordinator loads the same streams group, and ends the session of a silent member', async (t) => {
+t.test('a new coordinator loads the same streams group, and removes a member that sends no heartbeats', async (t) => {
   const first = await Harness.start({ config })
   await beat(first, 'a', 0, { instanceId: 'i' })
   await beat(first, 'b', 0)
@@ -54,18 +54,21 @@ t.test('a static member can join again after a lost response, and after it was f
   t.match(await beat(g, 'b', 0, { instanceId }), { errorCode: ErrorCode.UNRELEASED_INSTANCE_ID })
 })
 
-t.test('the removal of a member whose session has expired is retried if its write fails after a delay', async (t) => {
-  const g = await Harness.start({ config })
-  await beat(g, 'a', 0)
-  g.log.isHeld = true
-  await g.time.run(47_000)
-  g.log.isHeld = false
-  g.log.rejectNext(ErrorCode.NOT_ENOUGH_REPLICAS)
-  await g.time.run(0)
-  t.same(memberIds(g), ['a'])
-  await g.time.run(1000)
-  t.same(memberIds(g), [])
-})
+t.test(
+  'if the removal of an expired member is appended but later fails to commit, the coordinator retries the removal',
+  async (t) => {
+    const g = await Harness.start({ config })
+    await beat(g, 'a', 0)
+    g.log.isHeld = true
+    await g.time.run(47_000)
+    g.log.isHeld = false
+    g.log.rejectNext(ErrorCode.NOT_ENOUGH_REPLICAS)
+    await g.time.run(0)
+    t.same(memberIds(g), ['a'])
+    await g.time.run(1000)
+    t.same(memberIds(g), [])
+  },
+)
 
 t.test(
   'a member gets a new epoch when it confirms a revocation, even if it must then revoke another task',
@@ -127,7 +130,7 @@ t.test(
 )
 
 t.test(
-  'a transactional offset commit with an old member epoch is accepted only for tasks that the member has kept since',
+  'a transactional offset commit with an old member epoch is accepted only for tasks that the member has owned ever since that epoch',
   async (t) => {
     const g = await Harness.start({ config })
     await beat(g, 'a', 0)
@@ -150,12 +153,15 @@ t.test('the state filter of ListGroups accepts both NotReady and not_ready', asy
   }
 })
 
-t.test('if a topic grows during the initial delay, the first assignment waits for a new group epoch', async (t) => {
-  const g = await Harness.start()
-  await beat(g, 'a', 0)
-  g.setTopic('orders', 5)
-  await g.time.run(3000)
-  t.match(described(g), { groupEpoch: 2, assignmentEpoch: 1 })
-  const { memberEpoch, activeTasks } = await beat(g, 'a', 1)
-  t.same([memberEpoch, activeTasks], [3, tasksOf('0:0,1,2,3,4')])
-})
+t.test(
+  'if a topic gets more partitions during the initial rebalance delay, the first assignment waits for a new group epoch',
+  async (t) => {
+    const g = await Harness.start()
+    await beat(g, 'a', 0)
+    g.setTopic('orders', 5)
+    await g.time.run(3000)
+    t.match(described(g), { groupEpoch: 2, assignmentEpoch: 1 })
+    const { memberEpoch, activeTasks } = await beat(g, 'a', 1)
+    t.same([memberEpoch, activeTasks], [3, tasksOf('0:0,1,2,3,4')])
+  },
+)

@@ -66,7 +66,7 @@ t.test('the group record has the members with their timeouts, subscriptions and 
   })
 })
 
-t.test('SyncGroup checks member, generation and protocol in this order', async (t) => {
+t.test('SyncGroup checks the member id first, then the generation, and then the protocol', async (t) => {
   const { g, leader, b } = await completing()
   const code = async (version: number, input: object) => (await g.now(g.sync(version, input)))?.errorCode
   t.equal(await code(5, { groupId: '', memberId: b }), ErrorCode.INVALID_GROUP_ID)
@@ -148,11 +148,14 @@ t.test('an assignment that is committed after the next rebalance started is igno
   t.match(await g.now(g.describe(5, 'g')), { groups: [{ groupState: 'CompletingRebalance' }] })
 })
 
-t.test('an assignment larger than a batch is refused with UNKNOWN_SERVER_ERROR', async (t) => {
-  const { g, leader, b } = await completing()
-  const assignments = [{ memberId: b, assignment: Buffer.alloc(1048588) }]
-  t.match(await g.now(g.sync(3, { memberId: leader, assignments })), { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
-})
+t.test(
+  'a group assignment that exceeds the maximum batch size of __consumer_offsets is refused with UNKNOWN_SERVER_ERROR',
+  async (t) => {
+    const { g, leader, b } = await completing()
+    const assignments = [{ memberId: b, assignment: Buffer.alloc(1048588) }]
+    t.match(await g.now(g.sync(3, { memberId: leader, assignments })), { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
+  },
+)
 
 t.test('a heartbeat needs a known member and the current generation', async (t) => {
   const { g, leader } = await completing()
@@ -167,17 +170,20 @@ t.test('a heartbeat needs a known member and the current generation', async (t) 
   t.equal(await code({ memberId: leader }), ErrorCode.NONE)
 })
 
-t.test('a member without heartbeats for its session timeout is removed, and the others rebalance', async (t) => {
-  const g = await Harness.start()
-  const { ids } = await g.stable('a', 'b')
-  await g.time.run(6000)
-  t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: 0 })
-  await g.time.run(3999)
-  t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: 0 })
-  await g.time.run(1)
-  t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
-  t.match(await g.now(g.join(3, { memberId: ids[0]! })), { generationId: 2, members: [{ memberId: ids[0] }] })
-})
+t.test(
+  'a member that sends no heartbeat within its session timeout is removed, and the other members rebalance',
+  async (t) => {
+    const g = await Harness.start()
+    const { ids } = await g.stable('a', 'b')
+    await g.time.run(6000)
+    t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: 0 })
+    await g.time.run(3999)
+    t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: 0 })
+    await g.time.run(1)
+    t.match(await g.now(g.heartbeat(3, { memberId: ids[0]! })), { errorCode: ErrorCode.REBALANCE_IN_PROGRESS })
+    t.match(await g.now(g.join(3, { memberId: ids[0]! })), { generationId: 2, members: [{ memberId: ids[0] }] })
+  },
+)
 
 t.test('members do not expire while their JoinGroup or SyncGroup is waiting for its response', async (t) => {
   const g = await Harness.start()
@@ -200,7 +206,7 @@ t.test('members do not expire while their JoinGroup or SyncGroup is waiting for 
   t.match(await g.now(waits), { errorCode: 0 })
 })
 
-t.test('LeaveGroup removes one member up to v2 and several from v3 on', async (t) => {
+t.test('LeaveGroup v0 to v2 removes a single member, and v3 and later can remove several members', async (t) => {
   const g = await Harness.start()
   t.match(await g.now(g.leave(0, { memberId: 'x' })), { errorCode: ErrorCode.UNKNOWN_MEMBER_ID })
   t.match(await g.now(g.leave(3, { members: [{ memberId: 'x' }] })), {

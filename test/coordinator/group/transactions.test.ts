@@ -24,21 +24,24 @@ async function stable(g: Harness, groupId = 'g') {
   return [committedOffset, errorCode]
 }
 
-t.test('offsets take effect when the transaction is committed, and are dropped when it is aborted', async (t) => {
-  const g = await Harness.start()
-  await g.now(g.commit(6, { groupId: 'g', topics: orders(commitOf(0, 1)) }))
-  t.same(await codesOf(g, 3), [NONE])
-  t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT])
-  t.equal(await g.now(g.endTransaction(false)), NONE)
-  t.same(await stable(g), [1, NONE])
-  t.same(await codesOf(g, 3), [NONE])
-  t.equal(await g.now(g.endTransaction(true, { producerId: 8 })), NONE)
-  t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT], 'the end of another transaction')
-  t.equal(await g.now(g.endTransaction(true)), NONE)
-  t.same(await stable(g), [5, NONE])
-  const again = await g.restart()
-  t.same(await stable(again), [5, NONE], 'after a restart')
-})
+t.test(
+  'offsets that are sent in a transaction take effect when the transaction commits, and are dropped when it aborts',
+  async (t) => {
+    const g = await Harness.start()
+    await g.now(g.commit(6, { groupId: 'g', topics: orders(commitOf(0, 1)) }))
+    t.same(await codesOf(g, 3), [NONE])
+    t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT])
+    t.equal(await g.now(g.endTransaction(false)), NONE)
+    t.same(await stable(g), [1, NONE])
+    t.same(await codesOf(g, 3), [NONE])
+    t.equal(await g.now(g.endTransaction(true, { producerId: 8 })), NONE)
+    t.same(await stable(g), [-1, UNSTABLE_OFFSET_COMMIT], 'the end of another transaction')
+    t.equal(await g.now(g.endTransaction(true)), NONE)
+    t.same(await stable(g), [5, NONE])
+    const again = await g.restart()
+    t.same(await stable(again), [5, NONE], 'after a restart')
+  },
+)
 
 t.test(
   'the offset of a transaction does not overwrite an offset that was committed later outside the transaction',
@@ -61,7 +64,7 @@ t.test('offsets are stored with the topic id, whether committed by name or by id
 })
 
 t.test(
-  'TxnOffsetCommit adds the __consumer_offsets partition to the transaction from v5 on, and only verifies it before',
+  'TxnOffsetCommit v5 and later adds the __consumer_offsets partition to the transaction, while earlier versions only verify that it was added',
   async (t) => {
     const g = await Harness.start()
     for (const version of [0, 3, 4, 5, 6]) t.same(await codesOf(g, version), [NONE])
@@ -93,24 +96,27 @@ t.test('errors of the transaction coordinator and of the log are returned for ea
   t.same(g.newRecords(), [])
 })
 
-t.test('a commit without group id, producer id or existing partition is refused', async (t) => {
-  const g = await Harness.start()
-  t.same(await codesOf(g, 5, { groupId: '' }), [ErrorCode.INVALID_GROUP_ID])
-  t.same(await codesOf(g, 5, { producerId: -1n }), [ErrorCode.INVALID_PRODUCER_ID_MAPPING])
-  t.equal(g.log.verified.length, 0, 'nothing is added to the transaction')
-  const unknown = 'dW5rbm93bnVua25vd251bg'
-  const topics = [...byId(commitOf(0, 5), commitOf(9, 5)), { topicId: unknown, partitions: [commitOf(0, 5)] }]
-  t.match(await g.now(g.commitInTransaction(6, { topics })), [
-    { topicId: ORDERS_ID, partition: 9, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION },
-    { topicId: unknown, partition: 0, errorCode: ErrorCode.UNKNOWN_TOPIC_ID },
-    { topicId: ORDERS_ID, partition: 0, errorCode: NONE },
-  ])
-  t.same(await codesOf(g, 5, { topics: [{ name: 'none', partitions: [commitOf(0, 5)] }] }), [
-    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-  ])
-  const long = orders(commitOf(0, 5, 'x'.repeat(4097)), commitOf(1, 5))
-  t.same(await codesOf(g, 5, { topics: long }), [ErrorCode.OFFSET_METADATA_TOO_LARGE, NONE])
-})
+t.test(
+  'a TxnOffsetCommit is refused if it lacks a group id or a producer id, or names a partition that does not exist',
+  async (t) => {
+    const g = await Harness.start()
+    t.same(await codesOf(g, 5, { groupId: '' }), [ErrorCode.INVALID_GROUP_ID])
+    t.same(await codesOf(g, 5, { producerId: -1n }), [ErrorCode.INVALID_PRODUCER_ID_MAPPING])
+    t.equal(g.log.verified.length, 0, 'nothing is added to the transaction')
+    const unknown = 'dW5rbm93bnVua25vd251bg'
+    const topics = [...byId(commitOf(0, 5), commitOf(9, 5)), { topicId: unknown, partitions: [commitOf(0, 5)] }]
+    t.match(await g.now(g.commitInTransaction(6, { topics })), [
+      { topicId: ORDERS_ID, partition: 9, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION },
+      { topicId: unknown, partition: 0, errorCode: ErrorCode.UNKNOWN_TOPIC_ID },
+      { topicId: ORDERS_ID, partition: 0, errorCode: NONE },
+    ])
+    t.same(await codesOf(g, 5, { topics: [{ name: 'none', partitions: [commitOf(0, 5)] }] }), [
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    ])
+    const long = orders(commitOf(0, 5, 'x'.repeat(4097)), commitOf(1, 5))
+    t.same(await codesOf(g, 5, { topics: long }), [ErrorCode.OFFSET_METADATA_TOO_LARGE, NONE])
+  },
+)
 
 t.test('a commit that names a generation is accepted only from a current member of an existing group', async (t) => {
   const g = await Harness.start()
@@ -153,7 +159,7 @@ t.test('a member may commit in a transaction during a rebalance', async (t) => {
   t.match(plain?.topics, [{ partitions: [{ errorCode: ErrorCode.REBALANCE_IN_PROGRESS }] }])
 })
 
-t.test('a group exists as long as a transaction has offsets for it, and does not expire', async (t) => {
+t.test('a group does not expire while an open transaction has pending offsets for it', async (t) => {
   const g = await Harness.start()
   await codesOf(g, 3)
   const listed = async () => (await g.now(g.list(4)))?.groups.map(({ groupId }) => groupId)

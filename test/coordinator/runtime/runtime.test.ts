@@ -199,7 +199,7 @@ t.test('writes are collected for the linger time', async (t) => {
   )
 })
 
-t.test('a failed append reverts all uncommitted records', async (t) => {
+t.test('a failed append reverts the state changes of all uncommitted records', async (t) => {
   const { log, time, events, runtime, write, view } = setUp()
   await runtime.onElection(0, 1)
   await Promise.all([write('a=1'), time.settle()])
@@ -321,19 +321,22 @@ t.test(
   },
 )
 
-t.test('a response times out, but its records can still be committed', async (t) => {
-  const { log, time, runtime, write, committed } = setUp()
-  await runtime.onElection(0, 1)
-  log.isHeld = true
-  const reply = watch(write('a=1'))
-  await time.run(4999)
-  t.equal(reply.value, undefined)
-  await time.run(1)
-  t.equal(reply.value, 'failed 7')
-  log.commitNext()
-  await time.settle()
-  t.same(committed(), { a: '1' })
-})
+t.test(
+  'the records of a write can still be committed after the write has been answered with a timeout error',
+  async (t) => {
+    const { log, time, runtime, write, committed } = setUp()
+    await runtime.onElection(0, 1)
+    log.isHeld = true
+    const reply = watch(write('a=1'))
+    await time.run(4999)
+    t.equal(reply.value, undefined)
+    await time.run(1)
+    t.equal(reply.value, 'failed 7')
+    log.commitNext()
+    await time.settle()
+    t.same(committed(), { a: '1' })
+  },
+)
 
 t.test('if a record cannot be encoded, all records of the operation are refused', async (t) => {
   const { time, runtime, write, view, events, batches } = setUp()
@@ -348,7 +351,7 @@ t.test('if a record cannot be encoded, all records of the operation are refused'
 })
 
 t.test(
-  'an operation whose records exceed one batch is refused, and a new batch is started when the current one is full',
+  'an operation whose records exceed the maximum batch size is refused, and a new batch is started when the current one is full',
   async (t) => {
     const { time, runtime, write, view, events, batches } = setUp({ maxBatchBytes: 61 + 3 * 40 })
     await runtime.onElection(0, 1)

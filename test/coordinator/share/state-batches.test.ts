@@ -38,11 +38,15 @@ t.test('applying changes to stored batches gives the same result as combining al
   t.doesNotThrow(() => fc.assert(property, { numRuns: 300 }))
 })
 
-t.test('a small change reads only a few of the stored batches', async (t) => {
-  let reads = 0
-  const at = (offset: number) => ({ firstOffset: offset, lastOffset: offset, deliveryState: 2, deliveryCount: 1 })
-  const counted = (offset: number) => Object.defineProperty(at(offset), 'lastOffset', { get: () => ++reads && offset })
-  const stored = Array.from({ length: 10_000 }, (_, place) => counted(2 * place))
-  t.equal(applyBatches(stored, [at(5001)], 0).length, 9999)
-  t.ok(reads < 100, `${reads} reads`)
-})
+t.test(
+  'applying a small change to the state of a share partition reads only a few of its stored state batches',
+  async (t) => {
+    let reads = 0
+    const at = (offset: number) => ({ firstOffset: offset, lastOffset: offset, deliveryState: 2, deliveryCount: 1 })
+    const counted = (offset: number) =>
+      Object.defineProperty(at(offset), 'lastOffset', { get: () => ++reads && offset })
+    const stored = Array.from({ length: 10_000 }, (_, place) => counted(2 * place))
+    t.equal(applyBatches(stored, [at(5001)], 0).length, 9999)
+    t.ok(reads < 100, `${reads} reads`)
+  },
+)

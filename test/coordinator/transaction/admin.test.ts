@@ -21,7 +21,7 @@ async function withTransactions() {
   return { h, ids }
 }
 
-t.test('a transaction is described with its partitions, timeout and start', async (t) => {
+t.test('the description of a transaction includes its partitions, timeout and start time', async (t) => {
   const { h } = await withTransactions()
   t.same(h.coordinator.describe('old'), {
     transactionalId: 'old',
@@ -37,7 +37,7 @@ t.test('a transaction is described with its partitions, timeout and start', asyn
   t.equal(h.coordinator.describe(''), ErrorCode.INVALID_REQUEST)
 })
 
-t.test('transactions are listed by state, producer and age', async (t) => {
+t.test('the list of transactions can be filtered by state, producer id and duration', async (t) => {
   const { ids } = await withTransactions()
   t.same(ids({}), ['empty', 'old', 'young'])
   t.same(ids({ states: ['Ongoing'] }), ['old', 'young'])

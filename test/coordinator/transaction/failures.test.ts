@@ -4,7 +4,7 @@ import { Harness } from './harness.ts'
 
 const { NONE, COORDINATOR_NOT_AVAILABLE, CONCURRENT_TRANSACTIONS } = ErrorCode
 
-t.test('a change that cannot be written has no effect', async (t) => {
+t.test('a change of the transaction state has no effect if it cannot be written to the log', async (t) => {
   const cases: [ErrorCode, ErrorCode][] = [
     [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, COORDINATOR_NOT_AVAILABLE],
     [ErrorCode.NOT_ENOUGH_REPLICAS, COORDINATOR_NOT_AVAILABLE],
@@ -149,7 +149,7 @@ const commitOf = ({ producerId, producerEpoch }: { producerId: number; producerE
 })
 
 t.test(
-  'above the memory budget new transactional ids are refused until others expire, and existing ids keep working',
+  'when the memory budget is used up, new transactional ids are refused until others expire, but existing ids keep working',
   async (t) => {
     const h = await Harness.start({ heapBytes: 8 * 1024 * 1024, config: { 'transactional.id.expiration.ms': 60_000 } })
     const producer = await h.init()

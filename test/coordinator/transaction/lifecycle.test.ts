@@ -26,16 +26,19 @@ t.test('an aborted transaction has an abort marker in each of its partitions', a
   t.equal(h.state(), 'CompleteAbort 1000:1')
 })
 
-t.test('a client from before KIP-890 keeps its epoch, and its EndTxn response has no producer id', async (t) => {
-  const h = await Harness.start()
-  const producer = await h.init()
-  await h.add(producer, ['orders-0'], 0)
-  t.same(await h.commit(producer, 0), { errorCode: NONE, producerId: -1, producerEpoch: -1 })
-  t.same(h.leaders.written, ['commit 1000:0 orders-0'])
-  t.equal(h.state(), 'CompleteCommit 1000:0')
-  t.equal(await h.add(producer, ['orders-1'], 0), NONE)
-  t.equal(h.state(), 'Ongoing 1000:0 orders-1')
-})
+t.test(
+  'a client from before KIP-890 keeps its producer epoch after a commit, and its EndTxn response has no producer id',
+  async (t) => {
+    const h = await Harness.start()
+    const producer = await h.init()
+    await h.add(producer, ['orders-0'], 0)
+    t.same(await h.commit(producer, 0), { errorCode: NONE, producerId: -1, producerEpoch: -1 })
+    t.same(h.leaders.written, ['commit 1000:0 orders-0'])
+    t.equal(h.state(), 'CompleteCommit 1000:0')
+    t.equal(await h.add(producer, ['orders-1'], 0), NONE)
+    t.equal(h.state(), 'Ongoing 1000:0 orders-1')
+  },
+)
 
 t.test('a fenced producer cannot abort the transaction of its successor', async (t) => {
   const h = await Harness.start()

@@ -80,13 +80,16 @@ t.test('a transaction marker is sent again after a temporary error', async (t) =
   t.same(h.leaders.written, ['commit 1000:1 orders-0'])
 })
 
-t.test('partitions that were deleted or cannot have transactions are skipped', async (t) => {
-  const { h, producer } = await withTransaction('gone-0', 'orders-0', 'orders-1', 'gone-1')
-  h.leaders.errors.set('orders-0', [ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT])
-  await h.commit(producer)
-  t.same(h.leaders.written, ['commit 1000:1 orders-1'])
-  t.equal(h.state(), 'CompleteCommit 1000:1')
-})
+t.test(
+  'the coordinator does not wait for the markers of partitions that were deleted or whose message format has no transactions',
+  async (t) => {
+    const { h, producer } = await withTransaction('gone-0', 'orders-0', 'orders-1', 'gone-1')
+    h.leaders.errors.set('orders-0', [ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT])
+    await h.commit(producer)
+    t.same(h.leaders.written, ['commit 1000:1 orders-1'])
+    t.equal(h.state(), 'CompleteCommit 1000:1')
+  },
+)
 
 t.test(
   "a transaction marker that a leader refuses is sent again only after the coordinator's next election",

@@ -112,7 +112,8 @@ async function commitInDoubt(
   const { log, partitions } = world
   log.isHeld = true
   partitions[partition]!.isReachable = false
-  // A committed record of another transaction precedes the uncommitted record in the log.
+  // This write makes the log hold a record of another transaction, which will be committed, before the EndTxn record
+  // that stays uncommitted.
   void clients[(who + 1) % CLIENTS]!.act('write', (partition + 1) % partitions.length)
   await world.time.settle()
   void clients[who]!.act('commit', partition)

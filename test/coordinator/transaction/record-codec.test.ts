@@ -30,15 +30,18 @@ const RECORDED: readonly [hex: string, expected: Partial<Transaction>][] = [
   ],
 ]
 
-t.test('records of Apache Kafka are read, and written with the same bytes', async (t) => {
-  for (const [hex, expected] of RECORDED) {
-    const record = codec.decode(key, Buffer.from(hex, 'hex'))!
-    t.match(record, { transactionalId: 'z', transaction: expected })
-    const encoded = codec.encode(record)
-    t.same(encoded.key, key)
-    t.equal(encoded.value?.toString('hex'), hex)
-  }
-})
+t.test(
+  'transaction records that Apache Kafka wrote can be decoded, and encoding them again gives the same bytes',
+  async (t) => {
+    for (const [hex, expected] of RECORDED) {
+      const record = codec.decode(key, Buffer.from(hex, 'hex'))!
+      t.match(record, { transactionalId: 'z', transaction: expected })
+      const encoded = codec.encode(record)
+      t.same(encoded.key, key)
+      t.equal(encoded.value?.toString('hex'), hex)
+    }
+  },
+)
 
 t.test('below transaction.version 1 a record value has no tagged fields', async (t) => {
   const transaction: Transaction = {

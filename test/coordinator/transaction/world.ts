@@ -78,7 +78,7 @@ class ReplicatedLog {
  * wrote.
  */
 export interface ClientTransaction {
-  /** The outcome of the transaction that the coordinator has reported to the client. */
+  /** The outcome of this transaction, as the coordinator reported it to the client. */
   told: 'commit' | 'abort' | undefined
   readonly outcomes: ('commit' | 'abort' | 'open')[]
 }

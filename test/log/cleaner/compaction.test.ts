@@ -119,7 +119,7 @@ t.test('with an unlimited delete.retention.ms tombstones stay, with their timest
 })
 
 t.test(
-  'compaction keeps the last batch of each active producer and of the compacted range, even if it becomes empty',
+  'compaction keeps the last batch of each active producer, and the last batch of the compacted range, even if the batch becomes empty',
   async (t) => {
     const w = new LogWorld(COMPACT)
     put(w, 'a=1', { producerId: 7, producerEpoch: 0, baseSequence: 0 })
@@ -141,39 +141,45 @@ t.test(
   },
 )
 
-t.test('messages of old formats become batches, so that their tombstones can be removed', async (t) => {
-  const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
-  const message = (offset: number, key: string, value: string | null) => ({
-    offset,
-    timestamp: NOW_MS,
-    key: Buffer.from(key),
-    value: value === null ? null : Buffer.from(value),
-  })
-  const old = [
-    buildMessageSet({ magic: 0, records: [message(0, 'a', '1')] }),
-    buildMessageSet({ magic: 1, codec: Codec.GZIP, records: [message(1, 'b', '1'), message(2, 'a', '2')] }),
-    buildMessageSet({ magic: 1, records: [message(3, 'a', null), message(4, 'c', '1')] }),
-  ]
-  w.log.appendAsFollower(Buffer.concat(old), { leaderEpoch: 0 })
-  w.log.write()
-  await compact(w)
-  t.equal(content(w), '1:b=1 3:a= 4:c=1')
-  t.same([...new Set(stored(w).map(({ magic }) => magic))], [2])
-  await w.time.run(DAY_MS)
-  put(w, 'd=1')
-  await compact(w)
-  t.equal(content(w), '1:b=1 4:c=1 5:d=1')
-})
+t.test(
+  'compaction converts v0 and v1 messages to v2 record batches, so that their tombstones can be removed',
+  async (t) => {
+    const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
+    const message = (offset: number, key: string, value: string | null) => ({
+      offset,
+      timestamp: NOW_MS,
+      key: Buffer.from(key),
+      value: value === null ? null : Buffer.from(value),
+    })
+    const old = [
+      buildMessageSet({ magic: 0, records: [message(0, 'a', '1')] }),
+      buildMessageSet({ magic: 1, codec: Codec.GZIP, records: [message(1, 'b', '1'), message(2, 'a', '2')] }),
+      buildMessageSet({ magic: 1, records: [message(3, 'a', null), message(4, 'c', '1')] }),
+    ]
+    w.log.appendAsFollower(Buffer.concat(old), { leaderEpoch: 0 })
+    w.log.write()
+    await compact(w)
+    t.equal(content(w), '1:b=1 3:a= 4:c=1')
+    t.same([...new Set(stored(w).map(({ magic }) => magic))], [2])
+    await w.time.run(DAY_MS)
+    put(w, 'd=1')
+    await compact(w)
+    t.equal(content(w), '1:b=1 4:c=1 5:d=1')
+  },
+)
 
-t.test('keys that exceed the memory limit of the key table are left for the next compaction', async (t) => {
-  const w = new LogWorld(COMPACT)
-  put(w, 'a=1 b=1 a=2 b=2 c=1 d=1 e=1 c=2 d=2 e=2 a=3')
-  await compact(w, { maxKeyBytes: 24 * 4 })
-  t.equal(content(w), '2:a=2 3:b=2 4:c=1 5:d=1 6:e=1 7:c=2 8:d=2 9:e=2 10:a=3')
-  t.equal(w.log.compactedTo, 5)
-  await compact(w)
-  t.equal(content(w), '3:b=2 7:c=2 8:d=2 9:e=2 10:a=3')
-})
+t.test(
+  'when the key table reaches its memory limit, the remaining keys are left for the next compaction',
+  async (t) => {
+    const w = new LogWorld(COMPACT)
+    put(w, 'a=1 b=1 a=2 b=2 c=1 d=1 e=1 c=2 d=2 e=2 a=3')
+    await compact(w, { maxKeyBytes: 24 * 4 })
+    t.equal(content(w), '2:a=2 3:b=2 4:c=1 5:d=1 6:e=1 7:c=2 8:d=2 9:e=2 10:a=3')
+    t.equal(w.log.compactedTo, 5)
+    await compact(w)
+    t.equal(content(w), '3:b=2 7:c=2 8:d=2 9:e=2 10:a=3')
+  },
+)
 
 t.test(
   'records above the last stable offset are not compacted, nor are records younger than min.compaction.lag.ms',
@@ -251,7 +257,7 @@ t.test(
 )
 
 t.test(
-  'a transaction is not reopened if log recovery starts inside it after compaction has removed its end marker',
+  'a transaction whose end marker compaction has removed is not reopened when log recovery starts in the middle of the transaction',
   async (t) => {
     const w = new LogWorld({ ...COMPACT, 'delete.retention.ms': DAY_MS })
     const producer = { producerId: 7, producerEpoch: 0, isTransactional: true }
@@ -381,7 +387,7 @@ t.test(
   },
 )
 
-t.test('the headers of a kept record are copied as bytes, also if they are no valid UTF-8', async (t) => {
+t.test('compaction copies the headers of a kept record byte for byte, even if they are not valid UTF-8', async (t) => {
   const w = new LogWorld(COMPACT)
   const record = { timestamp: NOW_MS, key: Buffer.from('k'), value: Buffer.from('v') }
   const bytes = buildBatch({ leaderEpoch: 0, records: [record, { ...record, headers: [{ key: 'h', value: null }] }] })

@@ -94,21 +94,24 @@ t.test('a full disk and damaged records do not keep other logs from being compac
   t.equal(full.compactedTo, 8)
 })
 
-t.test('retention removes old segments from every log, and from compacted logs after a compaction', async (t) => {
-  const w = await World.start({ 'log.retention.check.interval.ms': 60_000 })
-  const old = w.create('old', { 'retention.ms': 10_000 })
-  const both = w.create('both', { 'cleanup.policy': ['compact', 'delete'], 'retention.ms': 10_000 })
-  for (const log of [old, both]) w.fill(log, 'xyz')
-  await w.time.run(BACKOFF_MS)
-  t.same([old.logStartOffset, both.logStartOffset], [0, 3])
-  await w.time.run(15_000)
-  t.equal(old.logStartOffset, 3, 'the first check is after 30 s')
-  w.fill(old, 'xyz')
-  await w.time.run(59_999)
-  t.equal(old.logStartOffset, 3)
-  await w.time.run(1)
-  t.equal(old.logStartOffset, 6)
-})
+t.test(
+  'retention removes old segments at each periodic check, and also right after a compaction if cleanup.policy is compact,delete',
+  async (t) => {
+    const w = await World.start({ 'log.retention.check.interval.ms': 60_000 })
+    const old = w.create('old', { 'retention.ms': 10_000 })
+    const both = w.create('both', { 'cleanup.policy': ['compact', 'delete'], 'retention.ms': 10_000 })
+    for (const log of [old, both]) w.fill(log, 'xyz')
+    await w.time.run(BACKOFF_MS)
+    t.same([old.logStartOffset, both.logStartOffset], [0, 3])
+    await w.time.run(15_000)
+    t.equal(old.logStartOffset, 3, 'the first check is after 30 s')
+    w.fill(old, 'xyz')
+    await w.time.run(59_999)
+    t.equal(old.logStartOffset, 3)
+    await w.time.run(1)
+    t.equal(old.logStartOffset, 6)
+  },
+)
 
 t.test('without log.cleaner.enable nothing is compacted', async (t) => {
   const w = await World.start({ 'log.cleaner.enable': false })
