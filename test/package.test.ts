@@ -34,7 +34,7 @@ t.test('scripts/lazy-packages.js lists each devDependency that the source loads 
   for (const name of loaded) t.ok(name in lazyPackages, name)
 })
 
-t.test('each lazily loaded package exports the same names as its original', async (t) => {
+t.test('each lazily loaded package exports the same names as the npm package that it stands in for', async (t) => {
   for (const [name, load] of Object.entries(lazyPackages))
     t.same(Object.keys(load()).sort(), Object.keys(createRequire(import.meta.url)(name)).sort(), name)
 })

@@ -79,7 +79,7 @@ t.test(
 )
 
 t.test(
-  'a directory name that is in use or that the file system refuses makes only its partition unavailable',
+  'if the directory name of a partition is already in use or is refused by the file system, only that partition is unavailable',
   async (t) => {
     const w = await World.start()
     w.disk.replaceFile('/data/file-0', '')
@@ -138,19 +138,22 @@ t.test(
   },
 )
 
-t.test('on Windows a replica moves to another log directory when its files are closed', async (t) => {
-  const w = await World.start({ disk: diskThat('locksOpenFiles'), dirs: ['/a', '/b'] })
-  w.createTopic('t')
-  await w.produce(batch(['x']))
-  const reader = w.disk.open(`/a/t-0/${FIRST_SEGMENT}`)
-  w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
-  await w.time.run(100)
-  t.match(w.partition('t').log.dir, /a.t-0$/)
-  reader.close()
-  await w.time.run(100)
-  t.match(w.partition('t').log.dir, /b.t-0$/)
-  t.equal(w.partition('t').log.logEndOffset, 1)
-})
+t.test(
+  'on Windows the move of a replica to another log directory completes only after the files of the replica are closed',
+  async (t) => {
+    const w = await World.start({ disk: diskThat('locksOpenFiles'), dirs: ['/a', '/b'] })
+    w.createTopic('t')
+    await w.produce(batch(['x']))
+    const reader = w.disk.open(`/a/t-0/${FIRST_SEGMENT}`)
+    w.replicas.alterLogDirs([{ topic: 't', partition: 0, dir: resolve('/b') }])
+    await w.time.run(100)
+    t.match(w.partition('t').log.dir, /a.t-0$/)
+    reader.close()
+    await w.time.run(100)
+    t.match(w.partition('t').log.dir, /b.t-0$/)
+    t.equal(w.partition('t').log.logEndOffset, 1)
+  },
+)
 
 t.test(
   'on Windows the leader epoch checkpoint can be replaced while a flush is writing its next version',

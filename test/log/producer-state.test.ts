@@ -88,20 +88,23 @@ t.test('sequence numbers wrap around to 0 after the maximum, also within a batch
   w2.append({ baseSequence: 3 })
 })
 
-t.test('an unknown producer can begin at any sequence', async () => {
+t.test('the first batch of an unknown producer can have any sequence number', async () => {
   new World().append({ baseSequence: 500 })
 })
 
-t.test('the last five batches are recognized as duplicates, by first and last sequence', async (t) => {
-  const w = new World()
-  for (let i = 0; i < 6; i++) w.append({ baseSequence: i * 2, count: 2 })
-  t.equal(w.state.findDuplicate(w.view({ baseSequence: 0, count: 2 })), undefined)
-  for (let i = 1; i < 6; i++) {
-    t.equal(w.state.findDuplicate(w.view({ baseSequence: i * 2, count: 2 }))?.lastOffset, i * 2 + 1)
-  }
-  t.equal(w.state.findDuplicate(w.view({ baseSequence: 2, count: 3 })), undefined)
-  t.equal(w.state.findDuplicate(w.view({ baseSequence: 2, count: 2, producerEpoch: 1 })), undefined)
-})
+t.test(
+  'a retry of any of the last five batches of a producer is recognized as a duplicate by its first and last sequence numbers',
+  async (t) => {
+    const w = new World()
+    for (let i = 0; i < 6; i++) w.append({ baseSequence: i * 2, count: 2 })
+    t.equal(w.state.findDuplicate(w.view({ baseSequence: 0, count: 2 })), undefined)
+    for (let i = 1; i < 6; i++) {
+      t.equal(w.state.findDuplicate(w.view({ baseSequence: i * 2, count: 2 }))?.lastOffset, i * 2 + 1)
+    }
+    t.equal(w.state.findDuplicate(w.view({ baseSequence: 2, count: 3 })), undefined)
+    t.equal(w.state.findDuplicate(w.view({ baseSequence: 2, count: 2, producerEpoch: 1 })), undefined)
+  },
+)
 
 t.test(
   'a new producer epoch, from a data batch or a transaction marker, clears the batches kept to detect duplicates',
@@ -151,23 +154,26 @@ t.test(
   },
 )
 
-t.test('a transaction must be verified before its first batch', async (t) => {
-  const w = new World()
-  const wanted = { producerId: 1, epoch: 0, supportsEpochBump: false, sinceMs: NOW_MS }
-  const given = w.state.startVerification({ ...wanted, lowestSequence: 7 })
-  t.equal(w.state.startVerification({ ...wanted, lowestSequence: 5 }), given)
-  fails(t, 45, () => w.append({ baseSequence: 7, isTransactional: true }))
-  const first = w.view({ baseSequence: 5, isTransactional: true })
-  fails(t, 48, () => w.state.checkVerified(first, undefined))
-  fails(t, 48, () => w.state.checkVerified(first, { ...wanted, lowestSequence: 5 }))
-  w.state.checkVerified(first, given)
-  w.append({ baseSequence: 5, isTransactional: true })
-  t.equal(w.state.startVerification({ ...wanted, lowestSequence: 6 }), undefined, 'already open')
-  w.state.checkVerified(w.view({ baseSequence: 6, isTransactional: true }), undefined)
-  w.append({ baseSequence: 6, isTransactional: true })
-  fails(t, 48, () => w.state.checkVerified(w.view({ producerId: 9, baseSequence: 0, isTransactional: true }), given))
-  w.state.checkVerified(w.view({ producerId: 9, baseSequence: 0 }), undefined)
-})
+t.test(
+  'the first batch of a transaction is rejected unless the transaction has been verified with its coordinator',
+  async (t) => {
+    const w = new World()
+    const wanted = { producerId: 1, epoch: 0, supportsEpochBump: false, sinceMs: NOW_MS }
+    const given = w.state.startVerification({ ...wanted, lowestSequence: 7 })
+    t.equal(w.state.startVerification({ ...wanted, lowestSequence: 5 }), given)
+    fails(t, 45, () => w.append({ baseSequence: 7, isTransactional: true }))
+    const first = w.view({ baseSequence: 5, isTransactional: true })
+    fails(t, 48, () => w.state.checkVerified(first, undefined))
+    fails(t, 48, () => w.state.checkVerified(first, { ...wanted, lowestSequence: 5 }))
+    w.state.checkVerified(first, given)
+    w.append({ baseSequence: 5, isTransactional: true })
+    t.equal(w.state.startVerification({ ...wanted, lowestSequence: 6 }), undefined, 'already open')
+    w.state.checkVerified(w.view({ baseSequence: 6, isTransactional: true }), undefined)
+    w.append({ baseSequence: 6, isTransactional: true })
+    fails(t, 48, () => w.state.checkVerified(w.view({ producerId: 9, baseSequence: 0, isTransactional: true }), given))
+    w.state.checkVerified(w.view({ producerId: 9, baseSequence: 0 }), undefined)
+  },
+)
 
 t.test(
   'the first batch of a new producer epoch ends the pending transaction verification, even if the old transaction is still open',
@@ -192,7 +198,7 @@ t.test('a pending transaction verification is removed by a transaction marker, o
 })
 
 t.test(
-  'in transaction version 2 an unknown producer begins at sequence 0, and a stale epoch is rejected first',
+  'in transaction version 2 an unknown producer must begin at sequence 0, and a stale producer epoch is rejected before the transaction is verified',
   async (t) => {
     const w = new World()
     w.state.startVerification({ producerId: 1, epoch: 0, supportsEpochBump: true, lowestSequence: 3, sinceMs: NOW_MS })
@@ -216,7 +222,7 @@ t.test(
 )
 
 t.test(
-  'the first unstable offset is the start of the oldest transaction that has not ended below the high watermark',
+  'the first unstable offset is the start of the oldest transaction that has no transaction marker below the high watermark',
   async (t) => {
     const w = new World()
     t.equal(w.state.firstUnstableOffset, undefined)
@@ -246,7 +252,7 @@ t.test('a transaction opened in an older producer epoch does not count as ongoin
   t.notOk(w.state.hasOngoingTxn(7, 0))
 })
 
-t.test('a snapshot has the format of Apache Kafka', async (t) => {
+t.test('a producer snapshot has the same format as in Apache Kafka', async (t) => {
   const w = new World()
   w.state.takeSnapshot()
   t.same(w.snapshots.offsets, [])
@@ -274,7 +280,7 @@ t.test('a snapshot has the format of Apache Kafka', async (t) => {
   t.equal(bytes.subarray(10).toString('hex'), entry.join(''))
 })
 
-t.test('a snapshot only keeps the last batch of each producer', async (t) => {
+t.test('a producer snapshot keeps only the last batch of each producer', async (t) => {
   const w = new World()
   for (let i = 0; i < 3; i++) w.append({ baseSequence: i })
   w.marker(8, 0, true, 4)
@@ -286,7 +292,7 @@ t.test('a snapshot only keeps the last batch of each producer', async (t) => {
   w.append({ baseSequence: 3 })
 })
 
-t.test('a snapshot restores open transactions', async (t) => {
+t.test('loading a producer snapshot restores open transactions', async (t) => {
   const w = new World()
   w.append({ producerId: 5, baseSequence: 0, isTransactional: true })
   w.append({ producerId: 4, baseSequence: 0, isTransactional: true })
@@ -298,7 +304,7 @@ t.test('a snapshot restores open transactions', async (t) => {
   t.equal(w.state.firstUnstableOffset, 1)
 })
 
-t.test('snapshot entries are in the order of a Java HashMap', async (t) => {
+t.test('the entries of a producer snapshot are in the iteration order of a Java HashMap', async (t) => {
   const w = new World()
   const ids = [1000, 17, 2 ** 33 + 5, 1, 33]
   for (const producerId of ids) w.append({ producerId, baseSequence: 0 })
@@ -310,7 +316,7 @@ t.test('snapshot entries are in the order of a Java HashMap', async (t) => {
   t.same(order, [17, 1, 33, 2 ** 33 + 5, 1000])
 })
 
-t.test('expired producers are not loaded', async (t) => {
+t.test('expired producers are not loaded from a producer snapshot', async (t) => {
   const w = new World()
   w.append({ producerId: 1, baseSequence: 0, timestamp: NOW_MS - DAY })
   w.append({ producerId: 2, baseSequence: 0, timestamp: NOW_MS - DAY + 1 })
@@ -320,7 +326,7 @@ t.test('expired producers are not loaded', async (t) => {
   t.same([...w.state.producers.keys()].sort(), [2, 3])
 })
 
-t.test('a damaged snapshot is removed, and the previous snapshot is used', async (t) => {
+t.test('a damaged producer snapshot is removed, and the previous snapshot is used', async (t) => {
   const w = new World()
   w.append({ baseSequence: 0 })
   w.state.takeSnapshot()
@@ -337,7 +343,7 @@ t.test('a damaged snapshot is removed, and the previous snapshot is used', async
 })
 
 t.test(
-  'snapshots that match no segment are removed, except the latest snapshot if it is above the last base offset',
+  'producer snapshots whose offset is not the base offset of a segment are removed, but the latest snapshot is kept if its offset is above all base offsets',
   async (t) => {
     const w = new World()
     for (const offset of [10, 20, 25, 30, 40]) w.snapshots.write(offset, Buffer.alloc(10))

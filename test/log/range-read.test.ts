@@ -64,25 +64,31 @@ t.test('a file range has the same bytes as a read into buffers, and ends below t
   t.ok(ranges > 50, `${ranges} reads have returned a range`)
 })
 
-t.test('a truncation into records that were sent as a range leaves the bytes of that range unchanged', async (t) => {
-  const world = new World()
-  const before = world.file(SEGMENT)
-  const range = await world.range(2)
-  world.log.truncateTo(5)
-  world.append(batchOf(BATCH_BYTES, { key: 'new' }))
-  t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 12 * BATCH_BYTES))
-  t.same(world.file(SEGMENT).subarray(0, 5 * BATCH_BYTES), before.subarray(0, 5 * BATCH_BYTES))
-  t.equal(world.file(SEGMENT).length, 6 * BATCH_BYTES)
-  t.equal(world.reopenUnclean().logEndOffset, 6)
-})
+t.test(
+  'truncating records that were handed out as a file range leaves the bytes of that range unchanged',
+  async (t) => {
+    const world = new World()
+    const before = world.file(SEGMENT)
+    const range = await world.range(2)
+    world.log.truncateTo(5)
+    world.append(batchOf(BATCH_BYTES, { key: 'new' }))
+    t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 12 * BATCH_BYTES))
+    t.same(world.file(SEGMENT).subarray(0, 5 * BATCH_BYTES), before.subarray(0, 5 * BATCH_BYTES))
+    t.equal(world.file(SEGMENT).length, 6 * BATCH_BYTES)
+    t.equal(world.reopenUnclean().logEndOffset, 6)
+  },
+)
 
-t.test('a truncation above all records that were sent as a range does not copy the segment', async (t) => {
-  const world = new World()
-  await world.range(0)
-  world.disk.observer = ({ path }) => path.endsWith('.log.deleted') && t.fail('the segment was copied')
-  world.log.truncateTo(10)
-  t.equal(world.file(SEGMENT).length, 10 * BATCH_BYTES)
-})
+t.test(
+  'a truncation does not copy the segment if it removes no record that was handed out as a file range',
+  async (t) => {
+    const world = new World()
+    await world.range(0)
+    world.disk.observer = ({ path }) => path.endsWith('.log.deleted') && t.fail('the segment was copied')
+    world.log.truncateTo(10)
+    t.equal(world.file(SEGMENT).length, 10 * BATCH_BYTES)
+  },
+)
 
 t.test(
   'a crash while a segment is being replaced by a truncated copy loses no record below the truncation offset',
@@ -104,23 +110,26 @@ t.test(
   },
 )
 
-t.test('on a disk without room for the copy, the segment is truncated in place and never written again', async (t) => {
-  const world = new World()
-  const before = world.file(SEGMENT)
-  const range = await world.range(2)
-  world.disk.hook = ({ kind, path }) =>
-    kind === 'write' && path.endsWith('.log.deleted') ? new DiskError('ENOSPC', 'the disk is full') : undefined
-  world.log.truncateTo(5)
-  t.notOk(world.disk.exists(`${DIR}/${SEGMENT}.deleted`))
-  world.append(batchOf(BATCH_BYTES, { key: 'new' }))
-  t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 5 * BATCH_BYTES), 'the range ends early')
-  world.log.truncateTo(5)
-  world.append(batchOf(BATCH_BYTES, { key: 'newer' }))
-  t.equal(world.file(SEGMENT).length, 5 * BATCH_BYTES, 'a second truncation does not reopen the segment for appends')
-  t.equal(world.reopenUnclean().logEndOffset, 6)
-})
+t.test(
+  'if the disk has no room for a truncated copy of a segment, the segment is truncated in place and never appended to again',
+  async (t) => {
+    const world = new World()
+    const before = world.file(SEGMENT)
+    const range = await world.range(2)
+    world.disk.hook = ({ kind, path }) =>
+      kind === 'write' && path.endsWith('.log.deleted') ? new DiskError('ENOSPC', 'the disk is full') : undefined
+    world.log.truncateTo(5)
+    t.notOk(world.disk.exists(`${DIR}/${SEGMENT}.deleted`))
+    world.append(batchOf(BATCH_BYTES, { key: 'new' }))
+    t.same(contentOf(range), before.subarray(2 * BATCH_BYTES, 5 * BATCH_BYTES), 'the range ends early')
+    world.log.truncateTo(5)
+    world.append(batchOf(BATCH_BYTES, { key: 'newer' }))
+    t.equal(world.file(SEGMENT).length, 5 * BATCH_BYTES, 'a second truncation does not reopen the segment for appends')
+    t.equal(world.reopenUnclean().logEndOffset, 6)
+  },
+)
 
-t.test('a read during which the log is closed does not open the segment file again', async (t) => {
+t.test('if the log is closed during a read, the read does not open the segment file again', async (t) => {
   const world = new World()
   const reading = world.read(2)
   world.log.abandon()
@@ -128,37 +137,46 @@ t.test('a read during which the log is closed does not open the segment file aga
   t.equal(world.environment.files.size, 0)
 })
 
-t.test('a range stays readable after its segment is deleted, and its file is closed by the release', async (t) => {
-  const world = new World()
-  const range = await world.range(0)
-  const expected = contentOf(range)
-  world.log.truncateTo(0)
-  await world.log.close()
-  world.disk.removeTree(DIR)
-  t.same(contentOf(range), expected)
-  giveBack([range, range])
-  t.throws(() => contentOf(range), DiskError)
-  t.equal(world.environment.files.leasedFiles, 0)
-})
+t.test(
+  'a file range stays readable after its segment is deleted, and releasing the range closes the file',
+  async (t) => {
+    const world = new World()
+    const range = await world.range(0)
+    const expected = contentOf(range)
+    world.log.truncateTo(0)
+    await world.log.close()
+    world.disk.removeTree(DIR)
+    t.same(contentOf(range), expected)
+    giveBack([range, range])
+    t.throws(() => contentOf(range), DiskError)
+    t.equal(world.environment.files.leasedFiles, 0)
+  },
+)
 
-t.test('after a range could not be sent, the segment is read into buffers', async (t) => {
-  const world = new World()
-  ;(await world.range(0)).onUnreadable()
-  t.same((await world.read(0)).records.map(isFileRange), [false])
-})
+t.test(
+  'after a file range could not be sent, later reads of its segment return buffers instead of file ranges',
+  async (t) => {
+    const world = new World()
+    ;(await world.range(0)).onUnreadable()
+    t.same((await world.read(0)).records.map(isFileRange), [false])
+  },
+)
 
-t.test('an index that cannot be read takes the log offline, and no file stays held', async (t) => {
-  const world = new World(undefined, { 'segment.bytes': 12 * BATCH_BYTES })
-  await world.reopenClean({ highWatermark: 20 })
-  world.disk.open = world.disk.readFile = () => {
-    throw new DiskError('EIO', 'cannot read: EIO')
-  }
-  await t.rejects(world.read(3), { code: 'EIO' })
-  await t.rejects(world.read(3), { code: ErrorCode.KAFKA_STORAGE_ERROR })
-  t.equal(world.environment.files.leasedFiles, 0)
-})
+t.test(
+  'an index that cannot be read takes the log offline, and the failed read leaves no file held open',
+  async (t) => {
+    const world = new World(undefined, { 'segment.bytes': 12 * BATCH_BYTES })
+    await world.reopenClean({ highWatermark: 20 })
+    world.disk.open = world.disk.readFile = () => {
+      throw new DiskError('EIO', 'cannot read: EIO')
+    }
+    await t.rejects(world.read(3), { code: 'EIO' })
+    await t.rejects(world.read(3), { code: ErrorCode.KAFKA_STORAGE_ERROR })
+    t.equal(world.environment.files.leasedFiles, 0)
+  },
+)
 
-t.test('at most half of the open files are held open by ranges', async (t) => {
+t.test('file ranges can hold open at most half of the maximum number of open files', async (t) => {
   const disk = new MemoryDisk()
   const paths = ['/a', '/b', '/c']
   for (const path of paths) disk.replaceFile(path, 'bytes')

@@ -76,14 +76,17 @@ t.test(
   },
 )
 
-t.test('a reader that changes its limit gets as many bytes as it asks for', async (t) => {
-  for (const maxBytes of [BATCH_BYTES + 1000, 2 * READ_BYTES]) {
-    const world = new World()
-    await world.beginSequence()
-    t.ok((await world.read(8, maxBytes)).equals(world.stored(8, maxBytes)))
-    t.equal(world.aheadBytes, maxBytes < MIN_AHEAD_BYTES ? 0 : maxBytes)
-  }
-})
+t.test(
+  'a sequential reader that changes its maxBytes gets as many bytes as it asks for, regardless of how many were read ahead',
+  async (t) => {
+    for (const maxBytes of [BATCH_BYTES + 1000, 2 * READ_BYTES]) {
+      const world = new World()
+      await world.beginSequence()
+      t.ok((await world.read(8, maxBytes)).equals(world.stored(8, maxBytes)))
+      t.equal(world.aheadBytes, maxBytes < MIN_AHEAD_BYTES ? 0 : maxBytes)
+    }
+  },
+)
 
 t.test('bytes that were read ahead are not returned after a truncation', async (t) => {
   const world = new World()

@@ -27,7 +27,7 @@ function damage(w: LogWorld, name: string, position: number): void {
 
 const SECOND = '00000000000000000003.log'
 
-t.test('after a clean shutdown nothing is checked or rebuilt', async (t) => {
+t.test('opening a log after a clean shutdown does not check its segments or rebuild its indexes', async (t) => {
   const w = await filled()
   await w.log.close()
   const before = w.disk.files()
@@ -57,12 +57,15 @@ t.test('a clean close trims the indexes and writes a producer snapshot', async (
   t.equal(files['00000000000000000010.snapshot'], 56)
 })
 
-t.test('the first append gives the indexes of the active segment their full size again', async (t) => {
-  const w = await filled()
-  await w.reopenClean()
-  w.append(batchOf(300))
-  t.equal(w.files()['00000000000000000009.index'], 10485760)
-})
+t.test(
+  'the first append after a clean restart grows the trimmed indexes of the active segment back to their full size',
+  async (t) => {
+    const w = await filled()
+    await w.reopenClean()
+    w.append(batchOf(300))
+    t.equal(w.files()['00000000000000000009.index'], 10485760)
+  },
+)
 
 t.test('a partial last batch is truncated', async (t) => {
   const w = await filled()
@@ -90,7 +93,7 @@ t.test('damage above the recovery point truncates the segment and removes all la
 })
 
 t.test(
-  'recovery reports the offset of a gap that a power failure left between two segments, until the log is truncated to that offset',
+  'if a power failure left a gap between two segments, the recovered log reports the offset of the gap until it is truncated to that offset',
   async (t) => {
     for (const bytes of [0, 300]) {
       const w = await filled()
@@ -124,7 +127,7 @@ t.test('zeros after the last batch, as a power failure can leave them, are trunc
   t.equal(w.files()['00000000000000000009.log'], 300)
 })
 
-t.test('recovery rebuilds indexes, transactions, epochs and producers', async (t) => {
+t.test('recovery rebuilds the indexes, the transaction state, the leader epochs and the producer state', async (t) => {
   const w = await filled()
   w.append(batchOf(300, { producerId: 2, producerEpoch: 0, baseSequence: 0, isTransactional: true }), {
     leaderEpoch: 3,
@@ -284,7 +287,7 @@ t.test('a checkpointed high watermark is clamped between the log start offset an
   t.equal(w.reopenUnclean({ logStartOffset: 4, highWatermark: 2 }).highWatermark, 4)
 })
 
-t.test('duplicates are detected after a clean restart', async (t) => {
+t.test('duplicate batches of a producer are still detected after a clean restart', async (t) => {
   const w = await filled()
   await w.reopenClean()
   const resend = (baseSequence: number) => w.append(batch({ producerId: 1, producerEpoch: 0, baseSequence }))
@@ -451,7 +454,7 @@ t.test(
   },
 )
 
-t.test('a start reports which records were lost because a segment is damaged or missing', async (t) => {
+t.test('opening a log reports which records were lost because a segment is damaged or missing', async (t) => {
   const w = await filled()
   w.log.abandon()
   damage(w, SECOND, 400)
@@ -466,11 +469,14 @@ t.test('a start reports which records were lost because a segment is damaged or 
   t.match(messages.slice(2), [/^a segment is missing/])
 })
 
-t.test('records appended after a truncation into a segment that was cut short can be read', async (t) => {
-  const w = await filled()
-  await w.log.close()
-  w.disk.open(`${DIR}/${SECOND}`).truncate(335)
-  w.open({ clean: true }).truncateTo(5)
-  t.equal(w.append(batchOf(300)).firstOffset, 4)
-  t.equal((await w.reopenClean()).logEndOffset, 5)
-})
+t.test(
+  'if a segment file was cut short and the log is then truncated to an offset in that segment, records appended afterwards can be read',
+  async (t) => {
+    const w = await filled()
+    await w.log.close()
+    w.disk.open(`${DIR}/${SECOND}`).truncate(335)
+    w.open({ clean: true }).truncateTo(5)
+    t.equal(w.append(batchOf(300)).firstOffset, 4)
+    t.equal((await w.reopenClean()).logEndOffset, 5)
+  },
+)

@@ -53,7 +53,7 @@ t.test('retention does not remove records above the high watermark', async (t) =
 })
 
 t.test(
-  'segments below the log start offset are always removed, and other segments only with cleanup.policy=delete',
+  'segments below the log start offset are always removed, but other segments are removed only if cleanup.policy includes delete',
   async (t) => {
     for (const policy of [['delete'], ['compact'], ['compact', 'delete'], []]) {
       const w = filled({ 'cleanup.policy': policy, 'retention.ms': -1, 'retention.bytes': 2000 })

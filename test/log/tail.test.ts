@@ -50,7 +50,7 @@ t.test('small batches from a large request buffer are copied, and adjacent batch
 })
 
 t.test(
-  "batches from the same pooled buffer count once against the memory limit, with the buffer's full size",
+  'a pooled buffer that holds several cached batches counts against the memory limit once, with its full size',
   async (t) => {
     const feed = new Feed()
     const slab = own(160 * KIB)
@@ -138,7 +138,7 @@ t.test('reading a cached batch keeps it and all later batches in memory', async 
   t.ok(feed.tail.read(2, KIB, 3, true))
 })
 
-t.test('a read from the cache ends at the end of its segment', async (t) => {
+t.test('a read from the cache returns batches of only one segment', async (t) => {
   const feed = new Feed()
   feed.add(own(100))
   feed.add(own(100))

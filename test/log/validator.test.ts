@@ -68,15 +68,15 @@ t.test('a valid batch is stored in place, with only base offset and leader epoch
   }
 })
 
-t.test('a batch that does not begin at offset 0 is rejected', async (t) => refused(t, 87, batch({ baseOffset: 1 })))
+t.test('a produced batch whose base offset is not 0 is rejected', async (t) => refused(t, 87, batch({ baseOffset: 1 })))
 
-t.test('max.message.bytes limits the compressed size', async (t) => {
+t.test('max.message.bytes applies to the compressed size of a batch', async (t) => {
   const sent = batch({ valueBytes: 5000, codec: Codec.GZIP })
   t.equal(validate(Buffer.from(sent), { 'max.message.bytes': sent.length }).length, 1)
   refused(t, 10, sent, { 'max.message.bytes': sent.length - 1 })
 })
 
-t.test('invalid checksums, sizes, magics and incomplete batches are rejected', async (t) => {
+t.test('a batch is rejected if it is incomplete or has an invalid checksum, size or magic byte', async (t) => {
   const broken = batch()
   broken[broken.length - 1]! ^= 1
   refused(t, 2, broken)
@@ -100,7 +100,7 @@ t.test('each Produce version accepts only its own record formats', async (t) => 
   refused(t, 76, batch({ codec: Codec.ZSTD }), {}, { version: 6 })
 })
 
-t.test('inconsistent headers and control batches are rejected', async (t) => {
+t.test('a batch from a client is rejected if its header is inconsistent or if it is a control batch', async (t) => {
   refused(
     t,
     87,
@@ -173,7 +173,7 @@ t.test('a compacted topic rejects records without a key', async (t) => {
   t.equal(validate(batch({ key: null })).length, 1)
 })
 
-t.test('records with a timestamp out of range are rejected', async (t) => {
+t.test('records whose timestamp is outside the range that the topic allows are rejected', async (t) => {
   const records = [NOW_MS, NOW_MS - 2 * HOUR, NOW_MS].map((timestamp) => ({ timestamp, key: null, value: null }))
   const error = recordErrors(buildBatch({ records }), { 'message.timestamp.before.max.ms': HOUR })
   t.equal(error.code, 32)
@@ -220,17 +220,20 @@ t.test(
   },
 )
 
-t.test('LogAppendTime sets the timestamp of the batch', async (t) => {
-  const [stored] = validate(batch({ count: 2, timestamp: 5 }), { 'message.timestamp.type': 'LogAppendTime' })
-  t.ok(stored!.verifyCrc())
-  t.equal(stored!.maxTimestamp, NOW_MS)
-  t.same(
-    [...readRecords(stored!)].map(({ timestamp }) => timestamp),
-    [NOW_MS, NOW_MS],
-  )
-})
+t.test(
+  'with message.timestamp.type=LogAppendTime, the broker sets the timestamp of a batch to the time of the append',
+  async (t) => {
+    const [stored] = validate(batch({ count: 2, timestamp: 5 }), { 'message.timestamp.type': 'LogAppendTime' })
+    t.ok(stored!.verifyCrc())
+    t.equal(stored!.maxTimestamp, NOW_MS)
+    t.same(
+      [...readRecords(stored!)].map(({ timestamp }) => timestamp),
+      [NOW_MS, NOW_MS],
+    )
+  },
+)
 
-t.test('a wrong largest timestamp in the header is corrected', async (t) => {
+t.test('a wrong max timestamp in the batch header is corrected', async (t) => {
   for (const codec of [Codec.NONE, Codec.LZ4]) {
     const [stored] = validate(batch({ count: 3, codec, maxTimestamp: NOW_MS + 77 }))
     t.equal(stored!.maxTimestamp, NOW_MS + 2)
@@ -238,14 +241,17 @@ t.test('a wrong largest timestamp in the header is corrected', async (t) => {
   }
 })
 
-t.test('a batch in the codec of the topic is not recompressed, whatever the level', async (t) => {
-  const sent = batch({ count: 3, codec: Codec.ZSTD, level: 3 })
-  const before = Buffer.from(sent)
-  validate(sent, { 'compression.type': 'zstd', 'compression.zstd.level': 19 })
-  t.same(sent.subarray(16), before.subarray(16))
-})
+t.test(
+  'a batch that already uses the codec of the topic is not recompressed, whatever compression level the topic sets',
+  async (t) => {
+    const sent = batch({ count: 3, codec: Codec.ZSTD, level: 3 })
+    const before = Buffer.from(sent)
+    validate(sent, { 'compression.type': 'zstd', 'compression.zstd.level': 19 })
+    t.same(sent.subarray(16), before.subarray(16))
+  },
+)
 
-t.test('a batch in another codec is recompressed', async (t) => {
+t.test('a batch whose codec differs from the codec of the topic is recompressed', async (t) => {
   const headers = [{ key: 'h', value: Buffer.from('x') }]
   const records = [1, 2].map((n) => ({
     timestamp: NOW_MS + n,
@@ -325,7 +331,7 @@ t.test('message sets of old producers are converted to one batch', async (t) => 
 })
 
 t.test(
-  'a legacy message set with mixed codecs becomes one batch in the last codec, and is rejected if a message is damaged',
+  'a legacy message set with mixed codecs becomes one batch that uses the last of these codecs, and the set is rejected if a message is damaged',
   async (t) => {
     const set = Buffer.concat([golden('v0_none'), golden('v0_snappy'), golden('v0_lz4'), Buffer.alloc(9)])
     const [stored] = validate(set, {}, { version: 1 })

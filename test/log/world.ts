@@ -89,7 +89,7 @@ export class LogWorld {
     return this.disk.readFile(`${DIR}/${name}`)
   }
 
-  /** Releases the batches in memory, so that reads use the disk. */
+  /** Evicts the cached batches from memory, so that later reads go to the disk. */
   forgetTail(): void {
     this.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
   }
@@ -118,7 +118,7 @@ export function batch({
   return buildBatch({ ...header, records })
 }
 
-/** Builds a batch of one record with exactly this size. */
+/** Builds a batch that contains one record. The whole batch is exactly `bytes` long. */
 export function batchOf(bytes: number, spec: BatchSpec = {}): Buffer {
   let valueBytes = Math.max(0, bytes - 75)
   for (let tries = 0; tries < 8; tries++) {

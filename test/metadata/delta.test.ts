@@ -94,13 +94,16 @@ t.test('a PartitionChange keeps omitted fields, and raises the leader epoch if i
   t.match(twice, { leaderEpoch: 2, partitionEpoch: 2, leaderRecoveryState: 1 })
 })
 
-t.test('partition records without directories get the directory MIGRATING', async (t) => {
-  const old = record('PartitionRecord', 0, { ...(partition(0).value as object), directories: [] } as never)
-  t.strictSame(first(replay(EMPTY_IMAGE, topic(), old).image).directories, [DIRECTORY.MIGRATING, DIRECTORY.MIGRATING])
-})
+t.test(
+  'if a partition record lists no directories, its replicas get the reserved directory id MIGRATING',
+  async (t) => {
+    const old = record('PartitionRecord', 0, { ...(partition(0).value as object), directories: [] } as never)
+    t.strictSame(first(replay(EMPTY_IMAGE, topic(), old).image).directories, [DIRECTORY.MIGRATING, DIRECTORY.MIGRATING])
+  },
+)
 
 t.test(
-  "a new replica is assigned its broker's log directory if there is exactly one, and a reserved directory id otherwise",
+  'a new replica is assigned to the log directory of its broker if the broker has exactly one, and gets a reserved directory id otherwise',
   async (t) => {
     const { image } = replay(
       EMPTY_IMAGE,
@@ -131,7 +134,7 @@ t.test('ClearElr raises the partition epoch only of partitions that had eligible
   t.throws(() => replay(base, record('ClearElrRecord', 0, { topicName: 'nope' })))
 })
 
-t.test('ClearElr has no effect on a deleted topic, and applies to the new topic if it was created again', async (t) => {
+t.test('a ClearElrRecord has no effect on a deleted topic, but applies to a new topic of the same name', async (t) => {
   const gone = [record('RemoveTopicRecord', 0, { topicId: ID }), record('ClearElrRecord', 0, { topicName: 't' })]
   t.equal(replay(base, ...gone).image.topics.byName.size, 0)
   const elr = partition(0, { eligibleLeaderReplicas: [2] }, OTHER)
@@ -206,7 +209,7 @@ t.test('a new broker is fenced, and a registration change affects only the flags
   t.equal(delta.cluster.brokers.get(1), null)
 })
 
-t.test('configs are removed by a null value, and features by level 0', async (t) => {
+t.test('a null value removes a config, and level 0 removes a feature', async (t) => {
   const set = (name: string, value: string | null) =>
     record('ConfigRecord', 0, { resourceType: RESOURCE.TOPIC, resourceName: 't', name, value })
   const { image, delta } = replay(base, set('b', '2'), set('a', '1'))
@@ -225,20 +228,26 @@ t.test('configs are removed by a null value, and features by level 0', async (t)
   t.strictSame([...replay(on, level('group.version', 0)).image.features.levels], [['metadata.version', 30]])
 })
 
-t.test('kraft.version is ignored, and an unsupported or unknown feature level fails the replay', async (t) => {
-  const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
-  t.equal(replay(base, level('kraft.version', 1)).image.features.levels.size, 0)
-  t.throws(() => replay(base, level('group.version', 9)), /group.version/)
-  t.throws(() => replay(base, level('nobody.knows', 1)), /nobody.knows/)
-})
+t.test(
+  'the replay ignores a feature level record for kraft.version, and fails on an unsupported or unknown feature level',
+  async (t) => {
+    const level = (name: string, featureLevel: number) => record('FeatureLevelRecord', 0, { name, featureLevel })
+    t.equal(replay(base, level('kraft.version', 1)).image.features.levels.size, 0)
+    t.throws(() => replay(base, level('group.version', 9)), /group.version/)
+    t.throws(() => replay(base, level('nobody.knows', 1)), /nobody.knows/)
+  },
+)
 
-t.test('records for unknown topics or partitions, or with a used topic id, fail the replay', async (t) => {
-  t.throws(() => replay(base, change(0, {}, OTHER)))
-  t.throws(() => replay(base, change(5)))
-  t.throws(() => replay(base, record('RemoveTopicRecord', 0, { topicId: OTHER })))
-  t.throws(() => replay(base, topic()), /already in use/)
-  t.throws(() => replay(EMPTY_IMAGE, topic(), partition(1)), /has no partition 0/)
-})
+t.test(
+  'the replay fails if a record refers to an unknown topic or partition, or creates a topic with an id that is already in use',
+  async (t) => {
+    t.throws(() => replay(base, change(0, {}, OTHER)))
+    t.throws(() => replay(base, change(5)))
+    t.throws(() => replay(base, record('RemoveTopicRecord', 0, { topicId: OTHER })))
+    t.throws(() => replay(base, topic()), /already in use/)
+    t.throws(() => replay(EMPTY_IMAGE, topic(), partition(1)), /has no partition 0/)
+  },
+)
 
 t.test('a new metadata image reuses the unchanged objects of the previous image', async (t) => {
   const { image } = replay(base, change(0, { leader: 2 }))

@@ -7,7 +7,10 @@ import { kafkaFacts } from '../fixtures/kafka/facts.ts'
  * loopback addresses.
  */
 const DIFFERENT_DEFAULT = ['listeners']
-/** Changes in Apache Kafka 4.0 and 4.2 that the fixture does not contain. */
+/**
+ * Config keys whose definition changed in Apache Kafka 4.0 or 4.2. The recorded definitions that this test compares
+ * against do not contain these changes.
+ */
 const DIFFERENT_SINCE: Record<string, { type?: string; update?: string }> = {
   listeners: { type: 'list' },
   'advertised.listeners': { type: 'list', update: 'read-only' },

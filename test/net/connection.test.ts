@@ -86,7 +86,7 @@ t.test(
   },
 )
 
-t.test('requests in flight are limited in number and in bytes', async (t) => {
+t.test('a connection limits both the number and the total size of its requests in flight', async (t) => {
   const { held, connect, settle, server } = await memoryServer()
   const client = await connect()
   client.send(...Array.from({ length: 100 }, (_, i) => smallRequest(API_KEY.PRODUCE, i)))
@@ -262,7 +262,7 @@ t.test('a request whose handler throws closes the connection and logs an error',
   t.match(warnings, [/a request failed/])
 })
 
-t.test('a failed assertion becomes an uncaught exception', async (t) => {
+t.test('a failed assertion in a request handler becomes an uncaught exception', async (t) => {
   const { connect, settle, held } = await memoryServer()
   const client = await connect()
   client.send(smallRequest(API_KEY.METADATA, 1))
@@ -328,7 +328,7 @@ t.test('closing the server destroys the connection of a client that does not rea
   t.equal(time.pending, 0, 'no timer is left')
 })
 
-t.test('queued.max.request.bytes limits the requests of all connections together', async (t) => {
+t.test('queued.max.request.bytes limits the total size of the requests of all connections', async (t) => {
   const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
   const clients = [await connect(), await connect(), await connect()]
   for (const client of clients)
@@ -355,7 +355,7 @@ t.test('clients that announce large requests and send nothing use none of queued
 })
 
 t.test(
-  'a half-sent request that exhausts queued.max.request.bytes delays only large requests, until its client disconnects',
+  'if a half-sent request exhausts queued.max.request.bytes, small requests are still served, and large requests wait until the stalled client disconnects',
   async (t) => {
     const { connect, settle, held } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
     const [half, waits, small] = [await connect(), await connect(), await connect()]
@@ -376,48 +376,59 @@ t.test(
   },
 )
 
-t.test('a client that stalls in mid-request is disconnected when another client needs the memory', async (t) => {
-  const { connect, settle, held, time, warnings } = await memoryServer({ config: { 'queued.max.request.bytes': 1000 } })
-  const [slow, waits] = [await connect(), await connect()]
-  const large = smallRequest(API_KEY.PRODUCE, 2, 400_000)
-  slow.send(large.subarray(0, 100_000))
-  await time.run(60_000)
-  t.notOk(slow.closed, 'not while the memory is not needed')
-  waits.send(large.subarray(0, 100_000))
-  await settle()
-  waits.send(large.subarray(100_000))
-  slow.send(large.subarray(100_000, 150_000))
-  await time.run(2500)
-  t.same([slow.closed, held.length], [false, 0], 'not while its request grows')
-  slow.send(large.subarray(150_000, 150_010))
-  await time.run(2000)
-  t.same([slow.closed, held.length], [true, 1])
-  t.match(warnings, [/arrives too slowly.*queued\.max\.request\.bytes/])
-})
+t.test(
+  'a client that stalls in the middle of a request is disconnected when another client needs the memory that this request occupies',
+  async (t) => {
+    const { connect, settle, held, time, warnings } = await memoryServer({
+      config: { 'queued.max.request.bytes': 1000 },
+    })
+    const [slow, waits] = [await connect(), await connect()]
+    const large = smallRequest(API_KEY.PRODUCE, 2, 400_000)
+    slow.send(large.subarray(0, 100_000))
+    await time.run(60_000)
+    t.notOk(slow.closed, 'not while the memory is not needed')
+    waits.send(large.subarray(0, 100_000))
+    await settle()
+    waits.send(large.subarray(100_000))
+    slow.send(large.subarray(100_000, 150_000))
+    await time.run(2500)
+    t.same([slow.closed, held.length], [false, 0], 'not while its request grows')
+    slow.send(large.subarray(150_000, 150_010))
+    await time.run(2000)
+    t.same([slow.closed, held.length], [true, 1])
+    t.match(warnings, [/arrives too slowly.*queued\.max\.request\.bytes/])
+  },
+)
 
-t.test('the buffer of a request is reused after a successful response, if its API allows it', async (t) => {
-  const slabs = new SlabPool()
-  const { held, connect, settle } = await memoryServer({ slabs, reusesRequestBuffer: (key) => key === API_KEY.PRODUCE })
-  const client = await connect()
-  client.send(smallRequest(API_KEY.PRODUCE, 1, 100_000))
-  await settle()
-  t.equal(slabs.freeBytes, 0)
-  held[0]!.answer()
-  await settle()
-  t.ok(slabs.freeBytes > 100_000)
-  const { freeBytes } = slabs
-  client.send(smallRequest(API_KEY.METADATA, 2, 100_000))
-  await settle()
-  held[1]!.answer()
-  await settle()
-  t.equal(slabs.freeBytes, 0, 'another API may still use it')
-  client.send(smallRequest(API_KEY.PRODUCE, 3, 100_000))
-  await settle()
-  held[2]!.fail(new Error('broken'))
-  await settle()
-  t.equal(slabs.freeBytes, 0, 'it may still be in use after a failure')
-  t.ok(freeBytes > 0)
-})
+t.test(
+  'the buffer of a request is reused after a successful response, but only for APIs that allow buffer reuse',
+  async (t) => {
+    const slabs = new SlabPool()
+    const { held, connect, settle } = await memoryServer({
+      slabs,
+      reusesRequestBuffer: (key) => key === API_KEY.PRODUCE,
+    })
+    const client = await connect()
+    client.send(smallRequest(API_KEY.PRODUCE, 1, 100_000))
+    await settle()
+    t.equal(slabs.freeBytes, 0)
+    held[0]!.answer()
+    await settle()
+    t.ok(slabs.freeBytes > 100_000)
+    const { freeBytes } = slabs
+    client.send(smallRequest(API_KEY.METADATA, 2, 100_000))
+    await settle()
+    held[1]!.answer()
+    await settle()
+    t.equal(slabs.freeBytes, 0, 'another API may still use it')
+    client.send(smallRequest(API_KEY.PRODUCE, 3, 100_000))
+    await settle()
+    held[2]!.fail(new Error('broken'))
+    await settle()
+    t.equal(slabs.freeBytes, 0, 'it may still be in use after a failure')
+    t.ok(freeBytes > 0)
+  },
+)
 
 t.test('a pooled buffer in a response is released when the client has read all of it', async (t) => {
   const slabs = new SlabPool({ poison: true })

@@ -190,17 +190,20 @@ t.test('the first bytes of HTTP and of TLS are recognized as not being Kafka fra
   }
 })
 
-t.test('announcing a frame of 100 MB allocates no memory until a part of it has arrived', async (t) => {
-  const announced = Buffer.alloc(4)
-  announced.writeInt32BE(100_000_000)
-  const before = process.memoryUsage().arrayBuffers
-  const readers = Array.from({ length: 1000 }, () => {
-    const reader = new FrameReader(104857600)
-    reader.push(Buffer.from(announced))
-    reader.push(Buffer.alloc(1000))
-    t.equal(reader.take(), undefined)
-    return reader
-  })
-  const grown = process.memoryUsage().arrayBuffers - before
-  t.ok(grown < 10_000_000, `${grown} bytes for ${readers.length} announcements`)
-})
+t.test(
+  'a size prefix of 100 MB followed by only a few bytes does not make the reader allocate memory for the whole frame',
+  async (t) => {
+    const announced = Buffer.alloc(4)
+    announced.writeInt32BE(100_000_000)
+    const before = process.memoryUsage().arrayBuffers
+    const readers = Array.from({ length: 1000 }, () => {
+      const reader = new FrameReader(104857600)
+      reader.push(Buffer.from(announced))
+      reader.push(Buffer.alloc(1000))
+      t.equal(reader.take(), undefined)
+      return reader
+    })
+    const grown = process.memoryUsage().arrayBuffers - before
+    t.ok(grown < 10_000_000, `${grown} bytes for ${readers.length} announcements`)
+  },
+)

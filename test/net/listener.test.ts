@@ -45,13 +45,18 @@ t.test(
   },
 )
 
-t.test('advertised listeners must exist and have an address that clients can use', async (t) => {
-  t.match(parse(['PLAINTEXT://:9092'], ['OTHER://h:1']).errors, [/there is no listener OTHER; listeners has PLAINTEXT/])
-  t.match(parse(['PLAINTEXT://:9092'], ['PLAINTEXT://0.0.0.0:1']).errors, [
-    /clients of PLAINTEXT cannot connect to 0.0.0.0/,
-  ])
-  t.same(parse(['PLAINTEXT://:9092'], ['PLAINTEXT://:1']).errors, [])
-})
+t.test(
+  'each advertised listener must name an existing listener and have an address that clients can connect to',
+  async (t) => {
+    t.match(parse(['PLAINTEXT://:9092'], ['OTHER://h:1']).errors, [
+      /there is no listener OTHER; listeners has PLAINTEXT/,
+    ])
+    t.match(parse(['PLAINTEXT://:9092'], ['PLAINTEXT://0.0.0.0:1']).errors, [
+      /clients of PLAINTEXT cannot connect to 0.0.0.0/,
+    ])
+    t.same(parse(['PLAINTEXT://:9092'], ['PLAINTEXT://:1']).errors, [])
+  },
+)
 
 t.test('the error for an invalid listener gives an example of a valid listener', async (t) => {
   for (const text of ['localhost:9092', 'PLAINTEXT://localhost', 'PLAINTEXT://h:65536', 'PLAINTEXT://h:-1', '://h:1']) {

@@ -55,7 +55,7 @@ t.test('a Peer (outgoing connection) asks for API versions, sends a request and 
 })
 
 t.test(
-  'an unsupported API or version fails, and the error gives the version ranges of client and server',
+  'a request fails if the server does not support its API or version, and the error says what the server and the client support',
   async (t) => {
     const { open } = await world((request) => metadataReply(request, ''))
     const peer = await open()
@@ -81,24 +81,27 @@ t.test('parallel requests get their own responses', async (t) => {
   t.equal(server.connections.size, 1)
 })
 
-t.test('ApiVersions is repeated in a version that the server supports', async (t) => {
-  const asked: number[] = []
-  const { system, time } = await memoryServer({
-    dispatch: (request) => {
-      asked.push(request.header.apiVersion)
-      if (request.header.apiVersion <= 2) return apiVersionsReply(request, SERVED)
-      const refusal = encodeResponse(apiByKey(API_KEY.API_VERSIONS), 0, request.header.correlationId, {
-        errorCode: 35,
-        apiKeys: [{ apiKey: API_KEY.API_VERSIONS, minVersion: 0, maxVersion: 2 }],
-      })
-      return { kind: 'reply', chunks: [Buffer.concat(refusal).subarray(4)] }
-    },
-  })
-  const connecting = Peer.connect({ system, address: { host: 'localhost', port: 9092 }, clientId: 'test' })
-  await time.run(0)
-  t.same((await connecting).versions.get(API_KEY.METADATA), [0, 9])
-  t.same(asked, [5, 2])
-})
+t.test(
+  'if the server refuses the version of an ApiVersions request, the request is sent again in a version that the server supports',
+  async (t) => {
+    const asked: number[] = []
+    const { system, time } = await memoryServer({
+      dispatch: (request) => {
+        asked.push(request.header.apiVersion)
+        if (request.header.apiVersion <= 2) return apiVersionsReply(request, SERVED)
+        const refusal = encodeResponse(apiByKey(API_KEY.API_VERSIONS), 0, request.header.correlationId, {
+          errorCode: 35,
+          apiKeys: [{ apiKey: API_KEY.API_VERSIONS, minVersion: 0, maxVersion: 2 }],
+        })
+        return { kind: 'reply', chunks: [Buffer.concat(refusal).subarray(4)] }
+      },
+    })
+    const connecting = Peer.connect({ system, address: { host: 'localhost', port: 9092 }, clientId: 'test' })
+    await time.run(0)
+    t.same((await connecting).versions.get(API_KEY.METADATA), [0, 9])
+    t.same(asked, [5, 2])
+  },
+)
 
 t.test(
   'a late response to a request that timed out is not mistaken for the response to the next request',

@@ -37,23 +37,26 @@ async function connect(host: string, port: number): Promise<RawClient> {
   return new RawClient(await system.network.connect({ host, port }, { timeoutMs: 5000 }))
 }
 
-t.test('localhost listens on 127.0.0.1 and ::1 on the same port, also with port 0', async (t) => {
-  const server = await realServer(specs('PLAINTEXT://localhost:0'))
-  server.serve()
-  const [listener] = server.listeners
-  const { port } = listener!.advertised
-  t.ok(port > 0)
-  t.equal(listener!.advertised.host, 'localhost')
-  t.equal(listener!.bound[0]?.host, '127.0.0.1')
-  for (const { host, port: bound } of listener!.bound) {
-    t.equal(bound, port)
-    const client = await connect(host, bound)
-    client.send(smallRequest(API_KEY.METADATA, 5))
-    await until(() => client.answers.length === 1)
-    client.socket.destroy()
-  }
-  await server.close()
-})
+t.test(
+  'a listener on localhost binds 127.0.0.1 and ::1 to the same port, even if its configured port is 0',
+  async (t) => {
+    const server = await realServer(specs('PLAINTEXT://localhost:0'))
+    server.serve()
+    const [listener] = server.listeners
+    const { port } = listener!.advertised
+    t.ok(port > 0)
+    t.equal(listener!.advertised.host, 'localhost')
+    t.equal(listener!.bound[0]?.host, '127.0.0.1')
+    for (const { host, port: bound } of listener!.bound) {
+      t.equal(bound, port)
+      const client = await connect(host, bound)
+      client.send(smallRequest(API_KEY.METADATA, 5))
+      await until(() => client.answers.length === 1)
+      client.socket.destroy()
+    }
+    await server.close()
+  },
+)
 
 t.test('each listener has its own advertised address', async (t) => {
   const advertised = (name: string, host: string, port: number) => ({
@@ -170,7 +173,7 @@ t.test('the server binds its port at once, but answers requests only after serve
   await server.close()
 })
 
-t.test('close releases the port and all connections', async (t) => {
+t.test('closing the server releases its port and closes all connections', async (t) => {
   const server = await realServer(specs('PLAINTEXT://127.0.0.1:0'), { dispatch: () => new Promise(() => {}) })
   server.serve()
   const { port } = server.listeners[0]!.advertised
@@ -281,22 +284,27 @@ t.test(
   },
 )
 
-t.test('connections above max.connections.per.ip are closed, with overrides by address', async (t) => {
-  const { server, connect, settle } = await memoryServer({ config: { 'max.connections.per.ip': 2 } })
-  const clients = [await connect(), await connect(), await connect()]
-  await settle()
-  t.same(
-    clients.map(({ closed }) => closed),
-    [false, false, true],
-  )
-  clients[0]!.socket.destroy()
-  await settle()
-  const next = await connect()
-  t.notOk(next.closed, 'a closed connection does not count')
-  server.reconfigure(netConfigWith({ 'max.connections.per.ip': 2, 'max.connections.per.ip.overrides': 'localhost:3' }))
-  t.notOk((await connect()).closed)
-  t.ok((await connect()).closed)
-})
+t.test(
+  'connections above max.connections.per.ip are closed, and max.connections.per.ip.overrides sets another limit for an address',
+  async (t) => {
+    const { server, connect, settle } = await memoryServer({ config: { 'max.connections.per.ip': 2 } })
+    const clients = [await connect(), await connect(), await connect()]
+    await settle()
+    t.same(
+      clients.map(({ closed }) => closed),
+      [false, false, true],
+    )
+    clients[0]!.socket.destroy()
+    await settle()
+    const next = await connect()
+    t.notOk(next.closed, 'a closed connection does not count')
+    server.reconfigure(
+      netConfigWith({ 'max.connections.per.ip': 2, 'max.connections.per.ip.overrides': 'localhost:3' }),
+    )
+    t.notOk((await connect()).closed)
+    t.ok((await connect()).closed)
+  },
+)
 
 t.test(
   'connections above max.connections are queued, and are closed if socket.listen.backlog.size connections are already queued',
@@ -317,7 +325,7 @@ t.test(
   },
 )
 
-t.test('a flood of invalid connections does not fill the log', async (t) => {
+t.test('a flood of invalid connections does not cause a flood of log messages', async (t) => {
   const { connect, settle, warnings, time } = await memoryServer()
   const attack = async () => {
     for (let i = 0; i < 100; i++) {
@@ -334,7 +342,7 @@ t.test('a flood of invalid connections does not fill the log', async (t) => {
   t.equal(warnings.length, 40)
 })
 
-t.test('long client ids and mechanism names are truncated in the log', async (t) => {
+t.test('long client ids and SASL mechanism names are shortened in log messages', async (t) => {
   const reason = `mechanism ${'x'.repeat(30_000)} is not enabled`
   const { connect, settle, logged } = await memoryServer({ dispatch: () => ({ kind: 'close', reason }) })
   const client = await connect()

@@ -98,7 +98,7 @@ t.test('requests before the bad input are answered', async (t) => {
   await wire.closed
 })
 
-t.test('a frame that ends early closes the connection', async (t) => {
+t.test('the broker closes the connection if the client ends its stream in the middle of a frame', async (t) => {
   for (const part of [1, 3, 4, 10, 20]) {
     const wire = await Wire.open(broker.port)
     wire.write(requestBytes(API_KEY.METADATA, 9, { topics: null }).subarray(0, part))
@@ -108,26 +108,29 @@ t.test('a frame that ends early closes the connection', async (t) => {
   await isHealthy(t)
 })
 
-t.test('a garbage body in any version of any API is answered, or closes the connection', async (t) => {
-  let hash = 1
-  const nextByte = () => {
-    hash = (hash * 48271) % 2147483647
-    return hash & 0xff
-  }
-  for (const key of Object.keys(SERVED).map(Number) as ApiKey[]) {
-    for (const version of versionsOf(key)) {
-      const wire = await Wire.open(broker.port)
-      const body = Buffer.from(Array.from({ length: (version * 37) % 80 }, nextByte))
-      wire.write(rawRequest(key, version, 5, body))
-      // The client ends its side of the connection, so that the broker does not keep waiting for more bytes.
-      wire.socket.end()
-      await wire.closed
+t.test(
+  'for every version of every API, the broker either answers a request with a garbage body or closes the connection',
+  async (t) => {
+    let hash = 1
+    const nextByte = () => {
+      hash = (hash * 48271) % 2147483647
+      return hash & 0xff
     }
-  }
-  await isHealthy(t)
-})
+    for (const key of Object.keys(SERVED).map(Number) as ApiKey[]) {
+      for (const version of versionsOf(key)) {
+        const wire = await Wire.open(broker.port)
+        const body = Buffer.from(Array.from({ length: (version * 37) % 80 }, nextByte))
+        wire.write(rawRequest(key, version, 5, body))
+        // The client ends its side of the connection, so that the broker does not keep waiting for more bytes.
+        wire.socket.end()
+        await wire.closed
+      }
+    }
+    await isHealthy(t)
+  },
+)
 
-t.test('extra bytes after a body are ignored', async (t) => {
+t.test('extra bytes after the body of a request are ignored', async (t) => {
   const wire = await Wire.open(broker.port)
   wire.write(rawRequest(API_KEY.API_VERSIONS, 0, 42, Buffer.from('more than there should be')))
   const frame = await wire.frame()
@@ -215,7 +218,7 @@ t.test('memory stays bounded while', { skip }, async (t) => {
   })
 })
 
-t.test('a batch that decompresses to more than the limit is refused', async (t) => {
+t.test('a small gzip batch that decompresses to 256 MiB is refused', async (t) => {
   const gzip = createGzip({ level: 9 })
   const compressed: Buffer[] = []
   gzip.on('data', (chunk: Buffer) => compressed.push(chunk))
@@ -233,7 +236,7 @@ t.test('a batch that decompresses to more than the limit is refused', async (t) 
   await isHealthy(t)
 })
 
-t.test('the broker still stops cleanly', async (t) => {
+t.test('the broker stops cleanly after it has received all of the bad input', async (t) => {
   broker.program.signal('SIGTERM')
   t.strictSame(await broker.program.exited, { code: 0, signal: null })
 })

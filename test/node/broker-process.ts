@@ -11,7 +11,7 @@ const RELAYS_SIGNALS = process.platform === 'win32'
 const RELAY = ['--import', new URL('signal-relay.js', import.meta.url).href]
 
 export interface ProcessOptions {
-  /** The command to run. The default is the program of this repository. */
+  /** The command to run. By default, `bin/odradek.js` of this repository is run. */
   command?: readonly string[]
   args?: readonly string[]
   /** Additional environment variables. The process also inherits the test's variables, except KAFKA_*. */

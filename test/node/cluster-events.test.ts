@@ -53,7 +53,7 @@ const change = (partitionId: number, to: { isr?: number[]; leader?: number }) =>
 const fence = (brokerId: number, fenced: -1 | 1) =>
   record('BrokerRegistrationChangeRecord', 0, { brokerId, brokerEpoch: BigInt(brokerId), fenced })
 
-t.test('a broker that leaves or joins many ISRs is logged in one line', async (t) => {
+t.test('one log message reports that a broker has left or joined many ISRs', async (t) => {
   const { commit, written } = world(cluster(5))
   for (let i = 0; i < 5; i++) commit(change(i, { isr: [1, 2] }))
   t.strictSame(written(), ['warn broker 3 has left the ISR of 5 partitions (t-0, t-1, t-2, and 2 more)'])
@@ -77,7 +77,7 @@ t.test('changes that are undone within a second are not logged', async (t) => {
   t.strictSame(written(), [])
 })
 
-t.test('a broker that is unfenced or unregistered is logged', async (t) => {
+t.test('a log message reports that a broker was unfenced or unregistered', async (t) => {
   const { commit, written } = world(cluster(1))
   commit(fence(3, 1))
   t.strictSame(written(), [], 'the controller logs the fencing')
@@ -116,7 +116,7 @@ t.test('only the active controller logs events of the cluster', async (t) => {
 })
 
 t.test(
-  'a log message reports a new active controller, or that the cluster has had no controller for 5 s',
+  'a log message is written when a new controller becomes active, and when the cluster has had no controller for 5 s',
   async (t) => {
     const { events, time, lines } = world(cluster(1))
     events.leaderChanged({ id: 1, epoch: 1 })

@@ -9,28 +9,31 @@ const BEFORE_TIMEOUT_MS = 6000
 
 const isFenced = (c: ScenarioCluster, id: number) => c.hasController && c.image.cluster.brokers.get(id)!.fenced
 
-t.test('writes resume soon after a leader is killed, even while followers wait in another Fetch', async (t) => {
-  const c = await scenario(t, {
-    controllers: 1,
-    config: { 'replica.fetch.wait.max.ms': '20000', 'replica.fetch.backoff.ms': '20000' },
-    topics: {
-      t: {
-        replicas: [
-          [1, 2, 3],
-          [2, 3, 1],
-        ],
+t.test(
+  'writes resume soon after a leader is killed, even if the followers are waiting in a Fetch to the new leader for another partition',
+  async (t) => {
+    const c = await scenario(t, {
+      controllers: 1,
+      config: { 'replica.fetch.wait.max.ms': '20000', 'replica.fetch.backoff.ms': '20000' },
+      topics: {
+        t: {
+          replicas: [
+            [1, 2, 3],
+            [2, 3, 1],
+          ],
+        },
       },
-    },
-  })
-  await c.outcome(c.produce(2, ['other'], { index: 1 }))
-  await c.outcome(c.produce(1, ['before']))
-  // Delays the metadata to the new leader, so that its follower learns of the election first.
-  c.world.extraLatencyMs.set('n101 n2', 100)
-  c.node(1).kill('written')
-  await c.until(() => c.replica(2).isLeader, 'broker 2 leads', FAST_MS)
-  t.match(await c.outcome(c.produce(2, ['after']), FAST_MS), { errorCode: ErrorCode.NONE })
-  t.same(await c.read(2), ['before', 'after'])
-})
+    })
+    await c.outcome(c.produce(2, ['other'], { index: 1 }))
+    await c.outcome(c.produce(1, ['before']))
+    // Delays the metadata that the controller sends to the new leader, so that the follower learns of the election first.
+    c.world.extraLatencyMs.set('n101 n2', 100)
+    c.node(1).kill('written')
+    await c.until(() => c.replica(2).isLeader, 'broker 2 leads', FAST_MS)
+    t.match(await c.outcome(c.produce(2, ['after']), FAST_MS), { errorCode: ErrorCode.NONE })
+    t.same(await c.read(2), ['before', 'after'])
+  },
+)
 
 t.test('when the active controller is killed, the next controller fences the broker of the killed node', async (t) => {
   const c = await scenario(t)

@@ -195,17 +195,20 @@ for (const when of ['before the start', 'while running'] as const) {
   )
 }
 
-t.test('a start that fails because the port is in use does not change the directories', async (t) => {
-  const disk = new MemoryDisk({ wallMs: () => Date.now() })
-  await filled(t, disk)
-  const mark = disk.readFile('/one/.kafka_cleanshutdown').toString()
-  const other = await start(t, new MemoryDisk({ wallMs: () => Date.now() }))
-  const { port } = other.broker.listeners[0]!.advertised
-  const setup = setUp({ port, host: '127.0.0.1', flags: { 'log.dirs': '/one,/two' } })
-  const refused = new Node({ ...createSystem(), disk }, setup, silentLogger, () => {})
-  await t.rejects(refused.start(), { code: 'EADDRINUSE' })
-  for (const dir of ['/one', '/two']) t.equal(disk.readFile(`${dir}/.kafka_cleanshutdown`).toString(), mark)
-})
+t.test(
+  'a start that fails because the port is in use leaves the clean shutdown files in the log directories unchanged',
+  async (t) => {
+    const disk = new MemoryDisk({ wallMs: () => Date.now() })
+    await filled(t, disk)
+    const mark = disk.readFile('/one/.kafka_cleanshutdown').toString()
+    const other = await start(t, new MemoryDisk({ wallMs: () => Date.now() }))
+    const { port } = other.broker.listeners[0]!.advertised
+    const setup = setUp({ port, host: '127.0.0.1', flags: { 'log.dirs': '/one,/two' } })
+    const refused = new Node({ ...createSystem(), disk }, setup, silentLogger, () => {})
+    await t.rejects(refused.start(), { code: 'EADDRINUSE' })
+    for (const dir of ['/one', '/two']) t.equal(disk.readFile(`${dir}/.kafka_cleanshutdown`).toString(), mark)
+  },
+)
 
 t.test('an unformatted log directory is accepted if no log directory holds data', async (t) => {
   const disk = new MemoryDisk({ wallMs: () => Date.now() })
@@ -215,18 +218,21 @@ t.test('an unformatted log directory is accepted if no log directory holds data'
   t.strictSame(await broker.values(0), [])
 })
 
-t.test('a broker whose only directory cannot be opened fails with the reason', async (t) => {
-  const disk = new MemoryDisk()
-  disk.open('/file', { create: true }).close()
-  await t.rejects(start(t, disk, '/file'), {
-    name: 'DiskError',
-    message: 'log directory /file cannot be used: it is a file',
-  })
-  disk.hook = ({ path }) => (path.startsWith('/data') ? new DiskError('EACCES', 'no') : undefined)
-  await t.rejects(start(t, disk, '/data'), {
-    message: 'log directory /data cannot be used: this user may not write to it',
-  })
-})
+t.test(
+  'a broker whose only log directory cannot be opened fails to start, and the error gives the reason',
+  async (t) => {
+    const disk = new MemoryDisk()
+    disk.open('/file', { create: true }).close()
+    await t.rejects(start(t, disk, '/file'), {
+      name: 'DiskError',
+      message: 'log directory /file cannot be used: it is a file',
+    })
+    disk.hook = ({ path }) => (path.startsWith('/data') ? new DiskError('EACCES', 'no') : undefined)
+    await t.rejects(start(t, disk, '/data'), {
+      message: 'log directory /data cannot be used: this user may not write to it',
+    })
+  },
+)
 
 function coverWithFile(disk: MemoryDisk): void {
   disk.rename('/two', '/hidden')

@@ -4,7 +4,7 @@ import { setUp } from '../../src/node/config/options.ts'
 import { Node } from '../../src/node/node.ts'
 import { createMemorySystem } from '../../src/testing/memory-system.ts'
 
-/** Starts a node with a disk, a network and a clock in memory. */
+/** Starts a node that uses an in-memory disk, an in-memory network and a simulated clock. */
 async function start(roles: string) {
   const { time, disk, network, random } = createMemorySystem(1)
   const clients = roles.includes('broker') ? ['PLAINTEXT://localhost:9092'] : []
@@ -26,17 +26,20 @@ async function start(roles: string) {
 }
 
 for (const roles of ['controller', 'broker,controller']) {
-  t.test(`a node with process.roles=${roles} starts only those roles, and leaves no timer at its stop`, async (t) => {
-    const { node, time, within } = await start(roles)
-    t.equal(node.components!.controller!.role.isActive, true)
-    t.equal(node.components!.broker !== undefined, roles.includes('broker'))
-    await within(node.stop())
-    t.equal(time.pending, 0)
-  })
+  t.test(
+    `a node with process.roles=${roles} starts only those roles, and leaves no timer pending after it stops`,
+    async (t) => {
+      const { node, time, within } = await start(roles)
+      t.equal(node.components!.controller!.role.isActive, true)
+      t.equal(node.components!.broker !== undefined, roles.includes('broker'))
+      await within(node.stop())
+      t.equal(time.pending, 0)
+    },
+  )
 }
 
 t.test(
-  'a clean stop of a sole node fences its broker, so the next start need not wait for its session to end',
+  'a clean stop of a single-node cluster fences the broker, so the next start need not wait for the old broker session to end',
   async (t) => {
     const { node, within } = await start('broker,controller')
     const { loader } = node.components!

@@ -26,7 +26,7 @@ function watchRenames(disk: MemoryDisk): string[] {
   return found
 }
 
-t.test('no file replaces its older version before it is synced, over several runs of a broker', async (t) => {
+t.test('over several runs of a broker, every file is synced before it replaces its older version', async (t) => {
   const disk = new MemoryDisk({ wallMs: () => Date.now() })
   const unsafe = watchRenames(disk)
   const replaced = new Set<string>()

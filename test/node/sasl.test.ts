@@ -66,20 +66,24 @@ t.test('nodes and clients authenticate by SASL in a cluster of three', async (t)
   await wrong.disconnect()
 })
 
-t.test('a cluster whose nodes would reject each other does not start', async (t) => {
-  const start = (more: Readonly<Record<string, string>>) => startCluster({ brokers: 3, config: { ...config, ...more } })
-  await t.rejects(start({ 'sasl.enabled.mechanisms': 'SCRAM-SHA-512' }), {
-    name: 'ConfigError',
-    message:
-      /^Listener PLAINTEXT: sasl.mechanism.inter.broker.protocol=PLAIN is not among its sasl.enabled.mechanisms \(SCRAM-SHA-512\)/,
-  })
-  await t.rejects(start({ 'listener.name.controller.sasl.enabled.mechanisms': 'SCRAM-SHA-512' }), {
-    name: 'ConfigError',
-    message: /^Listener CONTROLLER: sasl.mechanism.controller.protocol=PLAIN is not among its/,
-  })
-})
+t.test(
+  'a cluster does not start if its nodes would use a SASL mechanism that their listeners do not enable',
+  async (t) => {
+    const start = (more: Readonly<Record<string, string>>) =>
+      startCluster({ brokers: 3, config: { ...config, ...more } })
+    await t.rejects(start({ 'sasl.enabled.mechanisms': 'SCRAM-SHA-512' }), {
+      name: 'ConfigError',
+      message:
+        /^Listener PLAINTEXT: sasl.mechanism.inter.broker.protocol=PLAIN is not among its sasl.enabled.mechanisms \(SCRAM-SHA-512\)/,
+    })
+    await t.rejects(start({ 'listener.name.controller.sasl.enabled.mechanisms': 'SCRAM-SHA-512' }), {
+      name: 'ConfigError',
+      message: /^Listener CONTROLLER: sasl.mechanism.controller.protocol=PLAIN is not among its/,
+    })
+  },
+)
 
-t.test('a sole broker with SASL needs no credentials for other nodes', async (t) => {
+t.test('the broker of a single-node cluster with SASL needs no inter-broker credentials', async (t) => {
   const { 'inter.broker.listener.name': _, ...alone } = config
   await t.rejects(
     startBroker({ port: 0, config: { ...alone, 'sasl.enabled.mechanisms': 'PLAIN,GSSAPI' } }),
@@ -110,7 +114,7 @@ t.test('a sole broker with SASL needs no credentials for other nodes', async (t)
   }
 })
 
-t.test('--port does not replace a listener with authentication', (t) => {
+t.test('--port is refused if it would replace a configured listener that requires authentication', (t) => {
   const file = { listeners: 'SASL_PLAINTEXT://:9092' }
   t.throws(() => setUp({ port: 0, file }), {
     name: 'ConfigError',

@@ -83,14 +83,18 @@ t.test('a slow reader gets all of its records although the topic is deleted mean
   await until(() => files.leasedFiles === 0)
 })
 
-t.test('a client that disconnects during a send releases the segment file', withSendfile, async (t) => {
-  const { wire, files, server } = await start(t, 150)
-  const { fetched } = await stalledFetch(wire, server)
-  t.equal(files.leasedFiles, 1)
-  wire.socket.resetAndDestroy()
-  await t.rejects(fetched)
-  await until(() => files.leasedFiles === 0 && server.unsentBytes === 0)
-})
+t.test(
+  'the segment file is released if the client disconnects while a Fetch response is being sent',
+  withSendfile,
+  async (t) => {
+    const { wire, files, server } = await start(t, 150)
+    const { fetched } = await stalledFetch(wire, server)
+    t.equal(files.leasedFiles, 1)
+    wire.socket.resetAndDestroy()
+    await t.rejects(fetched)
+    await until(() => files.leasedFiles === 0 && server.unsentBytes === 0)
+  },
+)
 
 t.test('a Fetch whose session has moved on to a later epoch releases the segment file', withSendfile, async (t) => {
   const { wire, connect, files, replicas } = await start(t, 5)
@@ -150,7 +154,7 @@ t.test(
 )
 
 t.test(
-  'if another program has cut a segment short, the first Fetch loses its connection and the next Fetch gets the rest',
+  'if another program has cut a segment short, the first Fetch loses its connection and the next Fetch gets the batches that remain in the file',
   withSendfile,
   async (t) => {
     const { wire, connect, dataDir } = await start(t, 5)

@@ -78,7 +78,7 @@ function letters(records: Buffer): string {
   return found
 }
 
-t.test('reusing memory does not change responses that slow readers have not taken yet', async (t) => {
+t.test('the reuse of buffers does not corrupt responses that slow clients have not read yet', async (t) => {
   const { environment, server, connect } = await start(t)
   const { slabs, tails } = environment
   const producer = await connect()

@@ -12,7 +12,7 @@ import { batchOf, valuesOf, Wire } from '../api/harness.ts'
 /** Called with the error that stops a node. */
 let haltWith: ((error: Error) => void) | undefined
 
-/** Starts a broker with a disk in memory that can fail, on the real network. */
+/** Starts a broker that uses the real network and an in-memory disk, which the test can make fail. */
 async function start(t: Test, disk: MemoryDisk, dirs: string, partitions: number) {
   const setup = setUp({
     port: 0,

@@ -85,24 +85,21 @@ const withIssuers = (own: KeyAndCertificate, ...issuers: KeyAndCertificate[]) =>
   cert: [own, ...issuers].map(({ cert }) => cert).join(''),
 })
 
-t.test(
-  'a trusted certificate that is not a CA is accepted itself, but certificates signed by it are refused',
-  async (t) => {
-    const pinned = certificate('pinned', { extensions: ['keyCertSign'] })
-    const forged = certificate('admin', { issuer: pinned })
-    const forgedCa = certificate('ca', { issuer: pinned, extensions: ['ca'] })
-    const notCa = /its issuer CN=pinned is not a CA; .* basicConstraints=CA:TRUE$/
-    t.equal(await verdictOn(pinned, [pinned, ca]), 'served')
-    t.match(await verdictOn(forged, [pinned, ca]), notCa)
-    t.match(await verdictOn(withIssuers(certificate('admin', { issuer: forgedCa }), forgedCa), [pinned]), notCa)
-    t.match(await handshake(stores(forged, [ca]), stores(server, [pinned])), notCa, 'a client checks a server too')
+t.test('a non-CA certificate in the trust store is accepted, but certificates signed by it are refused', async (t) => {
+  const pinned = certificate('pinned', { extensions: ['keyCertSign'] })
+  const forged = certificate('admin', { issuer: pinned })
+  const forgedCa = certificate('ca', { issuer: pinned, extensions: ['ca'] })
+  const notCa = /its issuer CN=pinned is not a CA; .* basicConstraints=CA:TRUE$/
+  t.equal(await verdictOn(pinned, [pinned, ca]), 'served')
+  t.match(await verdictOn(forged, [pinned, ca]), notCa)
+  t.match(await verdictOn(withIssuers(certificate('admin', { issuer: forgedCa }), forgedCa), [pinned]), notCa)
+  t.match(await handshake(stores(forged, [ca]), stores(server, [pinned])), notCa, 'a client checks a server too')
 
-    const middle = certificate('middle', { issuer: ca, extensions: ['ca'] })
-    const version1 = certificate('old CA')
-    t.equal(await verdictOn(withIssuers(certificate('alice', { issuer: middle }), middle), [pinned, ca]), 'served')
-    t.equal(await verdictOn(certificate('alice', { issuer: version1 }), [pinned, version1]), 'served')
-  },
-)
+  const middle = certificate('middle', { issuer: ca, extensions: ['ca'] })
+  const version1 = certificate('old CA')
+  t.equal(await verdictOn(withIssuers(certificate('alice', { issuer: middle }), middle), [pinned, ca]), 'served')
+  t.equal(await verdictOn(certificate('alice', { issuer: version1 }), [pinned, version1]), 'served')
+})
 
 t.test(
   'a pinned certificate in the trust store does not lock out a CA-signed client that sends its chain out of order',
@@ -120,7 +117,7 @@ t.test(
   },
 )
 
-t.test('the refusal of a client names the certificate at fault, the reason and the remedy', async (t) => {
+t.test('when a client is refused, the message names the certificate at fault, the reason and the remedy', async (t) => {
   const ofCa = (issuer: NamedCertificate, name = 'alice') => [certificate(name, { issuer }), issuer] as const
   const expired = certificate('old', { isExpired: true })
   const refusals: [readonly [KeyAndCertificate, KeyAndCertificate], RegExp][] = [
@@ -137,16 +134,21 @@ t.test('the refusal of a client names the certificate at fault, the reason and t
   for (const [[client, trusted], message] of refusals) t.match(await verdictOn(client, [trusted]), message)
 })
 
-t.test('two trusted CAs with the same subject cause a warning, and the refusal of a client names them', async (t) => {
-  const twins = [ca, certificate('ca', { extensions: ['ca'] })]
-  t.match(listenerWith(stores(server, twins)).warnings, [/^listener SSL: the trust store has several CAs named CN=ca/])
-  t.strictSame(listenerWith(stores(server, [ca, ca])).warnings, [])
-  const verdicts = await Promise.all(twins.map((issuer) => verdictOn(certificate('alice', { issuer }), twins)))
-  t.match(verdicts.sort(), ['served', /several CAs named CN=ca; .* authorityKeyIdentifier/])
-})
+t.test(
+  'two trusted CAs with the same subject cause a warning, and the message about a refused client names that subject',
+  async (t) => {
+    const twins = [ca, certificate('ca', { extensions: ['ca'] })]
+    t.match(listenerWith(stores(server, twins)).warnings, [
+      /^listener SSL: the trust store has several CAs named CN=ca/,
+    ])
+    t.strictSame(listenerWith(stores(server, [ca, ca])).warnings, [])
+    const verdicts = await Promise.all(twins.map((issuer) => verdictOn(certificate('alice', { issuer }), twins)))
+    t.match(verdicts.sort(), ['served', /several CAs named CN=ca; .* authorityKeyIdentifier/])
+  },
+)
 
 t.test(
-  'servers and clients refuse SHA-1 and short keys unless they are allowed, and the error says how to fix it',
+  'servers and clients refuse certificates with SHA-1 signatures or short keys unless weak certificates are allowed, and the error gives the remedy',
   async (t) => {
     const key = generateKeyPairSync('rsa', { modulusLength: 768 }).privateKey
     const weak: [NamedCertificate, string][] = [

@@ -76,7 +76,7 @@ async function secureNode(t: Test, config: Texts = {}) {
 const serialIn = (path: string) => new X509Certificate(readFileSync(path)).serialNumber
 
 t.test(
-  'with ssl.client.auth=required a client without a valid certificate is refused, and the log has the reason and its address',
+  'with ssl.client.auth=required a client without a valid certificate is refused, and the broker logs the reason and the address of the client',
   async (t) => {
     const { node, ca, dir, address, connect, logged } = await secureNode(t, { 'ssl.client.auth': 'required' })
     const stranger = testCa(dir, 'stranger')

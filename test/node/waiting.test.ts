@@ -61,23 +61,26 @@ t.test('a node warns if super.users lacks the principal with which it logs in to
   t.strictSame(warningsOf(controller), [], 'a controller sends no requests to brokers')
 })
 
-t.test('a node warns about super.users also in a cluster that runs in one process', async (t) => {
-  const warningsOf = async (voters: readonly string[]) => {
-    const system = createMemorySystem(1)
-    system.disk.makeDir('/data')
-    const warnings: string[] = []
-    const logger: Logger = { ...silentLogger, warn: (message) => warnings.push(message), child: () => logger }
-    const flags = { 'node.id': '1', 'authorizer.class.name': STANDARD_AUTHORIZER }
-    const setup = setUp({ flags, dataDir: '/data', port: 9092 })
-    const broker = new Node(system, setup, logger, (error) => {
-      throw error
-    })
-    broker.start(voters).catch(() => {})
-    await system.time.run(1000)
-    broker.stop().catch(() => {})
-    await system.time.run(3000)
-    return warnings.filter((warning) => warning.includes('super.users'))
-  }
-  t.match(await warningsOf(['1@localhost:9093', '2@localhost:9094']), [/lacks User:ANONYMOUS, the principal/])
-  t.strictSame(await warningsOf(['1@localhost:9093']), [])
-})
+t.test(
+  'the warning that super.users lacks the principal of a node is also given in a cluster that runs in one process',
+  async (t) => {
+    const warningsOf = async (voters: readonly string[]) => {
+      const system = createMemorySystem(1)
+      system.disk.makeDir('/data')
+      const warnings: string[] = []
+      const logger: Logger = { ...silentLogger, warn: (message) => warnings.push(message), child: () => logger }
+      const flags = { 'node.id': '1', 'authorizer.class.name': STANDARD_AUTHORIZER }
+      const setup = setUp({ flags, dataDir: '/data', port: 9092 })
+      const broker = new Node(system, setup, logger, (error) => {
+        throw error
+      })
+      broker.start(voters).catch(() => {})
+      await system.time.run(1000)
+      broker.stop().catch(() => {})
+      await system.time.run(3000)
+      return warnings.filter((warning) => warning.includes('super.users'))
+    }
+    t.match(await warningsOf(['1@localhost:9093', '2@localhost:9094']), [/lacks User:ANONYMOUS, the principal/])
+    t.strictSame(await warningsOf(['1@localhost:9093']), [])
+  },
+)

@@ -31,41 +31,48 @@ const load = makeDump(
 )
 
 for (const [layout, flags] of Object.entries(LAYOUTS)) {
-  t.test(`a load into ${layout} that is killed in the middle is completed by the next start`, async (t) => {
-    const data = path(layout.replaceAll(/\W/g, ''))
-    const args = ['start', '-d', data, ...flags]
-    const hasFile = (end: string) =>
-      existsSync(data) && readdirSync(data, { recursive: true, encoding: 'utf8' }).some((file) => file.endsWith(end))
-    const killed = new Program({ args: [...args, '--load', load] })
-    await until(() => hasFile('00000000000000000010.log'))
-    await killed.kill()
-    t.match(await run(args), { code: 1, stderr: /interrupted while it loaded a dump/ })
+  t.test(
+    `if the process is killed while it loads a dump into ${layout}, the next start with --load loads the whole dump`,
+    async (t) => {
+      const data = path(layout.replaceAll(/\W/g, ''))
+      const args = ['start', '-d', data, ...flags]
+      const hasFile = (end: string) =>
+        existsSync(data) && readdirSync(data, { recursive: true, encoding: 'utf8' }).some((file) => file.endsWith(end))
+      const killed = new Program({ args: [...args, '--load', load] })
+      await until(() => hasFile('00000000000000000010.log'))
+      await killed.kill()
+      t.match(await run(args), { code: 1, stderr: /interrupted while it loaded a dump/ })
 
-    const { program } = await ready(new Program({ args: [...args, '--load', load] }))
-    const servers = /^bootstrap: (\S+)/m.exec(program.stdout)![1]!
-    t.match(program.stderr, /was interrupted, and begins again.*loaded 300 records, 6 groups/s)
-    t.same(await rangesOf(servers, 'orders'), Array(3).fill('10..1001'))
-    const { stdout } = await run(['consume', 'orders', '-e', '-f', '%o\\n', '-b', servers])
-    t.same(stdout.trim().split('\n').sort(), [...OFFSETS, ...OFFSETS, ...OFFSETS].map(String).sort())
-    for (const groupId of GROUPS) t.same(await positionsOf(servers, groupId), ['orders-0@500 note'])
-    const { partitions } = (await withAdmin(servers, (admin) => admin.fetchTopicMetadata({ topics: ['orders'] })))
-      .topics[0]!
-    t.equal(
-      new Set(partitions.map(({ leader }) => leader)).size,
-      layout === 'one broker' ? 1 : 3,
-      'the leaders are spread',
-    )
-    for (const { isr, replicas } of partitions) t.same(isr.sort(), replicas.sort())
-    program.signal('SIGTERM')
-    t.equal((await program.exited).code, 0)
-  })
+      const { program } = await ready(new Program({ args: [...args, '--load', load] }))
+      const servers = /^bootstrap: (\S+)/m.exec(program.stdout)![1]!
+      t.match(program.stderr, /was interrupted, and begins again.*loaded 300 records, 6 groups/s)
+      t.same(await rangesOf(servers, 'orders'), Array(3).fill('10..1001'))
+      const { stdout } = await run(['consume', 'orders', '-e', '-f', '%o\\n', '-b', servers])
+      t.same(stdout.trim().split('\n').sort(), [...OFFSETS, ...OFFSETS, ...OFFSETS].map(String).sort())
+      for (const groupId of GROUPS) t.same(await positionsOf(servers, groupId), ['orders-0@500 note'])
+      const { partitions } = (await withAdmin(servers, (admin) => admin.fetchTopicMetadata({ topics: ['orders'] })))
+        .topics[0]!
+      t.equal(
+        new Set(partitions.map(({ leader }) => leader)).size,
+        layout === 'one broker' ? 1 : 3,
+        'the leaders are spread',
+      )
+      for (const { isr, replicas } of partitions) t.same(isr.sort(), replicas.sort())
+      program.signal('SIGTERM')
+      t.equal((await program.exited).code, 0)
+    },
+  )
 }
 
-t.test('a dump that cannot write its files fails and removes them', { skip: withoutSignals }, async (t) => {
-  const { broker } = await start(t, {}, { load })
-  // A limit for the size of files stands in for a full disk, which only root can arrange.
-  const prefix = ['sh', '-c', 'ulimit -f 1000 && exec "$@"', 'sh']
-  const result = await run(['dump', '-b', broker.bootstrapServers, '-o', path('full')], { prefix })
-  t.match(result, { code: 1, stderr: /^odradek: .*10\.log cannot be written: / })
-  t.notOk(existsSync(path('full')))
-})
+t.test(
+  'if the dump command cannot write its files, it fails and removes the incomplete files',
+  { skip: withoutSignals },
+  async (t) => {
+    const { broker } = await start(t, {}, { load })
+    // A limit on the size of files stands in for a full disk, because only root could set up a disk that is really full.
+    const prefix = ['sh', '-c', 'ulimit -f 1000 && exec "$@"', 'sh']
+    const result = await run(['dump', '-b', broker.bootstrapServers, '-o', path('full')], { prefix })
+    t.match(result, { code: 1, stderr: /^odradek: .*10\.log cannot be written: / })
+    t.notOk(existsSync(path('full')))
+  },
+)

@@ -80,7 +80,7 @@ t.test('if a child process cannot start, all processes exit', async (t) => {
 })
 
 t.test(
-  'storage format --processes formats the first node, and a later storage format without --processes refuses that directory',
+  'storage format --processes formats the directory of the first node, and a later storage format without --processes refuses the same data directory',
   async (t) => {
     const dir = t.testdir()
     const config = join(dir, 'server.properties')
@@ -133,7 +133,7 @@ t.test('each child node has its own id, ports and directories', async (t) => {
   })
 })
 
-t.test('a configuration that does not fit --processes is refused with its cause', async (t) => {
+t.test('a configuration that cannot be used with --processes is refused, and the error gives the reason', async (t) => {
   const dir = t.testdir({ used: { 'meta.properties': '' } })
   for (const [changed, message] of [
     [{ 'controller.quorum.voters': '' }, /needs controller.quorum.voters/],

@@ -69,12 +69,15 @@ t.test(
   },
 )
 
-t.test('--schema registers files, and the ready line has the schema registry URL of each node', async (t) => {
-  const schema = ['--schema', `a/b=${join(t.testdir({ 'a.avsc': '"int"' }), 'a.avsc')}`]
-  const { program, stop } = await owned('--brokers', '2', '--schema-registry', '0', ...schema)
-  const { schemaRegistry, nodes } = JSON.parse(program.stdout)
-  t.equal(schemaRegistry, nodes[0].schemaRegistry)
-  t.same(await (await fetch(`${nodes[1].schemaRegistry}/subjects`)).json(), ['a/b'])
-  t.equal((await stop()).code, 0)
-  t.match(await run(['start', '--schema', 'a.avsc']), { code: 1, stderr: /write it as subject=file/ })
-})
+t.test(
+  '--schema registers schema files, and the JSON line that --owned prints at startup has the schema registry URL of each node',
+  async (t) => {
+    const schema = ['--schema', `a/b=${join(t.testdir({ 'a.avsc': '"int"' }), 'a.avsc')}`]
+    const { program, stop } = await owned('--brokers', '2', '--schema-registry', '0', ...schema)
+    const { schemaRegistry, nodes } = JSON.parse(program.stdout)
+    t.equal(schemaRegistry, nodes[0].schemaRegistry)
+    t.same(await (await fetch(`${nodes[1].schemaRegistry}/subjects`)).json(), ['a/b'])
+    t.equal((await stop()).code, 0)
+    t.match(await run(['start', '--schema', 'a.avsc']), { code: 1, stderr: /write it as subject=file/ })
+  },
+)

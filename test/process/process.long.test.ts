@@ -166,18 +166,21 @@ t.test('an advertised host that cannot be resolved causes a warning', async (t) 
   await program.kill()
 })
 
-t.test('a request version that is not served causes a warning with the client and the served versions', async (t) => {
-  const { program, port } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
-  const wire = await Wire.open(port)
-  wire.write(rawRequest(API_KEY.METADATA, 99, 1, Buffer.alloc(20)))
-  await wire.closed
-  await program.waitFor('the warning', ({ stderr }) => stderr.includes('\n'))
-  t.match(program.stderr, /\braw\b.*Metadata.* v99.*0 to 13/)
-  await program.kill()
-})
+t.test(
+  'a request with an unsupported version causes a warning that names the client and the supported versions',
+  async (t) => {
+    const { program, port } = await startBrokerProcess({ args: ['--data-dir', newDir()] })
+    const wire = await Wire.open(port)
+    wire.write(rawRequest(API_KEY.METADATA, 99, 1, Buffer.alloc(20)))
+    await wire.closed
+    await program.waitFor('the warning', ({ stderr }) => stderr.includes('\n'))
+    t.match(program.stderr, /\braw\b.*Metadata.* v99.*0 to 13/)
+    await program.kill()
+  },
+)
 
 t.test('signals', async (t) => {
-  t.test('stop a broker with connected clients and a waiting fetch with exit code 0', async (t) => {
+  t.test('stop a broker with exit code 0, even while clients are connected and a fetch is waiting', async (t) => {
     const { program, port } = await startBrokerProcess({ args: ['--topic', 't:1', '--data-dir', newDir()] })
     const [idle, waiting] = await Promise.all([Wire.open(port), Wire.open(port)])
     const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }]

@@ -7,18 +7,18 @@ import { SeededRandom } from '../../src/testing/seeded-random.ts'
 
 const CHECK = Buffer.from('123456789')
 
-t.test('CRC-32C returns the standard check value, unsigned', async (t) => {
+t.test('CRC-32C returns the published checksum of the standard test input, as an unsigned integer', async (t) => {
   t.equal(crc32c(CHECK), 0xe3069283)
   t.equal(crc32c(Buffer.alloc(32)), 0x8a9136aa)
   t.equal(crc32c(Buffer.alloc(32, 0xff)), 0x62a8ab43)
 })
 
-t.test('CRC-32 returns the standard check value, unsigned', async (t) => {
+t.test('CRC-32 returns the published checksum of the standard test input, as an unsigned integer', async (t) => {
   t.equal(crc32(CHECK), 0xcbf43926)
 })
 
 t.test(
-  'CRC-32C and CRC-32 each give the same checksum for a whole buffer, a range of a larger buffer, or in steps',
+  'CRC-32C and CRC-32 do not depend on whether the data is passed as a whole buffer, as a range of a larger buffer, or in two parts',
   async () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2000 }), fc.nat(2000), (bytes, cut) => {
@@ -35,19 +35,22 @@ t.test(
   },
 )
 
-t.test('several buffers have the checksum of their concatenation', async (t) => {
+t.test('the checksum of a list of buffers equals the checksum of their concatenation', async (t) => {
   t.equal(crc32cOf([CHECK.subarray(0, 4), Buffer.alloc(0), CHECK.subarray(4)]), crc32c(CHECK))
 })
 
-t.test('checksums of large buffers agree with gzip, and with checksums of small pieces', async (t) => {
-  const data = Buffer.alloc(100_000, 'abcdefghijk')
-  const member = gzipSync(data)
-  t.equal(gunzipSync(member).length, data.length)
-  t.equal(crc32(data), member.readUInt32LE(member.length - 8))
-  let pieces = 0
-  for (let at = 0; at < data.length; at += 100) pieces = crc32c(data, at, at + 100, pieces)
-  t.equal(crc32c(data), pieces)
-})
+t.test(
+  'the checksum of a large buffer equals the checksum that gzip computes, and the checksum computed from small pieces of the buffer',
+  async (t) => {
+    const data = Buffer.alloc(100_000, 'abcdefghijk')
+    const member = gzipSync(data)
+    t.equal(gunzipSync(member).length, data.length)
+    t.equal(crc32(data), member.readUInt32LE(member.length - 8))
+    let pieces = 0
+    for (let at = 0; at < data.length; at += 100) pieces = crc32c(data, at, at + 100, pieces)
+    t.equal(crc32c(data), pieces)
+  },
+)
 
 t.test('the CRC-32C of a large buffer, which uses a separate algorithm, agrees with the crc-32 package', async (t) => {
   const random = new SeededRandom(1)

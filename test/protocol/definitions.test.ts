@@ -22,7 +22,7 @@ const LEFT_OUT = [
   /^(LeaderAndIsr|StopReplica|UpdateMetadata|ControlledShutdown)(Request|Response)$/,
   // This API became ListConfigResources, whose v0 has the same bytes.
   /^ListClientMetricsResources(Request|Response)$/,
-  // These records belong to the early access of share groups, and were never in a 4.x release.
+  // These records belonged to the early-access version of share groups, and were never in a 4.x release.
   /^ShareGroupPartitionMetadata(Key|Value)$/,
   // This is an entry of a transaction index, which src/log reads and writes.
   /^AbortedTxn$/,
@@ -114,7 +114,10 @@ function ourLayout(fields: readonly NamedField[], version: number): LayoutField[
   )
 }
 
-/** Leaves out tagged fields that a later release added to an existing version. */
+/**
+ * Removes the tagged fields that are in our definition but not in the recorded Kafka definition. A later Kafka release
+ * can add such fields to an existing message version.
+ */
 const withoutLaterTags = (ours: LayoutField[], fact: LayoutField[]): LayoutField[] =>
   ours.flatMap((field) => {
     const known = fact.find(({ name }) => name === field.name)

@@ -46,7 +46,7 @@ t.test('an unknown code gets a name with its number, and is not retriable', (t) 
   t.end()
 })
 
-t.test('ProtocolError has the message of its code unless it is given another', (t) => {
+t.test('a ProtocolError has the default message of its error code unless another message is passed', (t) => {
   t.equal(new ProtocolError(ErrorCode.INVALID_RECORD).message, errorMessage(87))
   t.match(new ProtocolError(ErrorCode.INVALID_RECORD, 'null key'), { code: 87, message: 'null key' })
   t.end()

@@ -45,7 +45,7 @@ t.test('the header of an ApiVersions request with an unknown version is decoded 
   t.end()
 })
 
-t.test('an unknown API key throws DecodeError', (t) => {
+t.test('decoding a request with an unknown API key throws DecodeError', (t) => {
   t.throws(() => decodeRequestHeader(Buffer.from('000400000000000100', 'hex')), { message: 'unknown API key 4' })
   t.throws(() => decodeRequestHeader(Buffer.alloc(3)), { name: 'DecodeError' })
   t.end()

@@ -39,7 +39,7 @@ function weight(value: unknown): number {
   return Object.values(value).reduce((sum: number, inner) => sum + weight(inner), own)
 }
 
-/** Generates valid messages with changed or missing bytes, and some random bytes. */
+/** Generates damaged input: either a valid message in which bytes were changed or removed, or random bytes. */
 function hostileBytes(message: AnyMessage, version: number): fc.Arbitrary<Buffer> {
   const valid = arbitraryMessage(message.layout(version)).map((value) => {
     const writer = new Writer()

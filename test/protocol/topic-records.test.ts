@@ -37,7 +37,7 @@ t.test('a PartitionChangeRecord has only the changed fields', (t) => {
   t.end()
 })
 
-t.test('a group record has its type before the key and its version before the value', (t) => {
+t.test('the key of a group record begins with the record type, and the value begins with the version', (t) => {
   const record = {
     type: 'OffsetCommit',
     key: { group: 'g', topic: 't', partition: 3 },
@@ -51,7 +51,7 @@ t.test('a group record has its type before the key and its version before the va
   t.end()
 })
 
-t.test('group records of unknown types are skipped, unknown versions are refused', (t) => {
+t.test('group records of an unknown type are skipped, and those of an unknown version are refused', (t) => {
   const { key } = encodeGroupRecord({ type: 'GroupMetadata', key: { group: 'g' }, version: 3, value: null })
   t.strictSame(decodeGroupRecord(key, null), { type: 'GroupMetadata', key: { group: 'g' }, version: 0, value: null })
   t.throws(() => decodeGroupRecord(key, Buffer.of(0, 5)), { message: 'GroupMetadataValue has no version 5' })
@@ -72,7 +72,7 @@ t.test('offset commit records of old releases have key type 0, and the same layo
   t.end()
 })
 
-t.test('transaction and share records have their type before the key', (t) => {
+t.test('the key of a transaction record or a share record begins with the record type', (t) => {
   const transaction = encodeTransactionRecord({
     type: 'TransactionLog',
     key: { transactionalId: 'x' },

@@ -100,7 +100,7 @@ t.test('with auto-join a controller adds itself, also after its disk was replace
   t.strictSame([...idsOf(cluster.leader!)].sort(), [1, 2, 3, 4])
 })
 
-t.test('UpdateFeatures upgrades kraft.version together with other features, or none of them', async (t) => {
+t.test('UpdateFeatures upgrades either kraft.version and all other requested features, or none of them', async (t) => {
   const cluster = new QuorumCluster({ voters: [1, 2] })
   cluster.startAll()
   const leader = await cluster.elected()
@@ -166,31 +166,34 @@ t.test('an uncommitted voter set is dropped when the log is truncated', async (t
   for (const node of cluster.nodes) t.strictSame(idsOf(node), [1, 2, 3])
 })
 
-t.test('a controller that becomes a broker stays in the quorum until it is removed, without elections', async (t) => {
-  const cluster = new QuorumCluster({ dynamic: true })
-  cluster.startAll()
-  const leader = await cluster.elected()
-  await cluster.settled()
-  const broker = cluster.nodes.find((node) => node !== leader && JSON.parse(node.state).votedId >= 0)!
-  const third = cluster.nodes.find((node) => node !== leader && node !== broker)!
-  await broker.stop()
-  broker.isController = false
-  broker.start()
-  third.kill()
-  await write(cluster, 'a')
-  await cluster.settled()
-  leader.kill()
-  await cluster.time.run(10_000)
-  t.equal(broker.quorum.state, 'follower')
-  leader.start()
-  third.start()
-  await cluster.elected()
-  t.equal(await request(cluster, 81, broker), ErrorCode.NONE)
-  await write(cluster, 'b')
-  await cluster.settled()
-  t.equal(broker.quorum.state, 'observer')
-  t.strictSame(broker.names, ['a', 'b'])
-})
+t.test(
+  'a controller that is restarted as a broker stays a voter until it is removed, but does not start elections',
+  async (t) => {
+    const cluster = new QuorumCluster({ dynamic: true })
+    cluster.startAll()
+    const leader = await cluster.elected()
+    await cluster.settled()
+    const broker = cluster.nodes.find((node) => node !== leader && JSON.parse(node.state).votedId >= 0)!
+    const third = cluster.nodes.find((node) => node !== leader && node !== broker)!
+    await broker.stop()
+    broker.isController = false
+    broker.start()
+    third.kill()
+    await write(cluster, 'a')
+    await cluster.settled()
+    leader.kill()
+    await cluster.time.run(10_000)
+    t.equal(broker.quorum.state, 'follower')
+    leader.start()
+    third.start()
+    await cluster.elected()
+    t.equal(await request(cluster, 81, broker), ErrorCode.NONE)
+    await write(cluster, 'b')
+    await cluster.settled()
+    t.equal(broker.quorum.state, 'observer')
+    t.strictSame(broker.names, ['a', 'b'])
+  },
+)
 
 t.test('a static voter with a new disk still counts for the majority', async (t) => {
   const cluster = new QuorumCluster()
@@ -216,7 +219,7 @@ t.test('a static voter with a new disk still counts for the majority', async (t)
   t.strictSame(lost.names, ['a', 'b', 'c'])
 })
 
-t.test('an upgrade of kraft.version moves static voters into the log', async (t) => {
+t.test('an upgrade of kraft.version writes the statically configured voters into the log', async (t) => {
   const cluster = new QuorumCluster({ observers: [4] })
   cluster.startAll()
   const leader = await cluster.elected()

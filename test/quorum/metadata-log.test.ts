@@ -37,14 +37,17 @@ t.test('if a power failure loses the end of a segment, the later segments are re
   t.equal(reopen().endOffset, holeOffset)
 })
 
-t.test('a read from disk does not return records that were written after a truncation during the read', async (t) => {
-  const log = filled().reopen()
-  const read = log.read({ offset: 0, maxBytes: 1000 })
-  log.truncateTo(0)
-  log.appendRecords([{ type: 'TopicRecord', version: 0, value: { name: 'new', topicId: log.log.topicId } }], 2)
-  t.same(await read, [])
-  t.equal((await log.read({ offset: 0, maxBytes: 1000 })).length, 1)
-})
+t.test(
+  'if the log is truncated and appended to while a disk read is pending, the read does not return the new records',
+  async (t) => {
+    const log = filled().reopen()
+    const read = log.read({ offset: 0, maxBytes: 1000 })
+    log.truncateTo(0)
+    log.appendRecords([{ type: 'TopicRecord', version: 0, value: { name: 'new', topicId: log.log.topicId } }], 2)
+    t.same(await read, [])
+    t.equal((await log.read({ offset: 0, maxBytes: 1000 })).length, 1)
+  },
+)
 
 async function addSnapshot(log: MetadataLog, offset: number): Promise<void> {
   const writer = log.snapshots.create({ offset, epoch: 1 })

@@ -103,7 +103,7 @@ function contents(quorum: MetadataQuorum) {
   )
 }
 
-t.test('an empty directory gets the same files as with Apache Kafka', async (t) => {
+t.test('a quorum that starts in an empty directory creates the same files as Apache Kafka does', async (t) => {
   const system = world()
   const quorum = open(system)
   t.strictSame(
@@ -150,7 +150,7 @@ t.test('the quorum-state file stores the leader id and the leader epoch', async 
   )
 })
 
-t.test('static voters imply kraft.version 0 and no voters in the log', async (t) => {
+t.test('a quorum with static voters uses kraft.version 0 and does not write its voters into the log', async (t) => {
   const system = world()
   const config = { ...defaultsOf(quorumConfig), 'controller.quorum.voters': ['1@localhost:9093'] }
   for (const epoch of [1, 2]) {
@@ -285,7 +285,7 @@ t.test('acknowledged records survive a crash at any step, and no epoch is used t
   t.ok(steps > 20 && steps < 1000, `${steps} steps`)
 })
 
-t.test('a disk failure rejects appends and stops the node', async (t) => {
+t.test('after a disk failure, appends are rejected and the node stops', async (t) => {
   const system = world()
   const failures: unknown[] = []
   const quorum = open(system, { onFailure: (cause) => failures.push(cause) })
@@ -461,7 +461,7 @@ for (const [errorCode, what] of [
   )
 }
 
-t.test('a leader writes the voters again when its endpoints have changed', async (t) => {
+t.test('a leader writes a new voter set into the log if its own endpoints have changed', async (t) => {
   const system = world()
   await open(system).close()
   const same = open(system)
@@ -591,7 +591,7 @@ const APACHE_RECORDS = Object.entries({
   'transaction.version': 2,
 }).map(([name, featureLevel]) => record('FeatureLevelRecord', 0, { name, featureLevel }))
 
-t.test('the files of a formatted directory equal those of Apache Kafka 4.3, except for times', async (t) => {
+t.test('the files of a formatted directory equal those of Apache Kafka 4.3, except for their timestamps', async (t) => {
   const theirs = Buffer.from(APACHE_BOOTSTRAP, 'base64')
   const theirVoters = Buffer.from(APACHE_VOTERS, 'base64')
   const directoryId = '7k6e8qTgTeCTG_sG-AALVg'

@@ -49,22 +49,25 @@ t.test('all nodes take the same snapshots at the same offsets', async (t) => {
   }
 })
 
-t.test('a snapshot is taken after the interval, but only if there are new records', async (t) => {
-  const cluster = new QuorumCluster({ config: { 'metadata.log.max.snapshot.interval.ms': 10_000 } })
-  cluster.startAll()
-  await cluster.elected()
-  await write(cluster, ['a'])
-  await cluster.time.run(11_000)
-  t.strictSame(snapshotsOf(cluster.leader!), [], 'no new records')
-  await write(cluster, ['b'])
-  t.strictSame(snapshotsOf(cluster.leader!), [cluster.leader!.quorum.nextOffset])
-  const never = new QuorumCluster({ config: { 'metadata.log.max.snapshot.interval.ms': 0 } })
-  never.startAll()
-  await never.elected()
-  await never.time.run(15_000)
-  await write(never, ['a'])
-  t.strictSame(snapshotsOf(never.leader!), [])
-})
+t.test(
+  'a snapshot is taken after metadata.log.max.snapshot.interval.ms, but only if there are new records',
+  async (t) => {
+    const cluster = new QuorumCluster({ config: { 'metadata.log.max.snapshot.interval.ms': 10_000 } })
+    cluster.startAll()
+    await cluster.elected()
+    await write(cluster, ['a'])
+    await cluster.time.run(11_000)
+    t.strictSame(snapshotsOf(cluster.leader!), [], 'no new records')
+    await write(cluster, ['b'])
+    t.strictSame(snapshotsOf(cluster.leader!), [cluster.leader!.quorum.nextOffset])
+    const never = new QuorumCluster({ config: { 'metadata.log.max.snapshot.interval.ms': 0 } })
+    never.startAll()
+    await never.elected()
+    await never.time.run(15_000)
+    await write(never, ['a'])
+    t.strictSame(snapshotsOf(never.leader!), [])
+  },
+)
 
 t.test('no snapshot is taken during a metadata transaction', async (t) => {
   const cluster = new QuorumCluster({ config: { 'metadata.log.max.record.bytes.between.snapshots': 1 } })
@@ -85,31 +88,34 @@ t.test('no snapshot is taken during a metadata transaction', async (t) => {
   t.strictSame(snapshotsOf(leader), [...before, leader.quorum.nextOffset])
 })
 
-t.test('old snapshots and the log below them are removed by size or age', async (t) => {
-  for (const config of [{ 'metadata.max.retention.bytes': 3000 }, { 'metadata.max.retention.ms': 30_000 }]) {
-    const cluster = new QuorumCluster({ config: { ...SMALL_SNAPSHOTS, ...config } })
-    cluster.startAll()
-    const leader = await cluster.elected()
-    for (let at = 0; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
-    const before = snapshotsOf(leader)
-    t.ok(before.length > 2)
-    t.equal(leader.quorum.log.logStartOffset, 0)
-    await cluster.time.run(61_000)
-    await write(cluster, ['last'])
-    for (const node of cluster.nodes) {
-      const kept = snapshotsOf(node)
-      t.ok(kept.length >= 1 && kept.length < before.length, `${kept} of ${before}`)
-      t.equal(node.quorum.log.logStartOffset, kept[0])
-      t.ok(node.quorum.log.segments[0]!.baseOffset > 0, 'whole segments are removed')
+t.test(
+  'old snapshots and the log below them are removed when the retention size or the retention time is exceeded',
+  async (t) => {
+    for (const config of [{ 'metadata.max.retention.bytes': 3000 }, { 'metadata.max.retention.ms': 30_000 }]) {
+      const cluster = new QuorumCluster({ config: { ...SMALL_SNAPSHOTS, ...config } })
+      cluster.startAll()
+      const leader = await cluster.elected()
+      for (let at = 0; at < 100; at += 10) await write(cluster, namesFrom(at, at + 10))
+      const before = snapshotsOf(leader)
+      t.ok(before.length > 2)
+      t.equal(leader.quorum.log.logStartOffset, 0)
+      await cluster.time.run(61_000)
+      await write(cluster, ['last'])
+      for (const node of cluster.nodes) {
+        const kept = snapshotsOf(node)
+        t.ok(kept.length >= 1 && kept.length < before.length, `${kept} of ${before}`)
+        t.equal(node.quorum.log.logStartOffset, kept[0])
+        t.ok(node.quorum.log.segments[0]!.baseOffset > 0, 'whole segments are removed')
+      }
+      const { names } = leader
+      for (const node of cluster.nodes) node.kill()
+      cluster.startAll()
+      const next = await cluster.elected()
+      await cluster.settled()
+      t.strictSame(next.names, names, 'the image after a restart from snapshot and log')
     }
-    const { names } = leader
-    for (const node of cluster.nodes) node.kill()
-    cluster.startAll()
-    const next = await cluster.elected()
-    await cluster.settled()
-    t.strictSame(next.names, names, 'the image after a restart from snapshot and log')
-  }
-})
+  },
+)
 
 t.test('a node that is too far behind gets the snapshot, then the log above it (scenario F16)', async (t) => {
   const cluster = new QuorumCluster({
@@ -245,7 +251,7 @@ t.test('FetchSnapshot returns at most maxBytes, and no bytes if maxBytes is nega
   t.equal(leader.failure, undefined)
 })
 
-t.test('a new node has caught up only when it has all committed records', async (t) => {
+t.test('caughtUp() of a new node resolves only when the node has all committed records', async (t) => {
   for (const config of [{}, SMALL_SNAPSHOTS]) {
     const cluster = new QuorumCluster({ observers: [4], config })
     for (const id of [1, 2, 3]) cluster.node(id).start()

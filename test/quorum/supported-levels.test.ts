@@ -65,18 +65,21 @@ t.test('the check of feature levels does not fail on a damaged log or an unused 
     t.doesNotThrow(() => ensureDirSupported(diskWith(files), DIR), what)
 })
 
-t.test('a follower stops before it writes an unsupported feature level', async (t) => {
-  const cluster = new QuorumCluster({ voters: [1, 2] })
-  cluster.startAll()
-  const leader = await cluster.elected()
-  await cluster.settled()
-  const follower = cluster.nodes.find((node) => node !== leader)!
-  const { bytes } = follower
-  leader.quorum.append([newer]).catch(() => {})
-  await cluster.until(() => follower.failure !== undefined, 'the refusal')
-  t.match(follower.failure, { name: 'QuorumError', message: /^The cluster uses metadata.version at level/ })
-  t.equal(follower.bytes, bytes)
-})
+t.test(
+  'a follower that fetches a record with an unsupported feature level stops without writing that record to its log',
+  async (t) => {
+    const cluster = new QuorumCluster({ voters: [1, 2] })
+    cluster.startAll()
+    const leader = await cluster.elected()
+    await cluster.settled()
+    const follower = cluster.nodes.find((node) => node !== leader)!
+    const { bytes } = follower
+    leader.quorum.append([newer]).catch(() => {})
+    await cluster.until(() => follower.failure !== undefined, 'the refusal')
+    t.match(follower.failure, { name: 'QuorumError', message: /^The cluster uses metadata.version at level/ })
+    t.equal(follower.bytes, bytes)
+  },
+)
 
 t.test('a downloaded snapshot with an unsupported feature level is removed', async (t) => {
   const disk = diskWith({})

@@ -70,19 +70,22 @@ t.test('a producer that obeys its throttle times gets the rate of its quota', as
   t.ok(Math.abs(bytes / 600 / 30_000 - 1) < 0.1, `${bytes / 600} bytes per second`)
 })
 
-t.test('records that exceed the quota of a consumer are left out and not charged', async (t) => {
-  const { time, request } = node({ consumer_byte_rate: 1000 })
-  t.equal(request().maxFetchBytes, 10_000)
-  t.ok(request().admitFetch([Buffer.alloc(8000)]))
-  const refused = request()
-  t.notOk(refused.admitFetch([Buffer.alloc(8000)]))
-  t.equal(refused.throttleMs, 6000)
-  t.ok(request().admitFetch([Buffer.alloc(2000)]))
-  time.advance(11_000)
-  const large = request()
-  t.ok(large.admitFetch([Buffer.alloc(50_000)]), 'a batch above the quota of all windows is delivered')
-  t.equal(large.throttleMs, 50_000)
-})
+t.test(
+  'records that would exceed the quota of a consumer are left out of the response and do not count against the quota',
+  async (t) => {
+    const { time, request } = node({ consumer_byte_rate: 1000 })
+    t.equal(request().maxFetchBytes, 10_000)
+    t.ok(request().admitFetch([Buffer.alloc(8000)]))
+    const refused = request()
+    t.notOk(refused.admitFetch([Buffer.alloc(8000)]))
+    t.equal(refused.throttleMs, 6000)
+    t.ok(request().admitFetch([Buffer.alloc(2000)]))
+    time.advance(11_000)
+    const large = request()
+    t.ok(large.admitFetch([Buffer.alloc(50_000)]), 'a batch above the quota of all windows is delivered')
+    t.equal(large.throttleMs, 50_000)
+  },
+)
 
 t.test(
   'the request quota counts working time but not waiting time, and throttles for at most one quota window',

@@ -37,15 +37,18 @@ t.test('connections above the rate limit of the broker or listener wait, and are
   t.equal((await twelveClients({ config, protectedListener: 'PLAINTEXT' })).served(), 12, 'but not those of brokers')
 })
 
-t.test('connections above the quota of their address are closed unread after the throttle time', async (t) => {
-  const quotas = PersistentMap.from([[quotaKey(new Map([['ip', null]])), new Map([['connection_creation_rate', 1]])]])
-  const image = { ...EMPTY_IMAGE, security: { ...EMPTY_IMAGE.security, quotas } }
-  const { time, clients, served, warnings } = await twelveClients({ image: () => image })
-  t.notOk(clients.some(({ closed }) => closed))
-  await time.run(1000)
-  t.same([served(), clients.filter(({ closed }) => closed).length], [10, 2])
-  t.match(warnings, [/rejected: too many new connections \(connection_creation_rate\)/])
-})
+t.test(
+  'connections above the rate quota of their IP address are closed after the throttle time, and their requests are never read',
+  async (t) => {
+    const quotas = PersistentMap.from([[quotaKey(new Map([['ip', null]])), new Map([['connection_creation_rate', 1]])]])
+    const image = { ...EMPTY_IMAGE, security: { ...EMPTY_IMAGE.security, quotas } }
+    const { time, clients, served, warnings } = await twelveClients({ image: () => image })
+    t.notOk(clients.some(({ closed }) => closed))
+    await time.run(1000)
+    t.same([served(), clients.filter(({ closed }) => closed).length], [10, 2])
+    t.match(warnings, [/rejected: too many new connections \(connection_creation_rate\)/])
+  },
+)
 
 t.test(
   'if two quotas spell the same IP address differently, the lower quota applies until it is removed',

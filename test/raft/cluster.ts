@@ -71,7 +71,7 @@ export interface Network {
   readonly random: SeededRandom
   /** Sends a request to another node, and calls `answer` exactly once with the result. */
   request(from: TestNode, request: OutgoingRequest, answer: (reply: Answer) => void): void
-  /** Calls `done` when the log is synced, at once or later. */
+  /** Calls `done` when the node's log is synced. The call may come before or after this method returns. */
   sync(node: TestNode, done: () => void): void
   observe(node: TestNode, ready: Ready): void
 }

@@ -126,14 +126,17 @@ t.test("a Vote response has the leader's endpoint for the listener of the reques
   t.match(requestVersion(sim, node, 52, 0, asked), { nodeEndpoints: [] }, 'not in version 0')
 })
 
-t.test('a voter that does not support pre-votes is asked for its vote', async (t) => {
-  const { sim, node } = isolatedVoter()
-  sim.until('an election', () => node.raft.leadership.role === 'prospective')
-  t.equal(node.raft.leadership.epoch, 3)
-  node.refuse(52, ErrorCode.UNSUPPORTED_VERSION)
-  t.match(node.raft.leadership, { role: 'candidate', epoch: 4 })
-  t.match(node.stored, { epoch: 4, votedKey: { id: 1 } })
-})
+t.test(
+  'if a voter does not support pre-votes, the node that asked for a pre-vote becomes a candidate and starts a real election',
+  async (t) => {
+    const { sim, node } = isolatedVoter()
+    sim.until('an election', () => node.raft.leadership.role === 'prospective')
+    t.equal(node.raft.leadership.epoch, 3)
+    node.refuse(52, ErrorCode.UNSUPPORTED_VERSION)
+    t.match(node.raft.leadership, { role: 'candidate', epoch: 4 })
+    t.match(node.stored, { epoch: 4, votedKey: { id: 1 } })
+  },
+)
 
 t.test('BeginQuorumEpoch makes the node a follower unless the request is invalid', async (t) => {
   const { sim, node } = isolatedVoter()

@@ -2,7 +2,7 @@ import t from 'tap'
 import { isUpToDate, positionOf, truncationPoint } from '../../src/raft/log-match.ts'
 import { MemoryLog } from './memory-log.ts'
 
-/** Returns a log with one record for each epoch. */
+/** Returns a log with one record for each argument. The argument is the epoch of the record. */
 function logOf(...epochs: number[]): MemoryLog {
   const log = new MemoryLog()
   for (const epoch of epochs) log.append({ epoch, value: '' })

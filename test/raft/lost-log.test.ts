@@ -15,12 +15,15 @@ function emptyVoter() {
   return { node, grants }
 }
 
-t.test('an empty voter that may have lost its log refuses to vote for a candidate whose log has records', async (t) => {
-  const { node, grants } = emptyVoter()
-  t.equal(grants({ id: 2, epoch: 4, last: { epoch: 3, offset: 100 } }), false)
-  t.equal(node.raft.leadership.epoch, 4, 'the higher epoch is taken over')
-  t.ok(node.raft.mayHaveLostLog)
-})
+t.test(
+  'a voter whose log is empty and may have been lost refuses to vote for a candidate whose log has records',
+  async (t) => {
+    const { node, grants } = emptyVoter()
+    t.equal(grants({ id: 2, epoch: 4, last: { epoch: 3, offset: 100 } }), false)
+    t.equal(node.raft.leadership.epoch, 4, 'the higher epoch is taken over')
+    t.ok(node.raft.mayHaveLostLog)
+  },
+)
 
 t.test('voters of a new cluster elect the first leader and then vote as usual', async (t) => {
   const { node, grants } = emptyVoter()

@@ -4,7 +4,7 @@ import type { Simulation } from './simulation.ts'
 
 export type Body = Record<string, unknown>
 
-/** Sends a request and returns the response; undefined if it has not arrived within `withinMs`. */
+/** Sends a request and returns the response. Returns undefined if no response has arrived within `withinMs`. */
 export function request(sim: Simulation, node: TestNode, apiKey: number, body: object, withinMs = 0): Body {
   return requestVersion(sim, node, apiKey, VERSIONS[apiKey]!, body, withinMs)
 }

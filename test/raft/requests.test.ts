@@ -158,7 +158,7 @@ t.test(
   },
 )
 
-t.test("a follower fails if the leader's log ends below its high watermark", async (t) => {
+t.test("a follower fails if the leader reports a log that ends below the follower's high watermark", async (t) => {
   const none = { epoch: -1, endOffset: -1 }
   const records = Buffer.alloc(0)
   for (const kind of ['snapshotId', 'divergingEpoch']) {

@@ -148,7 +148,7 @@ t.test('the Raft role in which a node starts is determined by its quorum-state a
   t.match(started({ epoch: 3, leaderId: 1, votedKey: undefined }, 5), { role: 'unattached', epoch: 5, leaderId: -1 })
 })
 
-t.test('an upgrade of kraft.version moves static voters into the log', async (t) => {
+t.test('an upgrade of kraft.version writes the statically configured voters into the log', async (t) => {
   const sim = quorum(3, 0)
   const leader = sim.leader!
   const { epoch } = leader.raft.leadership
@@ -167,15 +167,18 @@ t.test('an upgrade of kraft.version moves static voters into the log', async (t)
   t.equal(upgrade(0), ErrorCode.INVALID_UPDATE_VERSION, 'a downgrade is refused')
 })
 
-t.test('a controller with auto-join adds itself, and first removes the entry of its old disk', async (t) => {
-  const sim = quorum(2)
-  const joining = sim.add({ id: 3, log: new MemoryLog(), bootstrapServers: [1, 2], config: { autoJoin: true } })
-  sim.until('it is a voter', () => joining.raft.isVoter)
-  sim.settle()
-  joining.crash()
-  sim.nodes.splice(sim.nodes.indexOf(joining), 1)
-  const directory = directoryId(50)
-  const back = sim.add({ ...joining.options, directory, log: new MemoryLog() })
-  sim.until('it is a voter again', () => back.raft.isVoter)
-  t.equal(back.raft.voters.length, 3)
-})
+t.test(
+  'a controller with auto-join adds itself to the voters, and after a disk replacement it first removes its old directory id from the voters',
+  async (t) => {
+    const sim = quorum(2)
+    const joining = sim.add({ id: 3, log: new MemoryLog(), bootstrapServers: [1, 2], config: { autoJoin: true } })
+    sim.until('it is a voter', () => joining.raft.isVoter)
+    sim.settle()
+    joining.crash()
+    sim.nodes.splice(sim.nodes.indexOf(joining), 1)
+    const directory = directoryId(50)
+    const back = sim.add({ ...joining.options, directory, log: new MemoryLog() })
+    sim.until('it is a voter again', () => back.raft.isVoter)
+    t.equal(back.raft.voters.length, 3)
+  },
+)

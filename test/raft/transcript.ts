@@ -15,7 +15,7 @@ import {
 } from './cluster.ts'
 import type { Entry } from './memory-log.ts'
 
-/** Delay of a message during `run`. */
+/** The time that a message between two nodes takes during the `run` command. */
 const STEP_MS = 5
 
 /**

@@ -54,7 +54,7 @@ t.test('a follower waits for the fetch timeout if the leader does not respond', 
   for (const follower of followersOf(sim)) t.equal(follower.raft.leadership.role, 'follower')
 })
 
-t.test('only a refused connection shortens the fetch timeout', async (t) => {
+t.test('fetch errors other than a refused connection do not shorten the fetch timeout', async (t) => {
   const { sim } = quorum()
   const [follower] = followersOf(sim) as [TestNode]
   for (const error of [ErrorCode.NETWORK_EXCEPTION, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.UNSUPPORTED_VERSION]) {
@@ -64,14 +64,17 @@ t.test('only a refused connection shortens the fetch timeout', async (t) => {
   }
 })
 
-t.test('a response of the leader restarts the fetch timeout after a refused connection', async (t) => {
-  const { sim, leader } = quorum()
-  const { epoch } = leader.raft.leadership
-  for (const follower of followersOf(sim)) follower.refuse(API_KEY.FETCH, ErrorCode.BROKER_NOT_AVAILABLE)
-  sim.run(60_000)
-  t.match(leader.raft.leadership, { role: 'leader', epoch })
-  for (const follower of followersOf(sim)) t.match(follower.raft.leadership, { role: 'follower', epoch })
-})
+t.test(
+  'after a refused connection has shortened the fetch timeout, a response from the leader restores the full timeout',
+  async (t) => {
+    const { sim, leader } = quorum()
+    const { epoch } = leader.raft.leadership
+    for (const follower of followersOf(sim)) follower.refuse(API_KEY.FETCH, ErrorCode.BROKER_NOT_AVAILABLE)
+    sim.run(60_000)
+    t.match(leader.raft.leadership, { role: 'leader', epoch })
+    for (const follower of followersOf(sim)) t.match(follower.raft.leadership, { role: 'follower', epoch })
+  },
+)
 
 t.test(
   'a leader that refuses the connections of only one voter keeps leading, and that voter rarely starts elections',
@@ -117,24 +120,27 @@ t.test('a follower grants pre-votes if the leader refuses its connection', async
   t.match(one.raft.leadership, { role: 'follower', epoch })
 })
 
-t.test('a rejected pre-vote is repeated soon', async (t) => {
-  const { sim, leader } = quorum()
-  const [one, other] = followersOf(sim) as [TestNode, TestNode]
-  const { epoch } = leader.raft.leadership
-  sim.close(one.id, leader.id)
-  sim.run(400)
-  t.match(other.raft.leadership, { role: 'follower', epoch }, 'it still follows the leader')
-  const atMs = sim.time.monotonicMs()
-  sim.append()
-  sim.run(30)
-  leader.crash(leader.log.endOffset)
-  sim.until('another leader', () => sim.leader !== undefined)
-  t.ok(sim.time.monotonicMs() - atMs <= CONFIG.electionTimeoutMs)
-  t.equal(sim.leader, other, 'whose log is longer')
-})
+t.test(
+  'a rejected pre-vote is repeated soon enough to replace a crashed leader within the election timeout',
+  async (t) => {
+    const { sim, leader } = quorum()
+    const [one, other] = followersOf(sim) as [TestNode, TestNode]
+    const { epoch } = leader.raft.leadership
+    sim.close(one.id, leader.id)
+    sim.run(400)
+    t.match(other.raft.leadership, { role: 'follower', epoch }, 'it still follows the leader')
+    const atMs = sim.time.monotonicMs()
+    sim.append()
+    sim.run(30)
+    leader.crash(leader.log.endOffset)
+    sim.until('another leader', () => sim.leader !== undefined)
+    t.ok(sim.time.monotonicMs() - atMs <= CONFIG.electionTimeoutMs)
+    t.equal(sim.leader, other, 'whose log is longer')
+  },
+)
 
 t.test(
-  'an observer that cannot connect to the leader keeps following it as long as other voters respond',
+  'an observer that cannot connect to the leader keeps following that leader as long as the remaining voters respond',
   async (t) => {
     const { sim, leader } = quorum({ observers: 1 })
     const observer = sim.node(4)

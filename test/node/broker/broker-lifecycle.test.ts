@@ -90,16 +90,19 @@ t.test('the time spent waiting for a heartbeat response counts towards the heart
   }
 })
 
-t.test('heartbeats of a controlled shutdown begin 50 ms apart and slow down to 500 ms', async (t) => {
-  const { lifecycle, heartbeat, shutdownHeartbeats, time } = createLifecycle()
-  const joined = lifecycle.register([]).then(() => lifecycle.unfence())
-  await time.run(100)
-  await joined
-  const left = lifecycle.controlledShutdown(60_000)
-  await time.run(2500)
-  const intervals = shutdownHeartbeats.slice(1).map((atMs, i) => Math.round(atMs - shutdownHeartbeats[i]!))
-  t.strictSame(intervals, [50, 100, 200, 400, 500, 500, 500])
-  heartbeat.shouldShutDown = true
-  await time.run(2000)
-  await left
-})
+t.test(
+  'during a controlled shutdown, the interval between heartbeats starts at 50 ms and grows to 500 ms',
+  async (t) => {
+    const { lifecycle, heartbeat, shutdownHeartbeats, time } = createLifecycle()
+    const joined = lifecycle.register([]).then(() => lifecycle.unfence())
+    await time.run(100)
+    await joined
+    const left = lifecycle.controlledShutdown(60_000)
+    await time.run(2500)
+    const intervals = shutdownHeartbeats.slice(1).map((atMs, i) => Math.round(atMs - shutdownHeartbeats[i]!))
+    t.strictSame(intervals, [50, 100, 200, 400, 500, 500, 500])
+    heartbeat.shouldShutDown = true
+    await time.run(2000)
+    await left
+  },
+)

@@ -100,7 +100,7 @@ t.test('creating and deleting a topic of 3,000 partitions does not block the eve
   t.ok(isSettled)
 })
 
-t.test('close drops metadata changes that have not been applied yet', async (t) => {
+t.test('closing the publisher drops metadata changes that have not been applied yet', async (t) => {
   const { publisher, events, turn, soon } = createPublisher()
   publisher.publish(...creation(3000))
   publisher.close()
@@ -112,7 +112,7 @@ t.test('close drops metadata changes that have not been applied yet', async (t) 
 })
 
 t.test(
-  'closing the publisher applies the pending deletions, and leaves other metadata changes to the next start',
+  'closing the publisher applies the pending partition deletions, and leaves other metadata changes to the next start of the broker',
   (t) => {
     const { publisher, events, turn, soon } = createPublisher()
     const created = creation(300)

@@ -79,62 +79,70 @@ t.test(
   },
 )
 
-t.test('with high latency between brokers, the offsets of many transactions are committed together', async (t) => {
-  const c = await scenario(t, {
-    controllers: 1,
-    config: { 'transaction.state.log.num.partitions': '1' },
-    topics: {
-      __transaction_state: { replicas: [[1, 2]] },
-      __consumer_offsets: { replicas: [[2, 1]] },
-      orders: { replicas: [[2]] },
-    },
-  })
-  const producers = []
-  for (let index = 0; index < 30; index++) producers.push(await producerOf(c, `producer-${index}`))
-  for (const link of ['n1 n2', 'n2 n1']) c.world.extraLatencyMs.set(link, 20)
-  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: null }] }]
-  const startMs = c.world.time.monotonicMs()
-  const transactions = producers.map(async (producer) => {
-    const client = c.workload.client(producer.transactionalId)
-    const [commit, end] = [
-      { ...producer, groupId: 'g', topics },
-      { ...producer, committed: true },
-    ]
-    const committed = await client.request({ host: 'n2', port: 9092 }, API_KEY.TXN_OFFSET_COMMIT, commit, {
-      version: 5,
+t.test(
+  'with high latency between brokers, the offset commits of many transactions are replicated together rather than one after another',
+  async (t) => {
+    const c = await scenario(t, {
+      controllers: 1,
+      config: { 'transaction.state.log.num.partitions': '1' },
+      topics: {
+        __transaction_state: { replicas: [[1, 2]] },
+        __consumer_offsets: { replicas: [[2, 1]] },
+        orders: { replicas: [[2]] },
+      },
     })
-    const ended = await client.request({ host: 'n1', port: 9092 }, API_KEY.END_TXN, end, { version: 5 })
-    return [committed.topics[0]!.partitions[0]!.errorCode, ended.errorCode]
-  })
-  t.same(new Set((await c.outcome(Promise.all(transactions))).flat()), new Set([NONE]))
-  await c.until(() => c.replica(2, '__consumer_offsets').lastStableOffset === 60, 'all markers are replicated')
-  t.ok(c.world.time.monotonicMs() - startMs < 1200, 'one batch at a time would take 60 round trips of 40 ms')
-})
+    const producers = []
+    for (let index = 0; index < 30; index++) producers.push(await producerOf(c, `producer-${index}`))
+    for (const link of ['n1 n2', 'n2 n1']) c.world.extraLatencyMs.set(link, 20)
+    const topics = [
+      { name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: null }] },
+    ]
+    const startMs = c.world.time.monotonicMs()
+    const transactions = producers.map(async (producer) => {
+      const client = c.workload.client(producer.transactionalId)
+      const [commit, end] = [
+        { ...producer, groupId: 'g', topics },
+        { ...producer, committed: true },
+      ]
+      const committed = await client.request({ host: 'n2', port: 9092 }, API_KEY.TXN_OFFSET_COMMIT, commit, {
+        version: 5,
+      })
+      const ended = await client.request({ host: 'n1', port: 9092 }, API_KEY.END_TXN, end, { version: 5 })
+      return [committed.topics[0]!.partitions[0]!.errorCode, ended.errorCode]
+    })
+    t.same(new Set((await c.outcome(Promise.all(transactions))).flat()), new Set([NONE]))
+    await c.until(() => c.replica(2, '__consumer_offsets').lastStableOffset === 60, 'all markers are replicated')
+    t.ok(c.world.time.monotonicMs() - startMs < 1200, 'one batch at a time would take 60 round trips of 40 ms')
+  },
+)
 
-t.test('with high latency between controllers, the topics of many requests are committed together', async (t) => {
-  const c = await scenario(t, {
-    brokers: 1,
-    controllers: 3,
-    topics: {},
-    config: { 'auto.create.topics.enable': 'true' },
-  })
-  const { id } = c.active
-  for (const other of c.voters) c.world.extraLatencyMs.set(`n${id} n${other}`, 200)
-  const names = (prefix: string) => Array.from({ length: 20 }, (_, index) => `${prefix}-${index}`)
-  const startMs = c.world.time.monotonicMs()
-  const topics = names('missing').map((name) => ({ name }))
-  const metadata = await c.ask(1, API_KEY.METADATA, { topics, allowAutoTopicCreation: true }, { version: 9 })
-  t.same(new Set(metadata.topics.map(({ errorCode }) => errorCode)), new Set([NONE]))
-  const forwarded = names('forwarded').map((name) => {
-    const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
-    return c.workload
-      .client(name)
-      .request({ host: 'n1', port: 9092 }, API_KEY.CREATE_TOPICS, { topics, timeoutMs: 30_000 })
-  })
-  const responses = await c.outcome(Promise.all(forwarded))
-  t.same(new Set(responses.map(({ topics }) => topics[0]!.errorCode)), new Set([NONE]))
-  t.ok(c.world.time.monotonicMs() - startMs < 3000, 'each of the two steps would take 20 commits of 200 ms')
-})
+t.test(
+  'with high latency between controllers, many topic creations are committed to the metadata log together rather than one after another',
+  async (t) => {
+    const c = await scenario(t, {
+      brokers: 1,
+      controllers: 3,
+      topics: {},
+      config: { 'auto.create.topics.enable': 'true' },
+    })
+    const { id } = c.active
+    for (const other of c.voters) c.world.extraLatencyMs.set(`n${id} n${other}`, 200)
+    const names = (prefix: string) => Array.from({ length: 20 }, (_, index) => `${prefix}-${index}`)
+    const startMs = c.world.time.monotonicMs()
+    const topics = names('missing').map((name) => ({ name }))
+    const metadata = await c.ask(1, API_KEY.METADATA, { topics, allowAutoTopicCreation: true }, { version: 9 })
+    t.same(new Set(metadata.topics.map(({ errorCode }) => errorCode)), new Set([NONE]))
+    const forwarded = names('forwarded').map((name) => {
+      const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }]
+      return c.workload
+        .client(name)
+        .request({ host: 'n1', port: 9092 }, API_KEY.CREATE_TOPICS, { topics, timeoutMs: 30_000 })
+    })
+    const responses = await c.outcome(Promise.all(forwarded))
+    t.same(new Set(responses.map(({ topics }) => topics[0]!.errorCode)), new Set([NONE]))
+    t.ok(c.world.time.monotonicMs() - startMs < 3000, 'each of the two steps would take 20 commits of 200 ms')
+  },
+)
 
 t.test('a follower reconnects when its connection to the leader goes silent without being closed', async (t) => {
   const c = await scenario(t, { controllers: 1 })

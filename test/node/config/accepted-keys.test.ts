@@ -19,16 +19,19 @@ const OWN_DEFAULTS = [
 
 const describe = ({ type, default: value, update, format }: ConfigKey) => ({ type, default: format(value), update })
 
-t.test('every public key of Apache Kafka 4.4 exists with its type, default and update mode', async (t) => {
-  const brokerKeys: ConfigTable = { ...brokerConfig, ...acceptedKeys() }
-  for (const { name, type, default: value, update } of keysOf(BROKER_KEYS)) {
-    const key = brokerKeys[name]
-    const expected = { type, default: OWN_DEFAULTS.includes(name) ? key?.format(key.default) : value, update }
-    t.strictSame(key && describe(key), expected, name)
-  }
-  for (const { name, type, default: value } of keysOf(TOPIC_KEYS))
-    t.match(topicConfig[name as keyof typeof topicConfig] ?? {}, { type, update: 'cluster-wide' }, `${name}=${value}`)
-})
+t.test(
+  'every public config key of Apache Kafka 4.4 is defined here with the same type, default and update mode',
+  async (t) => {
+    const brokerKeys: ConfigTable = { ...brokerConfig, ...acceptedKeys() }
+    for (const { name, type, default: value, update } of keysOf(BROKER_KEYS)) {
+      const key = brokerKeys[name]
+      const expected = { type, default: OWN_DEFAULTS.includes(name) ? key?.format(key.default) : value, update }
+      t.strictSame(key && describe(key), expected, name)
+    }
+    for (const { name, type, default: value } of keysOf(TOPIC_KEYS))
+      t.match(topicConfig[name as keyof typeof topicConfig] ?? {}, { type, update: 'cluster-wide' }, `${name}=${value}`)
+  },
+)
 
 t.test('each config key is either used or listed as accepted without effect', async (t) => {
   for (const [name, key] of Object.entries(acceptedKeys())) {

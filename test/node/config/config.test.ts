@@ -80,15 +80,18 @@ t.test('a misspelt key causes a warning that suggests the most similar key', asy
   ])
 })
 
-t.test('keys of plug-ins and variables of other programs cause no warning', async (t) => {
-  const quiet = (file: Record<string, string>, environment = {}) =>
-    t.strictSame(resolveConfig({ file, environment }).warnings, [], Object.keys({ ...file, ...environment }).join())
-  quiet({ 'listener.name.external.scram-sha-512.sasl.jaas.config': 'x' })
-  quiet({ 'listener.name.external.acme.tenant': 'x' })
-  // There is no warning for the environment variables of clients, or for the variables that Kubernetes sets for a
-  // service named kafka.
-  quiet({}, { KAFKA_BOOTSTRAP_SERVERS: 'a:1', KAFKA_PORT_9092_TCP_ADDR: '10.0.0.1', KAFKA_SERVICE_HOST: '10.0.0.1' })
-})
+t.test(
+  'no warning is given for the config keys of plug-ins or for the environment variables of other programs',
+  async (t) => {
+    const quiet = (file: Record<string, string>, environment = {}) =>
+      t.strictSame(resolveConfig({ file, environment }).warnings, [], Object.keys({ ...file, ...environment }).join())
+    quiet({ 'listener.name.external.scram-sha-512.sasl.jaas.config': 'x' })
+    quiet({ 'listener.name.external.acme.tenant': 'x' })
+    // There is no warning for the environment variables of clients, or for the variables that Kubernetes sets for a
+    // service named kafka.
+    quiet({}, { KAFKA_BOOTSTRAP_SERVERS: 'a:1', KAFKA_PORT_9092_TCP_ADDR: '10.0.0.1', KAFKA_SERVICE_HOST: '10.0.0.1' })
+  },
+)
 
 t.test('settings without effect are named in one warning, unless they have their default value', async (t) => {
   const warningsOf = (file: Record<string, string>) => resolveConfig({ file }).warnings
@@ -127,7 +130,7 @@ t.test('an invalid value is an error that names the key', async (t) => {
   }
 })
 
-t.test('invalid combinations of values are refused', async (t) => {
+t.test('invalid combinations of config values are refused', async (t) => {
   const refused = (file: Record<string, string>, message: RegExp) =>
     t.throws(() => resolveConfig({ file }), { name: 'ConfigError', message })
   refused({ 'group.consumer.session.timeout.ms': '100000' }, /^group\.consumer\.session.*from 45000 to 60000$/)
@@ -309,7 +312,7 @@ t.test('an .env file is read as the variables that it sets', async (t) => {
 })
 
 t.test(
-  'enabling odradek.controls.enable together with an authorizer but without a token warns that the controls ignore ACLs',
+  'with odradek.controls.enable and an authorizer but no odradek.controls.token, a warning says that the test controls ignore ACLs',
   async (t) => {
     const controls = { 'odradek.admin.listener': '0', 'odradek.controls.enable': 'true' }
     const file = { ...controls, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }

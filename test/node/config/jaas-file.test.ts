@@ -51,7 +51,7 @@ t.test('a listener takes its users from its own section of the JAAS file, or els
   t.strictSame(saslWith(TEXT, key).users[1], { dave: 'd' }, 'a key takes precedence')
 })
 
-t.test('a command takes its login from the section KafkaClient', async (t) => {
+t.test('a command-line tool takes its credentials from the KafkaClient section of the JAAS file', async (t) => {
   writeFileSync(path, TEXT)
   const file = jaasFileIn(`${OPTION} -Dnode.password=n`)
   t.strictSame(clientCredentials({ 'sasl.mechanism': 'PLAIN' }, file), {
@@ -61,7 +61,7 @@ t.test('a command takes its login from the section KafkaClient', async (t) => {
   })
 })
 
-t.test('KAFKA_OPTS may name the file with quotation marks, a second equals sign or a URL', async (t) => {
+t.test('the JAAS file option in KAFKA_OPTS may use quotation marks, a second equals sign or a file: URL', async (t) => {
   const property = '-Djava.security.auth.login.config'
   for (const option of [
     `${property}=/a`,

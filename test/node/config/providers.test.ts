@@ -40,7 +40,7 @@ const passwordOf = (text: string, more: Texts = {}) =>
   resolved({ 'ssl.key.password': text, ...more }).values['ssl.key.password']
 
 t.test(
-  'config providers read values from a properties file, a directory or a variable, however the file was saved',
+  'config providers read values from a properties file, a directory or an environment variable, whatever text encoding a file has',
   async (t) => {
     for (const name of ['plain', 'marked', 'utf16'])
       t.equal(passwordOf(reference('file', join(allowed, name), 'store')), 'hush')
@@ -66,7 +66,7 @@ t.test(
 )
 
 t.test(
-  'an unresolvable config provider reference stops the start, and the error gives key and reason but no secret',
+  'a config provider reference that cannot be resolved makes startup fail, and the error gives the key and the reason but no secret',
   async (t) => {
     symlinkSync(outside, join(allowed, 'link'), 'junction')
     const limits = {

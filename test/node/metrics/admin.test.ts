@@ -54,7 +54,7 @@ t.test('without odradek.admin.listener there is no server for metrics', async (t
   t.equal(broker.adminAddress, undefined)
 })
 
-t.test('a node serves its metrics with the names that dashboards use', async (t) => {
+t.test('a node serves its metrics under the names that Kafka dashboards expect', async (t) => {
   const broker = await started(t, { 'odradek.admin.listener': '127.0.0.1:0', 'odradek.metrics.partitions': 'true' })
   const wire = await Wire.open(broker.listeners[0]!.advertised.port)
   t.teardown(() => wire.close())
@@ -143,7 +143,7 @@ t.test('the metrics report the numbers of consumer groups, committed offsets and
   t.ok(metrics.get('kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"}')! > 0)
 })
 
-t.test('the server answers /health, and refuses other paths and methods', async (t) => {
+t.test('the admin server answers /health, and refuses unknown paths and unsupported methods', async (t) => {
   const broker = await started(t, { 'odradek.admin.listener': '0' })
   const { port } = broker.adminAddress!
   const get = (path: string, options = {}) => fetch(`http://127.0.0.1:${port}${path}`, options)
@@ -156,7 +156,7 @@ t.test('the server answers /health, and refuses other paths and methods', async 
   await t.rejects(get('/health'), 'the server stops with the node')
 })
 
-t.test('the error for a port in use names the address', async (t) => {
+t.test('if the port of the admin listener is in use, the error names the address', async (t) => {
   const broker = await started(t, { 'odradek.admin.listener': '0' })
   const taken = `127.0.0.1:${broker.adminAddress!.port}`
   await t.rejects(started(t, { 'odradek.admin.listener': taken }), { code: 'EADDRINUSE', message: new RegExp(taken) })

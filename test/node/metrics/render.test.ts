@@ -2,7 +2,7 @@ import t from 'tap'
 import { counter, gauge } from '../../../src/base/metrics.ts'
 import { renderMetrics } from '../../../src/node/metrics/render.ts'
 
-t.test('labels are escaped, and samples with equal labels become one series', async (t) => {
+t.test('metric labels are escaped, and samples with equal labels are added up into one series', async (t) => {
   const samples = [
     { value: 1, labels: { a: 'x', b: '"\\\n' } },
     { value: 2, labels: { a: 'x', b: '"\\\n' } },
@@ -22,7 +22,7 @@ t.test('labels are escaped, and samples with equal labels become one series', as
   ])
 })
 
-t.test('the event loop runs while many samples are written', async (t) => {
+t.test('rendering many metric samples does not block the event loop', async (t) => {
   await renderMetrics([])
   let read = 0
   let readBeforeOtherWork = 0

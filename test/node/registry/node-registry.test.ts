@@ -14,7 +14,7 @@ const LISTENER = 'odradek.schema.registry.listener'
 const USERS = 'odradek.schema.registry.users'
 
 t.test(
-  'schema files are registered at the start and after a reset, and a snapshot includes schemas registered later',
+  'schema files are registered at startup and after broker.reset(), and broker.snapshot() also saves schemas that were registered since startup',
   async (t) => {
     const folder = t.testdir()
     const invoice = '{"type":"record","name":"Invoice",\r\n"fields":[{"name":"order","type":["null","Order"]}]}'
@@ -78,7 +78,7 @@ t.test('invalid schema registry options are refused with an error that gives the
 })
 
 t.test(
-  'other machines reach the registry only with a login and TLS, unless a config key lifts that requirement',
+  'the schema registry may be exposed to other machines only with authentication and TLS, unless odradek.schema.registry.unprotected is set',
   async (t) => {
     const resolve = (flags: Record<string, string>) => () => resolveConfig({ flags })
     t.throws(resolve({ [LISTENER]: '0.0.0.0:8081' }), { message: /set odradek\.schema\.registry\.users and begin/ })

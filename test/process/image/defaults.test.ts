@@ -96,7 +96,7 @@ t.test('a variable with Bitnami’s prefix overrides the same variable without i
 })
 
 t.test(
-  'the data is stored at the volume path of another Kafka image, unless this image’s own volume has data',
+  'if a volume is mounted at the data path of another Kafka image, the data is stored there, unless this image’s own volume already has data',
   async (t) => {
     const dirs = (situation: Situation, variables = {}) => started(variables, situation).values['log.dirs']
     t.same(dirs({}), [VOLUME])
@@ -171,26 +171,32 @@ t.test(
   },
 )
 
-t.test('client certificates are required where Bitnami’s image requires them', async (t) => {
-  const tls = { KAFKA_CFG_LISTENERS: 'SSL://:9093' }
-  const files = { '/bitnami/kafka/config/certs/kafka.keystore.jks': '' }
-  const clientAuth = (variables: Record<string, string>, situation?: Situation) =>
-    started({ ...tls, ...variables }, situation).values['ssl.client.auth']
-  t.equal(clientAuth({}, { files }), 'required')
-  t.equal(clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'required' }), 'required')
-  t.equal(clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'none' }, { files }), 'none')
-  t.equal(clientAuth({ KAFKA_CFG_SSL_CLIENT_AUTH: 'requested' }, { files }), 'requested')
-  t.equal(clientAuth({}), 'none', 'the other images keep the default of Apache Kafka')
-  const { ofListeners } = started({ ...tls, KAFKA_TLS_SSL_CLIENT_AUTH: 'required' })
-  t.equal(ofListeners.get('listener.name.ssl.ssl.client.auth'), 'required')
-})
+t.test(
+  'client certificates are required with the same variables and key store files that make Bitnami’s image require them',
+  async (t) => {
+    const tls = { KAFKA_CFG_LISTENERS: 'SSL://:9093' }
+    const files = { '/bitnami/kafka/config/certs/kafka.keystore.jks': '' }
+    const clientAuth = (variables: Record<string, string>, situation?: Situation) =>
+      started({ ...tls, ...variables }, situation).values['ssl.client.auth']
+    t.equal(clientAuth({}, { files }), 'required')
+    t.equal(clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'required' }), 'required')
+    t.equal(clientAuth({ KAFKA_TLS_CLIENT_AUTH: 'none' }, { files }), 'none')
+    t.equal(clientAuth({ KAFKA_CFG_SSL_CLIENT_AUTH: 'requested' }, { files }), 'requested')
+    t.equal(clientAuth({}), 'none', 'the other images keep the default of Apache Kafka')
+    const { ofListeners } = started({ ...tls, KAFKA_TLS_SSL_CLIENT_AUTH: 'required' })
+    t.equal(ofListeners.get('listener.name.ssl.ssl.client.auth'), 'required')
+  },
+)
 
-t.test('the users of Bitnami’s image may log in, whatever their passwords contain', async (t) => {
-  const variables = { KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_CLIENT_USERS: 'a@x,b' }
-  const password = '"; user_c="\\'
-  const { ofListeners, scramUsers } = started({ ...variables, KAFKA_CLIENT_PASSWORDS: `one,${password}` })
-  const { options } = parseJaas(ofListeners.get('listener.name.sasl_plaintext.plain.sasl.jaas.config')!)
-  t.same(Object.fromEntries(options), { 'user_a@x': 'one', user_b: password })
-  t.same(scramUsers, { 'a@x': 'one', b: password })
-  t.throws(() => started(variables), { message: /one password for each user/ })
-})
+t.test(
+  'users that are defined by the variables of Bitnami’s image can log in, whatever characters their passwords contain',
+  async (t) => {
+    const variables = { KAFKA_CFG_LISTENERS: 'SASL_PLAINTEXT://:9092', KAFKA_CLIENT_USERS: 'a@x,b' }
+    const password = '"; user_c="\\'
+    const { ofListeners, scramUsers } = started({ ...variables, KAFKA_CLIENT_PASSWORDS: `one,${password}` })
+    const { options } = parseJaas(ofListeners.get('listener.name.sasl_plaintext.plain.sasl.jaas.config')!)
+    t.same(Object.fromEntries(options), { 'user_a@x': 'one', user_b: password })
+    t.same(scramUsers, { 'a@x': 'one', b: password })
+    t.throws(() => started(variables), { message: /one password for each user/ })
+  },
+)

@@ -61,7 +61,7 @@ t.test('a backslash at the end of a line continues it', async (t) => {
   t.same(read('\\\n b=2'), [['b', '2']])
 })
 
-t.test('escapes are decoded, and malformed unicode escapes refused', async (t) => {
+t.test('escape sequences are decoded, and malformed Unicode escapes are refused', async (t) => {
   t.same(read('k\\=e\\ y\\:=v\\t\\n\\r\\f\\\\ \\u00e4\\u20AC\\q\\"'), [['k=e y:', 'v\t\n\r\f\\ ä€q"']])
   t.same(read('a=\\uD83D\\uDE00'), [['a', '😀']])
   for (const bad of ['a=\\u12', 'a=\\u12g4', '\\u=1']) t.throws(() => read(bad), DecodeError)
@@ -82,7 +82,7 @@ t.test('written properties are ASCII and are read back unchanged', async () => {
   )
 })
 
-t.test('arbitrary text is either parsed as properties or throws DecodeError', async () => {
+t.test('parsing arbitrary text as properties either succeeds or throws DecodeError', async () => {
   fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'\\\n\r =:#!\tu0aF') }), (text) => {
       try {

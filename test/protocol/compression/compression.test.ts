@@ -73,28 +73,31 @@ for (const codec of CODECS) {
   })
 
   if (codec === Codec.NONE) continue
-  t.test(`${codecName(codec)}: damaged data throws only protocol errors`, async () => {
-    const compressed = compress(codec, TEXT)
-    const read = (data: Buffer) => {
-      try {
-        decompress(codec, data, { maxBytes: 100_000 })
-        return true
-      } catch (error) {
-        const found = (error as { code?: unknown }).code
-        return found === ErrorCode.UNKNOWN_SERVER_ERROR || found === ErrorCode.MESSAGE_TOO_LARGE
+  t.test(
+    `${codecName(codec)}: decompressing damaged data either succeeds or throws an error with a Kafka error code`,
+    async () => {
+      const compressed = compress(codec, TEXT)
+      const read = (data: Buffer) => {
+        try {
+          decompress(codec, data, { maxBytes: 100_000 })
+          return true
+        } catch (error) {
+          const found = (error as { code?: unknown }).code
+          return found === ErrorCode.UNKNOWN_SERVER_ERROR || found === ErrorCode.MESSAGE_TOO_LARGE
+        }
       }
-    }
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => read(Buffer.from(bytes))))
-    fc.assert(
-      fc.property(fc.nat(compressed.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
-        const damaged = Buffer.from(compressed)
-        damaged[at]! ^= flip
-        return read(damaged)
-      }),
-      { numRuns: 300 },
-    )
-    fc.assert(fc.property(fc.nat(compressed.length - 1), (length) => read(compressed.subarray(0, length))))
-  })
+      fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => read(Buffer.from(bytes))))
+      fc.assert(
+        fc.property(fc.nat(compressed.length - 1), fc.integer({ min: 1, max: 255 }), (at, flip) => {
+          const damaged = Buffer.from(compressed)
+          damaged[at]! ^= flip
+          return read(damaged)
+        }),
+        { numRuns: 300 },
+      )
+      fc.assert(fc.property(fc.nat(compressed.length - 1), (length) => read(compressed.subarray(0, length))))
+    },
+  )
 
   t.test(`${codecName(codec)}: truncated data is refused`, async (t) => {
     const compressed = compress(codec, LARGE)
@@ -108,7 +111,7 @@ t.test('a higher level compresses better', async (t) => {
   t.ok(compress(Codec.ZSTD, LARGE, { level: -50 }).length > compress(Codec.ZSTD, LARGE, { level: 19 }).length)
 })
 
-t.test('the gzip header is that of Java at every level', async (t) => {
+t.test('at every compression level, the gzip header is the same as the header that Java writes', async (t) => {
   for (const level of [-1, 1, 6, 9]) {
     const member = compress(Codec.GZIP, TEXT, { level })
     t.equal(member.subarray(0, 10).toString('hex'), '1f8b08000000000000ff')
@@ -145,16 +148,19 @@ t.test('a snappy block that claims gigabytes is refused without allocating them'
   t.throws(() => decompress(Codec.SNAPPY, negative), code(ErrorCode.UNKNOWN_SERVER_ERROR))
 })
 
-t.test('lz4 frames have a correct header checksum, except for magic 0 as in old clients', async (t) => {
-  t.equal(compress(Codec.LZ4, Buffer.alloc(0)).toString('hex'), '04224d18 60 40 82 00000000'.replaceAll(' ', ''))
-  const right = compress(Codec.LZ4, TEXT, { magic: 1 })
-  const mistaken = compress(Codec.LZ4, TEXT, { magic: 0 })
-  t.equal(right[6], 0x82)
-  t.equal(mistaken[6], (xxhash32(hex('04224d186040')) >>> 8) & 0xff)
-  t.ok(decompress(Codec.LZ4, mistaken, { magic: 0 }).equals(TEXT))
-  t.ok(decompress(Codec.LZ4, right, { magic: 0 }).equals(TEXT), 'not verified for magic 0')
-  t.throws(() => decompress(Codec.LZ4, mistaken, { magic: 1 }), code(ErrorCode.UNKNOWN_SERVER_ERROR))
-})
+t.test(
+  'lz4 frames have a correct header checksum, but frames for magic 0 have the incorrect checksum that old clients write',
+  async (t) => {
+    t.equal(compress(Codec.LZ4, Buffer.alloc(0)).toString('hex'), '04224d18 60 40 82 00000000'.replaceAll(' ', ''))
+    const right = compress(Codec.LZ4, TEXT, { magic: 1 })
+    const mistaken = compress(Codec.LZ4, TEXT, { magic: 0 })
+    t.equal(right[6], 0x82)
+    t.equal(mistaken[6], (xxhash32(hex('04224d186040')) >>> 8) & 0xff)
+    t.ok(decompress(Codec.LZ4, mistaken, { magic: 0 }).equals(TEXT))
+    t.ok(decompress(Codec.LZ4, right, { magic: 0 }).equals(TEXT), 'not verified for magic 0')
+    t.throws(() => decompress(Codec.LZ4, mistaken, { magic: 1 }), code(ErrorCode.UNKNOWN_SERVER_ERROR))
+  },
+)
 
 t.test('lz4 blocks that do not shrink are stored uncompressed', async (t) => {
   const frame = compress(Codec.LZ4, hex('00112233'))
@@ -250,7 +256,7 @@ t.test(
 
 const decompressZstd = (data: Buffer, maxBytes: number) => decompress(Codec.ZSTD, data, { maxBytes })
 
-t.test('concatenated zstd frames are decompressed, also frames from the WebAssembly encoder', async (t) => {
+t.test('concatenated zstd frames are decompressed, including frames from the WebAssembly encoder', async (t) => {
   const frames = [compress(Codec.ZSTD, LARGE), hex('502a4d18 03000000 010203'), compressZstdWasm(TEXT, -5)]
   t.ok(decompressZstd(Buffer.concat(frames), 1e9).equals(Buffer.concat([LARGE, TEXT])))
 })

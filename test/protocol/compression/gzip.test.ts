@@ -24,7 +24,7 @@ t.test('gzip data is decoded whether or not it fits the reused output buffer', a
 })
 
 t.test(
-  'damaged gzip data gets the verdict of gunzipSync, and does not affect the data that is decoded next',
+  'damaged gzip data gives the same result or error as with gunzipSync, and does not affect the data that is decoded next',
   async (t) => {
     const text = textOf(200)
     const whole = gzipSync(text)

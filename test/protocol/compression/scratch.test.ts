@@ -93,11 +93,14 @@ t.test('decoding random bytes neither changes earlier output nor exceeds the out
   t.ok(decodable > 100)
 })
 
-t.test('the snappy decoder reads 4-byte lengths and distances, which the package never writes', async (t) => {
-  const block = Buffer.from('0d' + 'fc02000000616263' + '2703000000', 'hex')
-  t.equal(withoutPackages(() => decompressToScratch(Codec.SNAPPY, block))?.toString(), 'abcabcabcabca')
-  t.throws(() => decompressToScratch(Codec.SNAPPY, Buffer.from('01fcffffffff61', 'hex')), /snappy/)
-})
+t.test(
+  'the snappy decoder reads 4-byte lengths and distances, which the snappy npm package never writes',
+  async (t) => {
+    const block = Buffer.from('0d' + 'fc02000000616263' + '2703000000', 'hex')
+    t.equal(withoutPackages(() => decompressToScratch(Codec.SNAPPY, block))?.toString(), 'abcabcabcabca')
+    t.throws(() => decompressToScratch(Codec.SNAPPY, Buffer.from('01fcffffffff61', 'hex')), /snappy/)
+  },
+)
 
 t.test('the scratch buffer for decompression holds 8 MiB of output, and not one byte more', async (t) => {
   for (const codec of [...CODECS, Codec.GZIP, Codec.ZSTD]) {

@@ -86,7 +86,7 @@ const ACCEPTED: Case[] = [
   ['gzip with a few empty members', Codec.GZIP, SMALL, join(emptyMembers(3), gzipSync(SMALL))],
 ]
 
-/** Returns a batch of one record with this compressed data. */
+/** Returns a batch that claims one record and has `data` as its compressed records. */
 function batchOf(codec: Codec, data: Buffer): BatchView {
   const bytes = join(batchWith(letters(0)).subarray(0, HEADER_BYTES), data)
   bytes.writeInt32BE(bytes.length - 12, 8)
@@ -110,7 +110,7 @@ function checkAccepted(t: Test, [name, codec, plain, data]: Case): void {
   t.doesNotThrow(() => verify(codec, data), name)
 }
 
-t.test('compressed data that the Java client cannot read is refused from a producer', async (t) => {
+t.test('compressed data from a producer is refused if the Java client could not read it', async (t) => {
   for (const one of REFUSED) checkRefused(t, one)
 })
 

@@ -46,16 +46,20 @@ function flipped(frame: Buffer, bit: number): Buffer {
   return copy
 }
 
-t.test("Node's zstd decodes valid frames of every size without the WebAssembly", options, async (t) => {
-  for (const bytes of [0, 1, 255, 256, 16_384, 16_385, 70_000, 2 ** 20, 2 ** 21 + 1]) {
-    const text = textOf(bytes)
-    const decodes = (frame: Buffer) => canDecodeNatively(frame) && joined(nativePieces(frame, true)).equals(text)
-    t.ok(framesOf(text, 1).every(decodes), `${bytes} bytes`)
-  }
-})
+t.test(
+  "Node's zstd decodes valid frames of every size without falling back to the WebAssembly decoder",
+  options,
+  async (t) => {
+    for (const bytes of [0, 1, 255, 256, 16_384, 16_385, 70_000, 2 ** 20, 2 ** 21 + 1]) {
+      const text = textOf(bytes)
+      const decodes = (frame: Buffer) => canDecodeNatively(frame) && joined(nativePieces(frame, true)).equals(text)
+      t.ok(framesOf(text, 1).every(decodes), `${bytes} bytes`)
+    }
+  },
+)
 
 t.test(
-  'both zstd decoders give the same verdict on a frame that is cut or has more bytes after it',
+  'the native and the WebAssembly zstd decoder give the same result or error for a frame that is truncated or followed by extra bytes',
   options,
   async (t) => {
     for (const frame of framesOf(textOf(100), 3)) {
@@ -67,7 +71,7 @@ t.test(
 )
 
 t.test(
-  'both zstd decoders give the same verdict if a bit outside of a Huffman stream is flipped',
+  'the native and the WebAssembly zstd decoder give the same result or error if a bit outside of a Huffman stream is flipped',
   options,
   async (t) => {
     // At a negative level, libzstd stores the literals without Huffman coding.
@@ -79,18 +83,22 @@ t.test(
   },
 )
 
-t.test('a frame that breaks after its first MiB yields no byte twice before it is refused', options, async (t) => {
-  const text = textOf(3 * 2 ** 20)
-  const frame = framesOf(text, 1)[3]!
-  const pieces: Buffer[] = []
-  t.throws(() => {
-    for (const piece of zstdPieces(flipped(frame, 8 * frame.length - 1), false)) pieces.push(Buffer.from(piece))
-  }, /cannot decompress zstd/)
-  t.ok(joined(pieces).equals(text.subarray(0, 2 * 2 ** 20)))
-})
+t.test(
+  'if a zstd frame is damaged after its first MiB of output, the decoder does not repeat any output before it throws',
+  options,
+  async (t) => {
+    const text = textOf(3 * 2 ** 20)
+    const frame = framesOf(text, 1)[3]!
+    const pieces: Buffer[] = []
+    t.throws(() => {
+      for (const piece of zstdPieces(flipped(frame, 8 * frame.length - 1), false)) pieces.push(Buffer.from(piece))
+    }, /cannot decompress zstd/)
+    t.ok(joined(pieces).equals(text.subarray(0, 2 * 2 ** 20)))
+  },
+)
 
 t.test(
-  "a damaged Huffman stream that Node's zstd accepts from a producer can also be read again",
+  "if Node's zstd accepts a damaged Huffman stream when a producer sends it, later reads of that data succeed too",
   options,
   async (t) => {
     t.throws(() => joined(wasmPieces(ODD_ZSTD_FRAME, true)), /cannot decompress zstd/)

@@ -45,7 +45,7 @@ t.test('the header fields of a v2 batch are read', async (t) => {
   t.ok(batch.verifyCrc())
 })
 
-t.test('a batch without a producer id has -1 for producer, epoch and sequences', async (t) => {
+t.test('a batch without a producer has -1 as its producer id, producer epoch and sequence numbers', async (t) => {
   const batch = BatchView.at(golden('v2_log_append'))
   t.same([batch.producerId, batch.producerEpoch, batch.baseSequence, batch.lastSequence], [-1, -1, -1, -1])
   t.notOk(batch.hasProducerId)
@@ -123,7 +123,7 @@ t.test(
   },
 )
 
-t.test('sequence numbers wrap to 0 after the largest', async (t) => {
+t.test('sequence numbers wrap around to 0 after the maximum', async (t) => {
   t.equal(addToSequence(MAX_SEQUENCE, 0), MAX_SEQUENCE)
   t.equal(addToSequence(MAX_SEQUENCE, 1), 0)
   t.equal(addToSequence(MAX_SEQUENCE - 2, 5), 2)
@@ -149,7 +149,7 @@ t.test('consecutive batches may differ in magic, and a truncated last batch is l
   )
 })
 
-t.test('impossible sizes and magics are CORRUPT_MESSAGE', async (t) => {
+t.test('reading a batch with an impossible size or magic byte throws CORRUPT_MESSAGE', async (t) => {
   const broken = (size: number, magic: number, length = 100) => {
     const bytes = Buffer.alloc(length)
     bytes.writeInt32BE(size, BatchField.LENGTH)
@@ -184,7 +184,7 @@ t.test('reading arbitrary bytes as batches either finishes or throws CORRUPT_MES
   )
 })
 
-t.test('64-bit integers are exact within 53 bits, and rounded beyond', async (t) => {
+t.test('64-bit integers are read exactly if they fit in 53 bits, and are rounded otherwise', async (t) => {
   const bytes = Buffer.alloc(8)
   fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => {

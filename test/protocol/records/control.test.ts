@@ -34,7 +34,7 @@ t.test(
   },
 )
 
-t.test('transaction markers have the bytes of Apache Kafka', async (t) => {
+t.test('transaction markers are encoded to the same bytes as in Apache Kafka', async (t) => {
   const commit = buildMarker({
     baseOffset: 99,
     leaderEpoch: 7,
@@ -72,7 +72,7 @@ t.test(
   },
 )
 
-t.test('leader change records have the bytes of Apache Kafka', async (t) => {
+t.test('leader change records are encoded to the same bytes as in Apache Kafka', async (t) => {
   const [record] = readRecords(BatchView.at(golden('leader_change')))
   const batch = buildControlBatch({
     leaderEpoch: 1,

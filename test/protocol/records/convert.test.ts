@@ -12,7 +12,7 @@ const offsetsOf = (set: Buffer) => [...batches(set)].flatMap((entry) => readMess
 const codecsOf = (set: Buffer) => [...batches(set)].map((entry) => entry.codec)
 
 for (const magic of [0, 1] as LegacyMagic[]) {
-  t.test(`v2 batches are converted to magic ${magic} with their codec and without headers`, async (t) => {
+  t.test(`converting v2 batches to magic ${magic} keeps their codec and drops their record headers`, async (t) => {
     for (const name of ['none', 'gzip', 'snappy', 'lz4'] as const) {
       const set = downConvert([golden(`v2_${name}`)], magic)
       t.ok([...batches(set)].every((entry) => entry.verifyCrc() && entry.magic === magic))
@@ -55,7 +55,7 @@ t.test(
 )
 
 t.test(
-  'an uncompressed batch is down-converted from the requested offset on, a compressed batch as a whole',
+  'an uncompressed batch is down-converted from the requested offset on, but a compressed batch is down-converted as a whole',
   async (t) => {
     t.same(offsetsOf(downConvert([golden('v2_none')], 1, { firstOffset: 1003 })), [1003, 1004])
     t.same(offsetsOf(downConvert([golden('v2_gzip')], 1, { firstOffset: 1003 })), [1000, 1001, 1002, 1003, 1004])
@@ -71,24 +71,27 @@ t.test('down-conversion fails if the first data batch uses zstd, and stops befor
   t.same(codecsOf(downConvert([golden('v2_gzip'), golden('v2_zstd'), rest], 1)), [Codec.GZIP])
 })
 
-t.test('a converted response is padded to its announced size with a truncated batch', async (t) => {
-  const whole = downConvert([golden('v2_gzip')], 1)
-  const filled = downConvert([golden('v2_gzip')], 1, { fillToBytes: whole.length + 200 })
-  t.equal(filled.length, whole.length + 200)
-  t.ok(filled.subarray(0, whole.length).equals(whole))
-  t.equal(filled.readBigInt64BE(whole.length), -1n)
-  t.ok(filled.readInt32BE(whole.length + 8) > 200)
-  t.equal([...batches(filled)].length, 1)
-  for (const bytes of [1, 5, 12, 30]) {
-    const little = downConvert([golden('v2_gzip')], 1, { fillToBytes: whole.length + bytes })
-    t.equal(little.length, whole.length + bytes)
-    t.equal([...batches(little)].length, 1)
-  }
-  t.equal(downConvert([golden('v2_gzip')], 1, { fillToBytes: 3 }).length, whole.length)
-})
+t.test(
+  'down-converted records that are shorter than the size announced for the response are padded with an incomplete batch',
+  async (t) => {
+    const whole = downConvert([golden('v2_gzip')], 1)
+    const filled = downConvert([golden('v2_gzip')], 1, { fillToBytes: whole.length + 200 })
+    t.equal(filled.length, whole.length + 200)
+    t.ok(filled.subarray(0, whole.length).equals(whole))
+    t.equal(filled.readBigInt64BE(whole.length), -1n)
+    t.ok(filled.readInt32BE(whole.length + 8) > 200)
+    t.equal([...batches(filled)].length, 1)
+    for (const bytes of [1, 5, 12, 30]) {
+      const little = downConvert([golden('v2_gzip')], 1, { fillToBytes: whole.length + bytes })
+      t.equal(little.length, whole.length + bytes)
+      t.equal([...batches(little)].length, 1)
+    }
+    t.equal(downConvert([golden('v2_gzip')], 1, { fillToBytes: 3 }).length, whole.length)
+  },
+)
 
 t.test(
-  'down-conversion stops after the batch that uses up its byte budget, and refuses a batch that is too large',
+  'down-conversion stops once its byte budget is used up, and refuses a batch that claims 300,000 records with MESSAGE_TOO_LARGE',
   async (t) => {
     const budget = { bytes: 1 }
     t.equal(offsetsOf(downConvert([golden('v2_gzip'), golden('v2_gzip')], 1, { budget })).length, 5)

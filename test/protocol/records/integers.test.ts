@@ -16,7 +16,7 @@ t.test('integers are encoded to the same bytes as by the methods of Buffer', asy
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 1000 }))
 })
 
-t.test('an integer outside of its buffer is an error', async (t) => {
+t.test('reading or writing an integer outside the bounds of the buffer throws RangeError', async (t) => {
   const buffer = Buffer.alloc(8)
   t.throws(() => readInt16(buffer, 7), RangeError)
   t.throws(() => readInt32(buffer, -1), RangeError)

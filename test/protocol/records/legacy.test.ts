@@ -56,19 +56,19 @@ for (const magic of MAGICS) {
     })
   }
 
-  t.test(`magic ${magic}: uncompressed messages have the bytes of the Java client`, async (t) => {
+  t.test(`magic ${magic}: uncompressed messages are encoded to the same bytes as by the Java client`, async (t) => {
     t.equal(buildMessageSet({ magic, records: AT_1000 }).toString('hex'), golden(`v${magic}_none`).toString('hex'))
     t.equal(buildMessageSet({ magic, records: [] }).length, 0)
   })
 
-  t.test(`magic ${magic}: the lz4 frame has the header of the Java client`, async (t) => {
+  t.test(`magic ${magic}: the lz4 frame has the same header that the Java client writes`, async (t) => {
     const frame = (set: Buffer) => readValue(set).subarray(0, 7).toString('hex')
     const readValue = (set: Buffer) => set.subarray(12 + (magic === 0 ? 14 : 22))
     t.equal(frame(buildMessageSet({ magic, codec: Codec.LZ4, records: AT_1000 })), frame(golden(`v${magic}_lz4`)))
   })
 }
 
-t.test('the LogAppendTime of a wrapper applies to all messages in it', async (t) => {
+t.test('the LogAppendTime of a compressed wrapper message applies to all messages inside it', async (t) => {
   const records = read(golden('v1_log_append'))
   t.same(
     records.map((record) => record.offset),
@@ -87,7 +87,7 @@ t.test('the LogAppendTime of a wrapper applies to all messages in it', async (t)
   t.equal(BatchView.at(ours).timestampType, TimestampType.LOG_APPEND_TIME)
 })
 
-/** Returns a compressed wrapper message with any bytes inside. */
+/** Returns a compressed wrapper message whose content is `value`, which need not be a valid message set. */
 function wrapper(magic: LegacyMagic, offset: number, value: Buffer | null, codec: Codec = Codec.GZIP): BatchView {
   const content = value === null ? null : compress(codec, value, { magic: 2 })
   const set = buildMessageSet({ magic, records: [{ offset, timestamp: 5, key: null, value: content }] })
@@ -99,12 +99,15 @@ const inner = (magic: LegacyMagic, offsets: number[]) =>
   buildMessageSet({ magic, records: offsets.map((offset) => ({ offset, timestamp: 1, key: null, value: null })) })
 const offsets = (entry: BatchView) => readMessages(entry).map((record) => record.offset)
 
-t.test('inner offsets are relative to the wrapper in magic 1, and absolute in magic 0', async (t) => {
-  t.same(offsets(wrapper(1, 100, inner(1, [0, 1, 2]))), [98, 99, 100])
-  t.same(offsets(wrapper(1, 100, inner(1, [0, 4]))), [96, 100])
-  t.same(offsets(wrapper(0, 100, inner(0, [98, 99, 100]))), [98, 99, 100])
-  t.same(offsets(wrapper(0, 100, inner(0, [0, 1, 2]))), [0, 1, 2])
-})
+t.test(
+  'the offsets of the messages inside a compressed wrapper message are relative in magic 1, and absolute in magic 0',
+  async (t) => {
+    t.same(offsets(wrapper(1, 100, inner(1, [0, 1, 2]))), [98, 99, 100])
+    t.same(offsets(wrapper(1, 100, inner(1, [0, 4]))), [96, 100])
+    t.same(offsets(wrapper(0, 100, inner(0, [98, 99, 100]))), [98, 99, 100])
+    t.same(offsets(wrapper(0, 100, inner(0, [0, 1, 2]))), [0, 1, 2])
+  },
+)
 
 t.test(
   'a wrapper message whose offset is below its last inner offset is refused, unless its offset is 0',
@@ -114,7 +117,7 @@ t.test(
   },
 )
 
-t.test('invalid wrappers are refused', async (t) => {
+t.test('invalid compressed wrapper messages are refused', async (t) => {
   t.throws(() => readMessages(wrapper(1, 5, null)), invalid, 'no value')
   t.throws(() => readMessages(wrapper(1, 5, Buffer.alloc(0))), invalid, 'empty')
   t.throws(() => readMessages(wrapper(1, 5, inner(1, [0]).subarray(0, -1))), invalid, 'only a truncated message')

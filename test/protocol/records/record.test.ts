@@ -82,7 +82,7 @@ for (const [name, codec] of Object.entries(CODECS)) {
   )
 }
 
-t.test('an uncompressed batch has the bytes of the Java client', async (t) => {
+t.test('an uncompressed batch is encoded to the same bytes as by the Java client', async (t) => {
   t.equal(buildBatch({ ...HEADER, records: RECORDS }).toString('hex'), golden('v2_none').toString('hex'))
   const stamped = buildBatch({
     baseOffset: 5,
@@ -111,7 +111,7 @@ t.test('with LogAppendTime every record has the time of the batch', async (t) =>
   t.equal(scanRecords(batch).maxTimestamp, MAX_TIMESTAMP, 'a scan returns the stored timestamps')
 })
 
-t.test('timestamps are relative to the delete horizon if there is one', async (t) => {
+t.test('in a batch with a delete horizon, record timestamps are stored relative to that horizon', async (t) => {
   const bytes = buildBatch({ records: RECORDS, deleteHorizonMs: 1600000000000 })
   const batch = BatchView.at(bytes)
   t.ok(batch.hasDeleteHorizon)
@@ -119,7 +119,7 @@ t.test('timestamps are relative to the delete horizon if there is one', async (t
   t.same(read(bytes), expected(0))
 })
 
-t.test('a batch with offset gaps keeps its last offset', async (t) => {
+t.test('a batch with offset gaps can have a last offset that is above the offset of its last record', async (t) => {
   const records = [RECORDS[0]!, { ...RECORDS[1]!, offsetDelta: 3 }]
   const batch = BatchView.at(buildBatch({ baseOffset: 10, records, lastOffsetDelta: 6 }))
   t.same(
@@ -135,7 +135,7 @@ t.test('timestamps below -1 are refused', async (t) => {
   t.throws(() => buildBatch({ records: [], deleteHorizonMs: -5 }), failsWith(ErrorCode.UNKNOWN_SERVER_ERROR))
 })
 
-t.test('a batch that lost all records keeps its header', async (t) => {
+t.test('a batch from which all records were removed keeps its header', async (t) => {
   const empty = emptyBatchLike(BatchView.at(golden('v2_gzip')))
   t.equal(empty.length, 61)
   t.equal(empty.subarray(0, 17).toString('hex'), golden('v2_empty').subarray(0, 17).toString('hex'))
@@ -206,7 +206,7 @@ t.test('any negative key length means null', async (t) => {
   t.same([record!.key, record!.value], [null, null])
 })
 
-t.test('arbitrary bytes are either read as records or throw INVALID_RECORD', async () => {
+t.test('reading arbitrary bytes as records either succeeds or throws INVALID_RECORD', async () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.integer({ min: -1, max: 6 }), (bytes, count) => {
       const batch = batchAround(Buffer.from(bytes), count)

@@ -115,7 +115,7 @@ t.test('messages of magic 0 and 1 can be visited, and filtered into a v2 batch',
 })
 
 t.test(
-  'filtering a batch keeps its header and its timestamps beyond 2^53, even if a delete horizon is set',
+  'filtering a batch keeps its header fields, and keeps timestamps above 2^53 exact, even if the filter sets a delete horizon',
   async (t) => {
     const records = [0, 1, 2].map((timestamp) => ({ timestamp, key: null, value: null }))
     const source = buildBatch({ baseOffset: 5, leaderEpoch: 3, producerId: 9, baseSequence: 4, records })
@@ -134,10 +134,13 @@ t.test(
   },
 )
 
-t.test('walkRecords reads a large record in small steps, and refuses a key above the limit', async (t) => {
-  const large = Buffer.alloc(17 * 1024 * 1024)
-  const batchOf = (key: Buffer | null, value: Buffer | null) =>
-    BatchView.at(buildBatch({ codec: Codec.LZ4, records: [{ timestamp: 0, key, value }] }))
-  t.ok(Math.max(...walkRecords(batchOf(null, large), () => {}, { verify: true })) <= 256 * 1024)
-  t.throws(() => walked(batchOf(large, null)), failsWith(ErrorCode.INVALID_RECORD))
-})
+t.test(
+  'walkRecords reads a record with a 17 MiB value in small steps, and refuses a record with a 17 MiB key',
+  async (t) => {
+    const large = Buffer.alloc(17 * 1024 * 1024)
+    const batchOf = (key: Buffer | null, value: Buffer | null) =>
+      BatchView.at(buildBatch({ codec: Codec.LZ4, records: [{ timestamp: 0, key, value }] }))
+    t.ok(Math.max(...walkRecords(batchOf(null, large), () => {}, { verify: true })) <= 256 * 1024)
+    t.throws(() => walked(batchOf(large, null)), failsWith(ErrorCode.INVALID_RECORD))
+  },
+)

@@ -87,15 +87,18 @@ t.test('a tagged field with a wrong size is refused', (t) => {
   t.end()
 })
 
-t.test('a value for a field that the version lacks is refused, unless it is the default or ignorable', (t) => {
-  const value = { id: 1, name: 'a', items: [] }
-  t.throws(() => encode(0, { ...value, added: 3 }), { name: 'EncodeError', message: /added/ })
-  t.throws(() => encode(1, { ...value, gone: true }), EncodeError)
-  t.throws(() => encode(1, { ...value, place: { x: 1 } }), EncodeError)
-  t.equal(encode(0, { ...value, added: -1, hint: 'ignored', place: { x: 0, y: 5 } }), encode(0, value))
-  t.equal(encode(1, { ...value, items: [{ at: 1, note: 'ignored' }] }), encode(1, { ...value, items: [{ at: 1 }] }))
-  t.end()
-})
+t.test(
+  'a value for a field that the version lacks is refused, unless the value is the default or the field is ignorable',
+  (t) => {
+    const value = { id: 1, name: 'a', items: [] }
+    t.throws(() => encode(0, { ...value, added: 3 }), { name: 'EncodeError', message: /added/ })
+    t.throws(() => encode(1, { ...value, gone: true }), EncodeError)
+    t.throws(() => encode(1, { ...value, place: { x: 1 } }), EncodeError)
+    t.equal(encode(0, { ...value, added: -1, hint: 'ignored', place: { x: 0, y: 5 } }), encode(0, value))
+    t.equal(encode(1, { ...value, items: [{ at: 1, note: 'ignored' }] }), encode(1, { ...value, items: [{ at: 1 }] }))
+    t.end()
+  },
+)
 
 t.test('null is refused in versions where the field is not nullable', (t) => {
   t.throws(() => encode(0, { id: 1, name: null, items: [] }), {
@@ -141,7 +144,7 @@ t.test('a records field is decoded and encoded without copying its bytes', (t) =
   t.end()
 })
 
-t.test('generated code contains only valid field names, and escaped defaults', (t) => {
+t.test('the code generator refuses invalid field names, and escapes default values in the generated code', (t) => {
   for (const name of ['a-b', 'a b', '', '1a', 'a}', '__proto__']) {
     const Odd = message('Odd', { versions: [0, 0], flexible: 0 }, { [name]: int8 })
     t.throws(() => compileDecoder(Odd.layout(0)), /not a valid field name/)
@@ -169,7 +172,7 @@ t.test('the TypeScript types of a message are inferred from its definition', (t)
   t.end()
 })
 
-t.test('messages are interpreted where the runtime forbids generating code', (t) => {
+t.test('messages are encoded by an interpreter if the runtime forbids code generation', (t) => {
   const script = `
     const { ProduceRequest } = await import(${JSON.stringify(new URL('../../../protocol/api/00-produce.js', import.meta.url).href)})
     const { Writer } = await import(${JSON.stringify(new URL('../../../protocol/wire/writer.js', import.meta.url).href)})

@@ -171,7 +171,7 @@ t.test('invalid lengths of strings and other variable-size values are refused', 
   t.end()
 })
 
-t.test('large byte values are written by reference, small ones copied', (t) => {
+t.test('a Writer keeps large byte values by reference, and copies small byte values', (t) => {
   const large = Buffer.alloc(BY_REFERENCE_BYTES, 1)
   const small = Buffer.alloc(BY_REFERENCE_BYTES - 1, 2)
   const writer = new Writer()
