@@ -25,7 +25,7 @@ interface Expected {
    * which has one partition.
    */
   readonly committed?: Readonly<Record<string, (readonly [offset: number, key: string, value: string])[]>>
-  /** Committed offsets of the partitions of `orders`. */
+  /** The committed offsets for the partitions of the topic `orders`, keyed by group id. */
   readonly groups: Readonly<Record<string, readonly number[]>>
   /** Some of the configs of each topic. */
   readonly configs: Readonly<Record<string, Readonly<Record<string, string>>>>
@@ -38,7 +38,7 @@ interface Expected {
 const METADATA_VERSIONS: Readonly<Record<string, number>> = { '91ba7a0': 30, '296460b': 30 }
 const CURRENT_METADATA_VERSION = 33
 
-/** Starts one broker, or a cluster if there is a folder for each node. */
+/** Starts a cluster if `dataDir` contains `node-N` folders, and a single broker otherwise. */
 async function start(dataDir: string, schemaRegistry: boolean) {
   const nodes = readdirSync(dataDir).filter((name) => /^node-\d+$/.test(name)).length
   if (nodes === 0) return startBroker({ dataDir, schemaRegistry })

@@ -50,7 +50,7 @@ const PACKAGE_LOADERS = ['protocol/compression/packages.ts']
  * internal topics.
  */
 const CLIENT_USERS = /^src\/(?:cli|console|findings|instruments)\//
-/** Finds code that builds a Kafka request, by its API key as a constant or as a number. */
+/** Matches code that builds a Kafka request. Such code names an API key, either as a constant or as a number. */
 const BUILDS_REQUEST = /\bAPI_KEY\b|\.(?:send|sendOneWay|call)\(\s*\d/
 
 const MAX_HANDLER_LINES = 160
@@ -156,7 +156,7 @@ const NOT_ERASABLE: readonly [what: string, pattern: RegExp][] = [
   ['import =', /^\s*(?:export\s+)?import\s+\w+\s*=/m],
 ]
 
-/** Finds `new Function`, and `Function` called without `new`. */
+/** Returns whether the source calls the `Function` constructor, with or without `new`. */
 function generatesCode(source: string): boolean {
   return /\bnew\s+Function\b|[^.\w]Function\s*\(/.test(codeOf(source, { strings: false }))
 }
@@ -231,32 +231,39 @@ t.test('only one file generates code', async (t) => {
   t.same(generating, ['protocol/schema/compile.ts'])
 })
 
-t.test('the compiler refuses syntax that cannot be erased', async (t) => {
-  const { compilerOptions } = JSON.parse(read('tsconfig.json')) as { compilerOptions: Record<string, unknown> }
-  t.equal(compilerOptions.erasableSyntaxOnly, true)
-})
+t.test(
+  'tsconfig.json sets erasableSyntaxOnly, so the compiler refuses syntax that type stripping cannot remove',
+  async (t) => {
+    const { compilerOptions } = JSON.parse(read('tsconfig.json')) as { compilerOptions: Record<string, unknown> }
+    t.equal(compilerOptions.erasableSyntaxOnly, true)
+  },
+)
 
-t.test('in every folder, the file names for a Kafka API begin with its API key', async (t) => {
-  const numbered = (folder: string) =>
-    filesUnder(folder, /^\d+-.*\.ts$/)
-      .filter((path) => dirname(path) === folder)
-      .map((path) => basename(path).replace(/(\.test)?\.ts$/, ''))
-  const definitions = numbered('protocol/api')
-  t.ok(definitions.length > 80, 'the definitions were found')
-  for (const name of definitions) {
-    const key = Number(name.slice(0, 2))
-    t.match(name, /^\d\d-[a-z0-9-]+$/)
-    t.match(read(`protocol/api/${name}.ts`), new RegExp(`key: ${key}\\b`), `${name} defines key ${key}`)
-  }
-  for (const folder of ['src/api', 'test/api', 'test/protocol/api']) {
-    for (const name of numbered(folder))
-      t.ok(definitions.includes(name), `${folder}/${name} has the name of its definition`)
-  }
-  for (const path of filesUnder('src/api', /\.ts$/)) {
-    const claims = /\bkey:\s*(\d+)/.exec(codeOf(read(path), { strings: false }))?.[1]
-    if (/\/\d\d-/.test(path) && claims !== undefined) t.equal(Number(claims), Number(basename(path).slice(0, 2)), path)
-  }
-})
+t.test(
+  'in every folder, a file that belongs to a Kafka API has a name that begins with the key of that API',
+  async (t) => {
+    const numbered = (folder: string) =>
+      filesUnder(folder, /^\d+-.*\.ts$/)
+        .filter((path) => dirname(path) === folder)
+        .map((path) => basename(path).replace(/(\.test)?\.ts$/, ''))
+    const definitions = numbered('protocol/api')
+    t.ok(definitions.length > 80, 'the definitions were found')
+    for (const name of definitions) {
+      const key = Number(name.slice(0, 2))
+      t.match(name, /^\d\d-[a-z0-9-]+$/)
+      t.match(read(`protocol/api/${name}.ts`), new RegExp(`key: ${key}\\b`), `${name} defines key ${key}`)
+    }
+    for (const folder of ['src/api', 'test/api', 'test/protocol/api']) {
+      for (const name of numbered(folder))
+        t.ok(definitions.includes(name), `${folder}/${name} has the name of its definition`)
+    }
+    for (const path of filesUnder('src/api', /\.ts$/)) {
+      const claims = /\bkey:\s*(\d+)/.exec(codeOf(read(path), { strings: false }))?.[1]
+      if (/\/\d\d-/.test(path) && claims !== undefined)
+        t.equal(Number(claims), Number(basename(path).slice(0, 2)), path)
+    }
+  },
+)
 
 t.test('every test file for an API handler is named after an existing handler', async (t) => {
   for (const path of filesUnder('test/api', /^\d\d-.*\.test\.ts$/)) {
@@ -270,7 +277,7 @@ const texts = ['protocol', 'src', 'test', 'bench', 'scripts', 'compat', 'docs', 
   .concat(readdirSync('.').filter((name) => name.endsWith('.md') || name === 'package.json'))
   .filter((path) => path !== 'test/tidy.test.ts' && basename(path) !== 'package-lock.json')
 
-t.test('no file names a path of a developer’s machine', async (t) => {
+t.test("no file contains a path from a developer's machine", async (t) => {
   for (const path of texts) t.notOk(namesMachine(read(path)), path)
 })
 

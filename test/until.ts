@@ -12,7 +12,7 @@ export async function until<T>(look: () => T | Promise<T>): Promise<Exclude<NonN
   throw new Error(`never true: ${look}`)
 }
 
-/** Repeats a request as clients do, also after errors, until `isWanted` accepts its result. */
+/** Repeats a request until `isWanted` accepts its result. Like a client, it also retries after an error. */
 export async function eventually<T>(ask: () => Promise<T>, isWanted: (answer: T) => boolean): Promise<T> {
   const { answer } = await until(() =>
     ask().then(

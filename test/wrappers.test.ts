@@ -19,7 +19,7 @@ const sourceIn = (folder: string, extension: string) =>
 
 const withoutNames = (route: string) => route.replace(/\{\w+}/g, '{}')
 
-/** Returns the routes in a source that writes them as strings such as "GET /faults/{id}". */
+/** Returns the HTTP routes that appear in the source code as quoted strings, such as "GET /faults/{id}". */
 const quotedRoutes = (source: string) =>
   [...source.matchAll(/"([A-Z]+ \/[^"]*)"/g)].map(([, route]) => withoutNames(route!))
 
@@ -38,35 +38,38 @@ const WRAPPERS = [
   { language: 'Go', source: sourceIn('go', '.go') },
 ]
 
-t.test('the wrappers match the OpenAPI description of the controls', async (t) => {
-  const broker = await startBroker({ controls: 0 })
-  t.teardown(() => broker.stop())
-  const { paths } = (await (await fetch(`${broker.controlsUrl}/openapi.json`)).json()) as Description
-  const operations = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, { parameters = [], requestBody }]) => ({
-      route: withoutNames(`${method.toUpperCase()} ${path}`),
-      fields: [
-        ...parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name),
-        ...Object.keys(requestBody?.content['application/json']?.schema.properties ?? {}),
-      ],
-    })),
-  )
-  const fields = [...new Set(operations.flatMap(({ fields }) => fields))]
-  t.ok(fields.includes('timeoutMs') && fields.includes('delayMs'), 'the fields of queries and of bodies are found')
-
-  for (const { language, source, routesOf = quotedRoutes, spell = (name: string) => `"${name}"` } of WRAPPERS) {
-    const described = operations.map(({ route }) => route).sort()
-    t.same(
-      [...new Set(routesOf(source))].sort(),
-      described,
-      `the package for ${language} calls each route, and no other`,
+t.test(
+  "the wrapper libraries for other languages match the OpenAPI description of the broker's HTTP control API",
+  async (t) => {
+    const broker = await startBroker({ controls: 0 })
+    t.teardown(() => broker.stop())
+    const { paths } = (await (await fetch(`${broker.controlsUrl}/openapi.json`)).json()) as Description
+    const operations = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.entries(methods).map(([method, { parameters = [], requestBody }]) => ({
+        route: withoutNames(`${method.toUpperCase()} ${path}`),
+        fields: [
+          ...parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name),
+          ...Object.keys(requestBody?.content['application/json']?.schema.properties ?? {}),
+        ],
+      })),
     )
-    const missing = fields.filter((name) => !source.includes(spell(name)))
-    t.same(missing, [], `the package for ${language} names each field`)
-  }
-})
+    const fields = [...new Set(operations.flatMap(({ fields }) => fields))]
+    t.ok(fields.includes('timeoutMs') && fields.includes('delayMs'), 'the fields of queries and of bodies are found')
 
-t.test('the jar for JUnit and its page have the version of the package', async (t) => {
+    for (const { language, source, routesOf = quotedRoutes, spell = (name: string) => `"${name}"` } of WRAPPERS) {
+      const described = operations.map(({ route }) => route).sort()
+      t.same(
+        [...new Set(routesOf(source))].sort(),
+        described,
+        `the package for ${language} calls each route, and no other`,
+      )
+      const missing = fields.filter((name) => !source.includes(spell(name)))
+      t.same(missing, [], `the package for ${language} names each field`)
+    }
+  },
+)
+
+t.test('java/pom.xml and docs/junit.md give the JUnit jar the same version as package.json', async (t) => {
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
   for (const file of ['java/pom.xml', 'docs/junit.md']) {
     const versions = [...readFileSync(file, 'utf8').matchAll(/>odradek-[\w-]+<\/artifactId>\s*<version>(.*)</g)]

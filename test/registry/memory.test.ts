@@ -7,7 +7,7 @@ const LIMIT = 'odradek.schema.registry.max.bytes'
 const large = (name: string) => JSON.stringify({ type: 'fixed', name, size: 1, doc: 'x'.repeat(6000) })
 
 t.test(
-  'a registry at its memory limit refuses additions, and still loads its data after the limit is lowered',
+  'a registry at its memory limit refuses new schemas, and still loads its stored data after the limit is lowered',
   async (t) => {
     const dataDir = join(t.testdir(), 'data')
     const first = await startRegistry(t, { dataDir, config: { [LIMIT]: 20_000 } })
@@ -33,7 +33,7 @@ t.test('a string with a character outside of Latin-1 is estimated at two bytes p
   t.equal(memoryOf('€'.padEnd(1000)) - memoryOf('ä'.padEnd(1000)), 1000)
 })
 
-t.test('a cache evicts the least recently used entries until the sizes fit', async (t) => {
+t.test('a cache evicts the least recently used entries until their total size is within its capacity', async (t) => {
   const cache = new SizedCache<string, number>(10)
   const kept = () => [...'abcd'].filter((key) => cache.get(key) !== undefined).join('')
   cache.set('a', 1, 4)

@@ -89,7 +89,7 @@ t.test("a topic's seed records are encoded with the schemas given at startup, al
 })
 
 t.test(
-  'the produce and consume commands apply registry schemas, and the output of consume --json can be produced again',
+  'the produce and consume commands apply registry schemas, and produce accepts the output of consume --json as input',
   async (t) => {
     const { broker, url } = await start(t)
     const run = (command: string, input?: string) =>
@@ -152,7 +152,7 @@ t.test('the command odradek schemas can register, list, show, check and delete s
 })
 
 t.test(
-  'a topic with schema validation refuses values that do not match its subject, and keeps valid records in order',
+  "a topic with schema validation refuses values that do not match a schema of the topic's subject, and keeps valid records in order",
   async (t) => {
     const config = { 'odradek.schema.registry.validated.topics': 'orders,js*' }
     const { broker } = await start(t, { config, topics: { orders: 1, json: 1, free: 1 } })
@@ -187,25 +187,31 @@ t.test(
   },
 )
 
-t.test('a decimal amount keeps all its digits when it is written and read back, for each kind of input', async (t) => {
-  const total = { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 20, scale: 2 } }
-  const text = '{"total":1234567890123456.78}'
-  const line = (subject: string) => `{"value":${text},"valueSubject":"${subject}"}`
-  const schemas = { d: { schema: { type: 'record', name: 'Pay', fields: [total] } }, j: { schema: { type: 'object' } } }
-  const topics = { pay: { partitions: 1, seed: fileWriter(t)('pay.jsonl', `${line('d')}\n${line('j')}`) } }
-  const { broker, url } = await startRegistry(t, { schemaRegistry: { schemas }, topics, controls: 0 })
-  const run = (command: string, input?: string) =>
-    runCommand([...command.split(' '), '-b', broker.bootstrapServers, '--schema-registry', url], input)
-  await fetch(`${broker.controlsUrl}/topics/pay/messages`, { method: 'POST', body: `{"records":[${line('d')}]}` })
-  t.match(await run('produce pay --value-subject j', `${text}\n\n \n{"b":10.0,"404":1}\n`), { code: 0 })
-  const [asString, last] = ['{"total":"1234567890123456.78"}', '{"b":10.0,"404":1}']
-  t.same((await run('consume pay -e')).stdout.split('\n'), [asString, text, asString, text, last, ''])
-  const decoded = values(await broker.messages('pay', { decode: true }))
-  t.strictSame(
-    decoded,
-    [...Array(4).fill(asString), last].map((each) => JSON.parse(each)),
-  )
-})
+t.test(
+  'a decimal amount keeps all its digits when it is written and read back, however the amount is passed in',
+  async (t) => {
+    const total = { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 20, scale: 2 } }
+    const text = '{"total":1234567890123456.78}'
+    const line = (subject: string) => `{"value":${text},"valueSubject":"${subject}"}`
+    const schemas = {
+      d: { schema: { type: 'record', name: 'Pay', fields: [total] } },
+      j: { schema: { type: 'object' } },
+    }
+    const topics = { pay: { partitions: 1, seed: fileWriter(t)('pay.jsonl', `${line('d')}\n${line('j')}`) } }
+    const { broker, url } = await startRegistry(t, { schemaRegistry: { schemas }, topics, controls: 0 })
+    const run = (command: string, input?: string) =>
+      runCommand([...command.split(' '), '-b', broker.bootstrapServers, '--schema-registry', url], input)
+    await fetch(`${broker.controlsUrl}/topics/pay/messages`, { method: 'POST', body: `{"records":[${line('d')}]}` })
+    t.match(await run('produce pay --value-subject j', `${text}\n\n \n{"b":10.0,"404":1}\n`), { code: 0 })
+    const [asString, last] = ['{"total":"1234567890123456.78"}', '{"b":10.0,"404":1}']
+    t.same((await run('consume pay -e')).stdout.split('\n'), [asString, text, asString, text, last, ''])
+    const decoded = values(await broker.messages('pay', { decode: true }))
+    t.strictSame(
+      decoded,
+      [...Array(4).fill(asString), last].map((each) => JSON.parse(each)),
+    )
+  },
+)
 
 t.test(
   'the produce command refuses input that is not UTF-8, and turns an empty line into a record only for a string schema',

@@ -9,15 +9,18 @@ function referencesOf(...fields: object[]): string[] {
   return requestOf({ subject: 'order', text }, earlier).references!.map(({ name }) => name)
 }
 
-t.test('an Avro file gets references to the earlier schemas whose types it uses without declaring them', async (t) => {
-  t.same(referencesOf({ name: 'Address', type: 'Address' }), ['shop.Address'])
-  t.same(referencesOf({ name: 'to', type: ['null', { type: 'array', items: 'shop.Address' }] }), ['shop.Address'])
-  t.same(referencesOf({ name: 'kind', type: { type: 'enum', name: 'Kind', symbols: ['Address'] } }), [])
-  const own = { name: 'to', type: { ...address, namespace: undefined } }
-  t.same(referencesOf(own, { name: 'from', type: 'Address' }), [])
-  const foreign = { name: 'to', type: { ...address, namespace: 'post' } }
-  t.same(referencesOf(foreign, { name: 'from', type: 'shop.Address' }), ['shop.Address'])
-})
+t.test(
+  'an Avro file that uses a type without declaring it gets a reference to the previously listed schema that declares the type',
+  async (t) => {
+    t.same(referencesOf({ name: 'Address', type: 'Address' }), ['shop.Address'])
+    t.same(referencesOf({ name: 'to', type: ['null', { type: 'array', items: 'shop.Address' }] }), ['shop.Address'])
+    t.same(referencesOf({ name: 'kind', type: { type: 'enum', name: 'Kind', symbols: ['Address'] } }), [])
+    const own = { name: 'to', type: { ...address, namespace: undefined } }
+    t.same(referencesOf(own, { name: 'from', type: 'Address' }), [])
+    const foreign = { name: 'to', type: { ...address, namespace: 'post' } }
+    t.same(referencesOf(foreign, { name: 'from', type: 'shop.Address' }), ['shop.Address'])
+  },
+)
 
 t.test('the format of a schema file is inferred from its text if its extension is ambiguous', async (t) => {
   const cases = {

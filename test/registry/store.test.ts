@@ -157,7 +157,7 @@ t.test('a slow compatibility check does not delay other changes, and is not run 
 })
 
 t.test(
-  'schema ids restart at 1 after a planned deletion of _schemas, but an unplanned deletion causes a warning and no id is reused',
+  'schema ids restart at 1 if the store was told to expect the deletion of _schemas, but an unexpected deletion causes a warning and no id is reused',
   async (t) => {
     const topic = new MemoryTopic()
     const node = nodeOf(topic)

@@ -84,17 +84,20 @@ t.test('a _schemas record with an empty value, as Karapace writes it, is read as
   t.same(codes, [40403, 40408, 40409])
 })
 
-t.test('a deletion writes a tombstone for each spelling of the key, so that compaction removes them all', async (t) => {
-  await broker.produce('_schemas', [
-    { ...foreign('old', 7, 'AVRO', '"string"'), key: '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}' },
-    { key: '{"subject":"old","magic":0,"keytype":"MODE"}', value: { mode: 'READWRITE' } },
-    { key: '{"keytype":"CONFIG","magic":0}', value: { compatibilityLevel: 'NONE' } },
-  ])
-  for (const path of ['/subjects/old/versions/1', '/subjects/old/versions/1?permanent=true', '/config'])
-    await ask(`DELETE ${path}`)
-  const compacted = new Map((await broker.messages('_schemas')).map(({ key, value }) => [key, value]))
-  t.same([...compacted.values()].filter(Boolean), ['{"id":7}'])
-})
+t.test(
+  'a deletion writes a tombstone for each JSON serialization of the key in _schemas, so that compaction removes all records of the deleted entry',
+  async (t) => {
+    await broker.produce('_schemas', [
+      { ...foreign('old', 7, 'AVRO', '"string"'), key: '{"subject":"old","version":1,"magic":0,"keytype":"SCHEMA"}' },
+      { key: '{"subject":"old","magic":0,"keytype":"MODE"}', value: { mode: 'READWRITE' } },
+      { key: '{"keytype":"CONFIG","magic":0}', value: { compatibilityLevel: 'NONE' } },
+    ])
+    for (const path of ['/subjects/old/versions/1', '/subjects/old/versions/1?permanent=true', '/config'])
+      await ask(`DELETE ${path}`)
+    const compacted = new Map((await broker.messages('_schemas')).map(({ key, value }) => [key, value]))
+    t.same([...compacted.values()].filter(Boolean), ['{"id":7}'])
+  },
+)
 
 t.test(
   'a schema that Karapace has stored with reordered content is still found by the text that a producer sends',

@@ -13,7 +13,7 @@ export const RELEASES: ReadonlyMap<string, string> = new Map(
   FOLDERS.flatMap((folder) => readdirSync(folder).map((commit) => [commit, join(folder, commit)] as const)),
 )
 
-/** Reads a text file of a release, which may be stored with gzip. */
+/** Reads a text file of a release. The file may be compressed with gzip. */
 export function readReleaseFile(folder: string, name: string): string {
   const path = join(folder, name)
   return String(existsSync(path) ? readFileSync(path) : gunzipSync(readFileSync(`${path}.gz`)))

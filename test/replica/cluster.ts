@@ -129,7 +129,7 @@ export class Node {
     this.#applied = 0
   }
 
-  /** Stops the broker like kill -9. Written data stays. */
+  /** Stops the broker abruptly, like kill -9. Data that it has written stays on its disk, even if it was not synced. */
   kill(): void {
     const { system, replicas } = this.#parts!
     system.kill()
@@ -389,7 +389,7 @@ export class Cluster {
     for (const go of this.held.splice(0)) go()
   }
 
-  /** Awaits a promise that settles without the clock having to advance. */
+  /** Lets pending work run without advancing the simulated clock, and then returns the result of the promise. */
   async settled<T>(promise: Promise<T>): Promise<T> {
     await this.time.settle()
     return promise
@@ -399,7 +399,10 @@ export class Cluster {
     return this.time.run(ms)
   }
 
-  /** Appends records at a broker. The response may not arrive until the test advances the clock. */
+  /**
+   * Appends records to partition 0 through one broker, by default the leader. The returned promise might stay pending
+   * until the test advances the clock.
+   */
   append(
     values: readonly string[],
     more: { acks?: number; timeoutMs?: number; via?: Node; topic?: string } = {},

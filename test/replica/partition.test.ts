@@ -128,33 +128,39 @@ t.test('with one replica the high watermark is the end of the written records', 
   t.notOk(partition.leaderState!.advanceHighWatermark(), 'appended records are not written yet')
 })
 
-t.test('the high watermark is the smallest end offset in the ISR, and needs a fetch of every member', async (t) => {
-  const { log, partition, append, follower } = setUp()
-  partition.apply(registration())
-  append(10)
-  t.equal(log.highWatermark, 0)
-  t.notOk(follower(2, 7))
-  t.equal(log.highWatermark, 0, 'broker 3 has not fetched yet')
-  t.ok(follower(3, 5))
-  t.equal(log.highWatermark, 5)
-  follower(3, 10)
-  t.equal(log.highWatermark, 7)
-  follower(2, 10)
-  t.equal(log.highWatermark, 10)
-})
+t.test(
+  'the high watermark is the smallest log end offset in the ISR, and advances only after every follower in the ISR has fetched',
+  async (t) => {
+    const { log, partition, append, follower } = setUp()
+    partition.apply(registration())
+    append(10)
+    t.equal(log.highWatermark, 0)
+    t.notOk(follower(2, 7))
+    t.equal(log.highWatermark, 0, 'broker 3 has not fetched yet')
+    t.ok(follower(3, 5))
+    t.equal(log.highWatermark, 5)
+    follower(3, 10)
+    t.equal(log.highWatermark, 7)
+    follower(2, 10)
+    t.equal(log.highWatermark, 10)
+  },
+)
 
-t.test('a caught-up replica outside the ISR holds the high watermark back while it may join', async (t) => {
-  const { log, world, partition, append, follower } = setUp()
-  partition.apply(registration({ isr: [1, 2] }))
-  append(10)
-  follower(3, 10)
-  append(10)
-  follower(2, 20)
-  t.equal(log.highWatermark, 10, 'broker 3 had caught up recently')
-  world.active.delete(3)
-  t.ok(partition.leaderState!.advanceHighWatermark())
-  t.equal(log.highWatermark, 20, 'a fenced broker cannot join')
-})
+t.test(
+  'a caught-up replica outside the ISR holds the high watermark back for as long as it is eligible to join the ISR',
+  async (t) => {
+    const { log, world, partition, append, follower } = setUp()
+    partition.apply(registration({ isr: [1, 2] }))
+    append(10)
+    follower(3, 10)
+    append(10)
+    follower(2, 20)
+    t.equal(log.highWatermark, 10, 'broker 3 had caught up recently')
+    world.active.delete(3)
+    t.ok(partition.leaderState!.advanceHighWatermark())
+    t.equal(log.highWatermark, 20, 'a fenced broker cannot join')
+  },
+)
 
 t.test('a lagging replica outside the ISR does not hold the high watermark back', async (t) => {
   const { log, world, partition, append, follower } = setUp()
@@ -209,7 +215,7 @@ t.test('metadata with a lower partition epoch is ignored', async (t) => {
   t.same([partition.isLeader, partition.leaderEpoch], [true, 2])
 })
 
-t.test('a request is checked against the leader epoch, unless it has epoch -1', async (t) => {
+t.test('the leader epoch in a request must match that of the partition, unless it is -1', async (t) => {
   const { partition } = setUp()
   partition.apply(registration({ leaderEpoch: 3 }))
   t.same(
@@ -218,17 +224,20 @@ t.test('a request is checked against the leader epoch, unless it has epoch -1', 
   )
 })
 
-t.test('a request for the leader is refused by a follower, but a wrong epoch is reported first', async (t) => {
-  const { partition } = setUp()
-  partition.apply(registration({ leader: 2, leaderEpoch: 3 }))
-  t.equal(partition.check(3, true), ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  t.equal(partition.check(3, false), ErrorCode.NONE)
-  t.equal(partition.check(2, true), ErrorCode.FENCED_LEADER_EPOCH)
-  partition.goOffline()
-  t.equal(partition.check(2, true), ErrorCode.KAFKA_STORAGE_ERROR)
-  partition.delete()
-  t.equal(partition.check(2, true), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-})
+t.test(
+  'a follower refuses a request that only the leader may serve, and a leader epoch error takes precedence over NOT_LEADER_OR_FOLLOWER',
+  async (t) => {
+    const { partition } = setUp()
+    partition.apply(registration({ leader: 2, leaderEpoch: 3 }))
+    t.equal(partition.check(3, true), ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    t.equal(partition.check(3, false), ErrorCode.NONE)
+    t.equal(partition.check(2, true), ErrorCode.FENCED_LEADER_EPOCH)
+    partition.goOffline()
+    t.equal(partition.check(2, true), ErrorCode.KAFKA_STORAGE_ERROR)
+    partition.delete()
+    t.equal(partition.check(2, true), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  },
+)
 
 t.test(
   'a new leader reports the latest offset only once the high watermark has reached the start of its epoch',
@@ -244,41 +253,44 @@ t.test(
   },
 )
 
-t.test('the high watermark of a leader never decreases and never exceeds the end of an ISR member', async () => {
-  const step = fc.oneof(
-    fc.record({ kind: fc.constant('append' as const), count: fc.integer({ min: 1, max: 5 }) }),
-    fc.record({ kind: fc.constant('fetch' as const), id: fc.constantFrom(2, 3), behind: fc.nat(12) }),
-    fc.record({ kind: fc.constant('isr' as const), isr: fc.constantFrom([1], [1, 2], [1, 3], [1, 2, 3]) }),
-    fc.record({ kind: fc.constant('wait' as const), ms: fc.nat(40_000) }),
-  )
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 50 }), fc.integer({ min: 1, max: 3 }), (steps, minIsr) => {
-      const { log, world, partition, append, follower } = setUp(minIsr)
-      let epoch = 0
-      partition.apply(registration())
-      const fetched = new Map<number, number>([
-        [2, -1],
-        [3, -1],
-      ])
-      for (const taken of steps) {
-        const before = log.highWatermark
-        if (taken.kind === 'append') append(taken.count)
-        else if (taken.kind === 'wait') world.nowMs += taken.ms
-        else if (taken.kind === 'isr') partition.apply(registration({ isr: taken.isr, partitionEpoch: ++epoch }))
-        else {
-          const offset = Math.max(fetched.get(taken.id)!, log.logEndOffset - taken.behind, 0)
-          fetched.set(taken.id, offset)
-          follower(taken.id, offset)
+t.test(
+  'the high watermark of a leader never decreases and never exceeds the log end offset of any ISR member',
+  async () => {
+    const step = fc.oneof(
+      fc.record({ kind: fc.constant('append' as const), count: fc.integer({ min: 1, max: 5 }) }),
+      fc.record({ kind: fc.constant('fetch' as const), id: fc.constantFrom(2, 3), behind: fc.nat(12) }),
+      fc.record({ kind: fc.constant('isr' as const), isr: fc.constantFrom([1], [1, 2], [1, 3], [1, 2, 3]) }),
+      fc.record({ kind: fc.constant('wait' as const), ms: fc.nat(40_000) }),
+    )
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 50 }), fc.integer({ min: 1, max: 3 }), (steps, minIsr) => {
+        const { log, world, partition, append, follower } = setUp(minIsr)
+        let epoch = 0
+        partition.apply(registration())
+        const fetched = new Map<number, number>([
+          [2, -1],
+          [3, -1],
+        ])
+        for (const taken of steps) {
+          const before = log.highWatermark
+          if (taken.kind === 'append') append(taken.count)
+          else if (taken.kind === 'wait') world.nowMs += taken.ms
+          else if (taken.kind === 'isr') partition.apply(registration({ isr: taken.isr, partitionEpoch: ++epoch }))
+          else {
+            const offset = Math.max(fetched.get(taken.id)!, log.logEndOffset - taken.behind, 0)
+            fetched.set(taken.id, offset)
+            follower(taken.id, offset)
+          }
+          if (log.highWatermark < before || log.highWatermark > log.logEndOffset) return false
+          if (log.highWatermark === before) continue
+          if (partition.isr.length < minIsr) return false
+          if (partition.isr.some((id) => id !== ME && fetched.get(id)! < log.highWatermark)) return false
         }
-        if (log.highWatermark < before || log.highWatermark > log.logEndOffset) return false
-        if (log.highWatermark === before) continue
-        if (partition.isr.length < minIsr) return false
-        if (partition.isr.some((id) => id !== ME && fetched.get(id)! < log.highWatermark)) return false
-      }
-      return true
-    }),
-  )
-})
+        return true
+      }),
+    )
+  },
+)
 
 const WITHOUT_3 = { replicas: [1, 2, 3], isr: [1, 2] }
 
@@ -363,28 +375,34 @@ t.test('all lagging followers leave the ISR together, and the leader stays', (t)
   t.end()
 })
 
-t.test('an AlterPartition response counts only with the current leader epoch and a higher partition epoch', (t) => {
-  const { partition, follower } = setUp()
-  partition.apply(registration({ ...WITHOUT_3, partitionEpoch: 5 }))
-  follower(3, 0)
-  const proposal = partition.leaderState!.proposeExpansion(3)!
-  t.notOk(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 1, partitionEpoch: 6 }))
-  t.notOk(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 0, partitionEpoch: 4 }))
-  t.ok(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 0, partitionEpoch: 6 }))
-  t.same([partition.isr, partition.partitionEpoch, partition.leaderState?.proposal], [[1, 2, 3], 6, undefined])
-  t.notOk(partition.commitIsr(proposal, { isr: [1], leaderEpoch: 0, partitionEpoch: 7 }), 'a response counts once')
-  t.end()
-})
+t.test(
+  'an AlterPartition response is applied only if it has the current leader epoch and a higher partition epoch',
+  (t) => {
+    const { partition, follower } = setUp()
+    partition.apply(registration({ ...WITHOUT_3, partitionEpoch: 5 }))
+    follower(3, 0)
+    const proposal = partition.leaderState!.proposeExpansion(3)!
+    t.notOk(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 1, partitionEpoch: 6 }))
+    t.notOk(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 0, partitionEpoch: 4 }))
+    t.ok(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 0, partitionEpoch: 6 }))
+    t.same([partition.isr, partition.partitionEpoch, partition.leaderState?.proposal], [[1, 2, 3], 6, undefined])
+    t.notOk(partition.commitIsr(proposal, { isr: [1], leaderEpoch: 0, partitionEpoch: 7 }), 'a response counts once')
+    t.end()
+  },
+)
 
-t.test('newer metadata replaces a pending ISR proposal, and metadata of the same epoch does not', (t) => {
-  const { partition, follower } = setUp()
-  partition.apply(registration(WITHOUT_3))
-  follower(3, 0)
-  const proposal = partition.leaderState!.proposeExpansion(3)!
-  partition.apply(registration(WITHOUT_3))
-  t.equal(partition.leaderState?.proposal, proposal)
-  partition.apply(registration({ ...WITHOUT_3, isr: [1], partitionEpoch: 1 }))
-  t.same([partition.leaderState?.proposal, partition.isr], [undefined, [1]])
-  t.notOk(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 0, partitionEpoch: 1 }))
-  t.end()
-})
+t.test(
+  'metadata with a higher partition epoch clears a pending ISR proposal, but metadata with the same partition epoch does not',
+  (t) => {
+    const { partition, follower } = setUp()
+    partition.apply(registration(WITHOUT_3))
+    follower(3, 0)
+    const proposal = partition.leaderState!.proposeExpansion(3)!
+    partition.apply(registration(WITHOUT_3))
+    t.equal(partition.leaderState?.proposal, proposal)
+    partition.apply(registration({ ...WITHOUT_3, isr: [1], partitionEpoch: 1 }))
+    t.same([partition.leaderState?.proposal, partition.isr], [undefined, [1]])
+    t.notOk(partition.commitIsr(proposal, { isr: [1, 2, 3], leaderEpoch: 0, partitionEpoch: 1 }))
+    t.end()
+  },
+)

@@ -58,13 +58,16 @@ t.test('a failed block allocation rejects all waiting calls, and the next call s
   t.equal(await second, 0)
 })
 
-t.test('a request that throws synchronously is repeated by the next call', async (t) => {
-  let calls = 0
-  const ids = new ProducerIdManager(() => {
-    calls += 1
-    if (calls === 1) throw new Error('closed')
-    return Promise.resolve({ first: 7000, length: 1000 })
-  })
-  await t.rejects(ids.next(), { message: 'closed' })
-  t.equal(await ids.next(), 7000)
-})
+t.test(
+  'if requesting a block of producer ids throws synchronously, the next call requests the block again',
+  async (t) => {
+    let calls = 0
+    const ids = new ProducerIdManager(() => {
+      calls += 1
+      if (calls === 1) throw new Error('closed')
+      return Promise.resolve({ first: 7000, length: 1000 })
+    })
+    await t.rejects(ids.next(), { message: 'closed' })
+    t.equal(await ids.next(), 7000)
+  },
+)

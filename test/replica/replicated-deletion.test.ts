@@ -49,7 +49,7 @@ t.test('DeleteRecords does not wait for fenced followers', async (t) => {
   t.match(deletion.result, { errorCode: ErrorCode.NONE, lowWatermark: 2 })
 })
 
-t.test('DeleteRecords fails after its timeout, and if leadership is lost', async (t) => {
+t.test('DeleteRecords fails if its timeout expires or if the broker loses leadership', async (t) => {
   const c = await withRecords()
   c.pause(3)
   const late = remove(c, 2, 1_000)

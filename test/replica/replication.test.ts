@@ -57,31 +57,34 @@ t.test(
   },
 )
 
-t.test('after leader changes without writes a diverged log is truncated correctly (scenario F11)', async (t) => {
-  const c = await clusterWithTopic()
-  await c.settled(c.append(['a'], { acks: 1 }))
-  await c.run(ROUNDS_MS)
-  // Only broker 3 gets records of epoch 1. It is offline until epoch 4.
-  c.change({ leader: 3 })
-  c.pause(1, 2)
-  await c.settled(c.append(['of epoch 1'], { acks: 1 }))
-  c.kill(3)
-  c.fence(3)
-  for (const leader of [2, 1, 2]) c.change({ leader, isr: [1, 2] })
-  c.resume(1, 2)
-  await c.run(ROUNDS_MS)
-  await c.start(3)
-  await c.run(ROUNDS_MS)
-  t.same(c.node(2).partition().log.epochs.entries, [
-    { epoch: 0, startOffset: 0 },
-    { epoch: 4, startOffset: 1 },
-  ])
-  const next = c.append(['b'])
-  await c.run(ROUNDS_MS)
-  t.match(await next, { errorCode: ErrorCode.NONE, baseOffset: 1 })
-  t.same(c.bytes(3), c.bytes(2))
-  t.same(c.bytes(1), c.bytes(2))
-})
+t.test(
+  'a diverged log is truncated correctly after several leader epochs in which nothing was written (scenario F11)',
+  async (t) => {
+    const c = await clusterWithTopic()
+    await c.settled(c.append(['a'], { acks: 1 }))
+    await c.run(ROUNDS_MS)
+    // Only broker 3 gets records of leader epoch 1. That broker then stays offline until epoch 4.
+    c.change({ leader: 3 })
+    c.pause(1, 2)
+    await c.settled(c.append(['of epoch 1'], { acks: 1 }))
+    c.kill(3)
+    c.fence(3)
+    for (const leader of [2, 1, 2]) c.change({ leader, isr: [1, 2] })
+    c.resume(1, 2)
+    await c.run(ROUNDS_MS)
+    await c.start(3)
+    await c.run(ROUNDS_MS)
+    t.same(c.node(2).partition().log.epochs.entries, [
+      { epoch: 0, startOffset: 0 },
+      { epoch: 4, startOffset: 1 },
+    ])
+    const next = c.append(['b'])
+    await c.run(ROUNDS_MS)
+    t.match(await next, { errorCode: ErrorCode.NONE, baseOffset: 1 })
+    t.same(c.bytes(3), c.bytes(2))
+    t.same(c.bytes(1), c.bytes(2))
+  },
+)
 
 t.test('after an unclean election a former leader truncates its log to that of the new leader', async (t) => {
   const c = await clusterWithTopic({ topic: { replicas: [1, 2], config: { 'min.insync.replicas': '1' } } })
@@ -111,7 +114,7 @@ t.test('after an unclean election a former leader truncates its log to that of t
   t.same(states, [0], 'the leader reports that it has recovered')
 })
 
-t.test('a follower whose log ends before the leader’s log starts begins at the leader’s log start', async (t) => {
+t.test("a follower whose log ends below the leader's log start offset restarts its log at that offset", async (t) => {
   const c = await clusterWithTopic({ topic: { replicas: [1, 2], config: { 'min.insync.replicas': '1' } } })
   c.pause(2)
   c.fence(2)
@@ -125,7 +128,7 @@ t.test('a follower whose log ends before the leader’s log starts begins at the
 })
 
 t.test(
-  'a follower copies a whole batch if the leader’s log starts within it, and starts at the same offset',
+  "if the leader's log start offset is inside a batch, a follower copies the whole batch and adopts that log start offset",
   async (t) => {
     const c = await clusterWithTopic({ topic: { replicas: [1, 2], config: { 'min.insync.replicas': '1' } } })
     c.pause(2)
@@ -218,7 +221,7 @@ t.test('the high watermark survives a clean shutdown', async (t) => {
   t.equal(c.node(3).logs.get('t', 0)!.highWatermark, 2)
 })
 
-t.test('a stopped broker leaves neither timers nor fetches', async (t) => {
+t.test('a stopped broker leaves no timers or fetches running', async (t) => {
   const c = await clusterWithTopic()
   for (const node of c.nodes) await node.stop()
   const { fetches } = c

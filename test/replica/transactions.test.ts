@@ -103,7 +103,7 @@ t.test('a leader asks the coordinator to add a partition only before the first b
 })
 
 t.test(
-  'a transactional batch of an older client is refused if the client has not added the partition to its transaction',
+  'a transactional batch in an older Produce version is refused if the client has not added the partition to its transaction',
   async (t) => {
     for (const [apiVersion, errorCode] of [
       [VERIFIES_OLD, ErrorCode.INVALID_TXN_STATE],
@@ -178,15 +178,18 @@ t.test(
   },
 )
 
-t.test('requests of a producer keep their order while the coordinator is asked', async (t) => {
-  const w = await TransactionWorld.start()
-  const sent = [w.send(0), w.send(1), w.send(2)]
-  const plain = w.produce(batch(['other']))
-  t.match(await plain, { baseOffset: 0 }, 'other producers do not wait')
-  await w.answer(ErrorCode.NONE)
-  t.match((await Promise.all(sent)).flat(), [{ baseOffset: 1 }, { baseOffset: 2 }, { baseOffset: 3 }])
-  t.equal(w.coordinators.questions.length, 0)
-})
+t.test(
+  'the requests of a producer keep their order while the leader waits for the transaction coordinator',
+  async (t) => {
+    const w = await TransactionWorld.start()
+    const sent = [w.send(0), w.send(1), w.send(2)]
+    const plain = w.produce(batch(['other']))
+    t.match(await plain, { baseOffset: 0 }, 'other producers do not wait')
+    await w.answer(ErrorCode.NONE)
+    t.match((await Promise.all(sent)).flat(), [{ baseOffset: 1 }, { baseOffset: 2 }, { baseOffset: 3 }])
+    t.equal(w.coordinators.questions.length, 0)
+  },
+)
 
 t.test("a failed request does not keep the producer's next request from being handled", async (t) => {
   const w = await TransactionWorld.start()
@@ -207,7 +210,7 @@ t.test('a batch that arrives after the end of its transaction is refused', async
 })
 
 t.test(
-  'a leader adds a partition to a new transaction again if the marker of the previous transaction arrives meanwhile',
+  'a leader repeats its request to add a partition to a new transaction if the marker of the previous transaction arrives before the response',
   async (t) => {
     const w = await TransactionWorld.start()
     const sent = w.send(0, { producerEpoch: 1 })
@@ -220,7 +223,7 @@ t.test(
   },
 )
 
-t.test('a fenced producer is refused without asking the coordinator', async (t) => {
+t.test('a leader refuses a fenced producer without asking the transaction coordinator', async (t) => {
   const w = await TransactionWorld.start()
   t.equal(await w.end(5), ErrorCode.NONE)
   const sent = w.send(0, { producerEpoch: 4 })
@@ -229,27 +232,33 @@ t.test('a fenced producer is refused without asking the coordinator', async (t) 
   t.equal(w.coordinators.questions.length, 0)
 })
 
-t.test('transaction markers from an older coordinator or of an older transaction are refused', async (t) => {
-  const w = await TransactionWorld.start()
-  t.equal(await w.end(3, 7), ErrorCode.NONE)
-  t.equal(await w.end(3, 6), ErrorCode.TRANSACTION_COORDINATOR_FENCED)
-  t.equal(await w.end(2, 7), ErrorCode.INVALID_PRODUCER_EPOCH)
-  void w.send(0, { producerEpoch: 3 })
-  await w.answer(ErrorCode.NONE)
-  t.equal(await w.end(3, 7, 2), ErrorCode.INVALID_PRODUCER_EPOCH, 'in version 2 a marker increases the epoch')
-  t.equal(await w.end(4, 7, 2), ErrorCode.NONE)
-})
+t.test(
+  'a transaction marker is refused if it comes from a former coordinator or belongs to an earlier transaction',
+  async (t) => {
+    const w = await TransactionWorld.start()
+    t.equal(await w.end(3, 7), ErrorCode.NONE)
+    t.equal(await w.end(3, 6), ErrorCode.TRANSACTION_COORDINATOR_FENCED)
+    t.equal(await w.end(2, 7), ErrorCode.INVALID_PRODUCER_EPOCH)
+    void w.send(0, { producerEpoch: 3 })
+    await w.answer(ErrorCode.NONE)
+    t.equal(await w.end(3, 7, 2), ErrorCode.INVALID_PRODUCER_EPOCH, 'in version 2 a marker increases the epoch')
+    t.equal(await w.end(4, 7, 2), ErrorCode.NONE)
+  },
+)
 
-t.test('with transaction.partition.verification.enable=false partitions are added but not verified', async (t) => {
-  const w = await TransactionWorld.start({ config: { 'transaction.partition.verification.enable': false } })
-  const older = w.send(0, { apiVersion: VERIFIES })
-  await w.time.settle()
-  t.match(await older, [OK])
-  t.equal(w.coordinators.questions.length, 0)
-  const newer = w.send(0, { partitions: [1] })
-  t.equal((await w.answer(ErrorCode.NONE)).kind, 'add')
-  t.match(await newer, [OK])
-})
+t.test(
+  'with transaction.partition.verification.enable=false a leader skips verification for older Produce versions, but still adds the partition to the transaction for newer ones',
+  async (t) => {
+    const w = await TransactionWorld.start({ config: { 'transaction.partition.verification.enable': false } })
+    const older = w.send(0, { apiVersion: VERIFIES })
+    await w.time.settle()
+    t.match(await older, [OK])
+    t.equal(w.coordinators.questions.length, 0)
+    const newer = w.send(0, { partitions: [1] })
+    t.equal((await w.answer(ErrorCode.NONE)).kind, 'add')
+    t.match(await newer, [OK])
+  },
+)
 
 t.test(
   'partitions that this broker does not lead are refused, and the remaining partitions are added to the transaction',
@@ -276,7 +285,7 @@ t.test('a request with batches of two producers fails with INVALID_PRODUCER_ID_M
   t.match(await w.append(entries, { transactionalId: 'mine' }), [{ errorCode }, { errorCode }])
 })
 
-t.test('a malformed batch is refused before its partition is added', async (t) => {
+t.test('a malformed batch is refused before its partition is added to the transaction', async (t) => {
   const w = await TransactionWorld.start()
   const records = batch(['v'], { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true })
   const sent = w.append([{ records: Buffer.concat([records, records]) }], { transactionalId: 'mine' })

@@ -66,33 +66,37 @@ t.test('brokers forward requests to the active controller, also during a failove
 
 const SASL = saslCluster('PLAIN,SCRAM-SHA-256', 'admin')
 
-t.test('brokers forward requests of SASL users, and all nodes know new users (F38)', async (t) => {
-  const random = new SeededRandom(1)
-  const login = (mechanism: string, user: string, password: string) => saslClient({ mechanism, user, password }, random)
-  const admin = login('PLAIN', 'admin', 'admin-secret')
-  const c = await scenario(t, { controllers: 3, config: SASL, login: admin })
-  const salt = Buffer.from('a salt of sixteen')
-  const salted = saltedPassword('SCRAM-SHA-256', 'wonderland', salt, 4096)
-  const user = { name: 'alice', mechanism: SCRAM_SHA_256, iterations: 4096, salt, saltedPassword: salted }
-  const made = await c.ask(1, API_KEY.ALTER_USER_SCRAM_CREDENTIALS, { deletions: [], upsertions: [user] })
-  t.match(made.results, [{ user: 'alice', errorCode: ErrorCode.NONE }])
-  await c.metadataApplied()
-  c.client.authenticate(login('SCRAM-SHA-256', 'alice', 'wonderland'))
-  t.equal(await c.createTopic('of-alice', { replicationFactor: 3 }, 1), ErrorCode.NONE)
-  await c.allInSync()
-  const produced = await c.outcome(c.produce(c.partition('of-alice').leader, ['one'], { topic: 'of-alice' }))
-  t.equal(produced.errorCode, ErrorCode.NONE)
-  c.active.kill('written')
-  t.equal(await c.createTopic('during-failover', { replicationFactor: 3 }, 1), ErrorCode.NONE)
-  c.client.authenticate(login('SCRAM-SHA-256', 'alice', 'looking-glass'))
-  await t.rejects(c.ask(1, API_KEY.METADATA, { topics: [] }), { code: 'EAUTH', message: /cannot authenticate to/ })
-  c.client.authenticate(admin)
-  const gone = { deletions: [{ name: 'alice', mechanism: SCRAM_SHA_256 }], upsertions: [] }
-  t.match((await c.ask(2, API_KEY.ALTER_USER_SCRAM_CREDENTIALS, gone)).results, [{ errorCode: ErrorCode.NONE }])
-  await c.metadataApplied()
-  c.client.authenticate(login('SCRAM-SHA-256', 'alice', 'wonderland'))
-  await t.rejects(c.ask(3, API_KEY.METADATA, { topics: [] }), { code: 'EAUTH' })
-})
+t.test(
+  'brokers forward the requests of SASL users, and a newly created SCRAM user can log in and send requests (F38)',
+  async (t) => {
+    const random = new SeededRandom(1)
+    const login = (mechanism: string, user: string, password: string) =>
+      saslClient({ mechanism, user, password }, random)
+    const admin = login('PLAIN', 'admin', 'admin-secret')
+    const c = await scenario(t, { controllers: 3, config: SASL, login: admin })
+    const salt = Buffer.from('a salt of sixteen')
+    const salted = saltedPassword('SCRAM-SHA-256', 'wonderland', salt, 4096)
+    const user = { name: 'alice', mechanism: SCRAM_SHA_256, iterations: 4096, salt, saltedPassword: salted }
+    const made = await c.ask(1, API_KEY.ALTER_USER_SCRAM_CREDENTIALS, { deletions: [], upsertions: [user] })
+    t.match(made.results, [{ user: 'alice', errorCode: ErrorCode.NONE }])
+    await c.metadataApplied()
+    c.client.authenticate(login('SCRAM-SHA-256', 'alice', 'wonderland'))
+    t.equal(await c.createTopic('of-alice', { replicationFactor: 3 }, 1), ErrorCode.NONE)
+    await c.allInSync()
+    const produced = await c.outcome(c.produce(c.partition('of-alice').leader, ['one'], { topic: 'of-alice' }))
+    t.equal(produced.errorCode, ErrorCode.NONE)
+    c.active.kill('written')
+    t.equal(await c.createTopic('during-failover', { replicationFactor: 3 }, 1), ErrorCode.NONE)
+    c.client.authenticate(login('SCRAM-SHA-256', 'alice', 'looking-glass'))
+    await t.rejects(c.ask(1, API_KEY.METADATA, { topics: [] }), { code: 'EAUTH', message: /cannot authenticate to/ })
+    c.client.authenticate(admin)
+    const gone = { deletions: [{ name: 'alice', mechanism: SCRAM_SHA_256 }], upsertions: [] }
+    t.match((await c.ask(2, API_KEY.ALTER_USER_SCRAM_CREDENTIALS, gone)).results, [{ errorCode: ErrorCode.NONE }])
+    await c.metadataApplied()
+    c.client.authenticate(login('SCRAM-SHA-256', 'alice', 'wonderland'))
+    await t.rejects(c.ask(3, API_KEY.METADATA, { topics: [] }), { code: 'EAUTH' })
+  },
+)
 
 const SCRAM = 'SCRAM-SHA-256'
 const { NONE, TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED } = ErrorCode
@@ -111,7 +115,7 @@ function clientAt(c: ScenarioCluster, address: string, mechanism: string, user: 
     c.outcome(client.request(at, key, body, { timeoutMs: 120_000 }))
   return {
     ask,
-    /** Creates a topic, an ACL and a user. Returns the error code of each. */
+    /** Creates a topic, an ACL and a user, and returns the error codes of the three requests. */
     async createAll(name: string) {
       const wanted = { name, numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] }
       const { topics } = await ask(API_KEY.CREATE_TOPICS, { topics: [wanted], timeoutMs: 30_000 })
@@ -175,7 +179,7 @@ async function valueAt(c: ScenarioCluster, id: number): Promise<[string | null, 
 }
 
 t.test(
-  'a topic config overrides broker config, cluster default and config file, in this order, also after a restart (F39)',
+  'the order of precedence is topic config, broker config, cluster default and config file, before and after a restart (F39)',
   async (t) => {
     const config = {
       'log.segment.bytes': '2097152',
@@ -236,7 +240,7 @@ const lacking = (feature: string, max: number) =>
   new Map([...SUPPORTED_FEATURES].map(([name, range]) => [name, name === feature ? { ...range, max } : range]))
 
 t.test(
-  'a node that lacks a feature level cannot join, and a member that lacks it blocks the upgrade (F40)',
+  'a node cannot join if it does not support an enabled feature level, and a registered node blocks an upgrade to a level that it does not support (F40)',
   async (t) => {
     const c = await scenario(t)
     t.equal(await update(c, GROUP_VERSION, 1, UPGRADE), ErrorCode.NONE)
@@ -257,25 +261,28 @@ t.test(
   },
 )
 
-t.test('registrations and upgrades are refused if a node lacks the feature level (F40)', async (t) => {
-  const c = await scenario(t)
-  const levels = () => new Map(c.image.features.levels)
-  t.equal(await update(c, GROUP_VERSION, 1, UPGRADE), ErrorCode.NONE)
-  const before = levels()
-  const refused = await register(c, registration(9, { features: lacking(GROUP_VERSION, 0) }))
-  t.equal(refused.errorCode, ErrorCode.UNSUPPORTED_VERSION)
-  const old = await register(c, registration(9, { features: lacking(METADATA_VERSION, 22) }))
-  t.equal(old.errorCode, ErrorCode.UNSUPPORTED_VERSION)
-  t.equal(
-    await update(c, METADATA_VERSION, 22, SAFE_DOWNGRADE),
-    ErrorCode.INVALID_UPDATE_VERSION,
-    'a downgrade that loses metadata',
-  )
-  t.equal(await update(c, METADATA_VERSION, 99, UPGRADE), ErrorCode.INVALID_UPDATE_VERSION)
-  t.same(levels(), before)
-  t.equal(await update(c, GROUP_VERSION, 0, SAFE_DOWNGRADE), ErrorCode.NONE)
-  const accepted = await register(c, registration(9, { features: lacking(GROUP_VERSION, 0) }))
-  t.equal(accepted.errorCode, ErrorCode.NONE)
-  t.equal(await update(c, GROUP_VERSION, 1, UPGRADE), ErrorCode.INVALID_UPDATE_VERSION, 'node 9 lacks it')
-  t.equal(levels().get(GROUP_VERSION) ?? 0, 0)
-})
+t.test(
+  'the controller refuses a registration or a feature upgrade that would leave a node with a feature level it does not support (F40)',
+  async (t) => {
+    const c = await scenario(t)
+    const levels = () => new Map(c.image.features.levels)
+    t.equal(await update(c, GROUP_VERSION, 1, UPGRADE), ErrorCode.NONE)
+    const before = levels()
+    const refused = await register(c, registration(9, { features: lacking(GROUP_VERSION, 0) }))
+    t.equal(refused.errorCode, ErrorCode.UNSUPPORTED_VERSION)
+    const old = await register(c, registration(9, { features: lacking(METADATA_VERSION, 22) }))
+    t.equal(old.errorCode, ErrorCode.UNSUPPORTED_VERSION)
+    t.equal(
+      await update(c, METADATA_VERSION, 22, SAFE_DOWNGRADE),
+      ErrorCode.INVALID_UPDATE_VERSION,
+      'a downgrade that loses metadata',
+    )
+    t.equal(await update(c, METADATA_VERSION, 99, UPGRADE), ErrorCode.INVALID_UPDATE_VERSION)
+    t.same(levels(), before)
+    t.equal(await update(c, GROUP_VERSION, 0, SAFE_DOWNGRADE), ErrorCode.NONE)
+    const accepted = await register(c, registration(9, { features: lacking(GROUP_VERSION, 0) }))
+    t.equal(accepted.errorCode, ErrorCode.NONE)
+    t.equal(await update(c, GROUP_VERSION, 1, UPGRADE), ErrorCode.INVALID_UPDATE_VERSION, 'node 9 lacks it')
+    t.equal(levels().get(GROUP_VERSION) ?? 0, 0)
+  },
+)

@@ -314,7 +314,7 @@ export class ScenarioCluster {
     )
   }
 
-  /** Returns a partition from the Metadata response of a broker. */
+  /** Sends a Metadata request to a broker, and returns the entry for one partition from the response. */
   async describePartition(id: number, topic = 't', index = 0) {
     const { topics } = await this.ask(id, API_KEY.METADATA, { topics: [{ name: topic }] }, { version: 9 })
     return topics[0]!.partitions.find(({ partitionIndex }) => partitionIndex === index)

@@ -16,7 +16,7 @@ async function latest(c: ScenarioCluster, id: number) {
   return answer.topics[0]!.partitions[0]!
 }
 
-t.test('after a leader is killed another one leads with all acknowledged records (F1)', async (t) => {
+t.test('after a leader is killed, the new leader has all acknowledged records (F1)', async (t) => {
   const c = await scenario(t)
   const before = c.partition()
   t.equal(before.leader, 1)
@@ -38,42 +38,48 @@ t.test('after a leader is killed another one leads with all acknowledged records
   t.equal(c.bytes(1), c.bytes(2))
 })
 
-t.test('a former leader truncates its unreplicated records at the start of the new epoch (F2)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  t.equal((await c.outcome(c.produce(1, ['a', 'b']))).errorCode, ErrorCode.NONE)
-  for (const id of [2, 3]) c.node(id).pause()
-  for (let i = 0; i < 100; i++)
-    t.equal((await c.outcome(c.produce(1, [`lost ${i}`], { acks: 1 }))).errorCode, ErrorCode.NONE)
-  t.equal(c.replica(1).log.logEndOffset, 102)
-  c.node(1).kill('written')
-  for (const id of [2, 3]) c.node(id).resume()
-  await c.until(() => c.partition().leader === 2, 'b2 leads')
-  await c.metadataApplied()
-  const start = c.replica(2).log.epochs.entries.at(-1)!.startOffset
-  t.ok(start < 102, `the new epoch starts at ${start}`)
-  t.match(await c.outcome(c.produce(2, ['of the new epoch'])), { errorCode: ErrorCode.NONE, baseOffset: start })
-  await c.boot(1)
-  await c.allInSync()
-  t.same(c.replica(1).log.epochs.entries.at(-1), { epoch: c.partition().leaderEpoch, startOffset: start })
-  for (const id of [1, 3]) t.equal(c.bytes(id), c.bytes(2), `b${id} has the same bytes`)
-})
+t.test(
+  'a former leader removes its unreplicated records by truncating its log to the start offset of the new epoch (F2)',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    t.equal((await c.outcome(c.produce(1, ['a', 'b']))).errorCode, ErrorCode.NONE)
+    for (const id of [2, 3]) c.node(id).pause()
+    for (let i = 0; i < 100; i++)
+      t.equal((await c.outcome(c.produce(1, [`lost ${i}`], { acks: 1 }))).errorCode, ErrorCode.NONE)
+    t.equal(c.replica(1).log.logEndOffset, 102)
+    c.node(1).kill('written')
+    for (const id of [2, 3]) c.node(id).resume()
+    await c.until(() => c.partition().leader === 2, 'b2 leads')
+    await c.metadataApplied()
+    const start = c.replica(2).log.epochs.entries.at(-1)!.startOffset
+    t.ok(start < 102, `the new epoch starts at ${start}`)
+    t.match(await c.outcome(c.produce(2, ['of the new epoch'])), { errorCode: ErrorCode.NONE, baseOffset: start })
+    await c.boot(1)
+    await c.allInSync()
+    t.same(c.replica(1).log.epochs.entries.at(-1), { epoch: c.partition().leaderEpoch, startOffset: start })
+    for (const id of [1, 3]) t.equal(c.bytes(id), c.bytes(2), `b${id} has the same bytes`)
+  },
+)
 
-t.test('a new leader answers ListOffsets only when it knows the high watermark (F10)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  c.cut(3, [1])
-  t.equal((await c.outcome(c.produce(1, ['a', 'b', 'c'], { acks: 1 }))).errorCode, ErrorCode.NONE)
-  await c.run(1_000)
-  t.same([c.replica(2).log.logEndOffset, c.replica(2).highWatermark], [3, 0])
-  c.cut(3, [2])
-  c.node(1).kill('written')
-  await c.until(() => c.partition().leader === 2, 'b2 leads')
-  await c.metadataApplied()
-  t.same(c.partition().isr, [2, 3])
-  t.match(await latest(c, 2), { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE })
-  c.heal()
-  await c.until(() => c.replica(2).highWatermark === 3, 'b3 has the records')
-  t.match(await latest(c, 2), { errorCode: ErrorCode.NONE, offset: 3 })
-})
+t.test(
+  'a new leader returns the latest offset only once its high watermark has reached the start offset of its epoch (F10)',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    c.cut(3, [1])
+    t.equal((await c.outcome(c.produce(1, ['a', 'b', 'c'], { acks: 1 }))).errorCode, ErrorCode.NONE)
+    await c.run(1_000)
+    t.same([c.replica(2).log.logEndOffset, c.replica(2).highWatermark], [3, 0])
+    c.cut(3, [2])
+    c.node(1).kill('written')
+    await c.until(() => c.partition().leader === 2, 'b2 leads')
+    await c.metadataApplied()
+    t.same(c.partition().isr, [2, 3])
+    t.match(await latest(c, 2), { errorCode: ErrorCode.OFFSET_NOT_AVAILABLE })
+    c.heal()
+    await c.until(() => c.replica(2).highWatermark === 3, 'b3 has the records')
+    t.match(await latest(c, 2), { errorCode: ErrorCode.NONE, offset: 3 })
+  },
+)
 
 t.test(
   'a former leader that returns after several leader changes truncates the records that no other replica has (F11)',
@@ -109,7 +115,7 @@ t.test(
   async (t) => {
     const topics = { t: { replicas: [[1, 2, 3]], configs: { 'min.insync.replicas': '1' } } }
     const c = await scenario(t, { controllers: 1, isChecked: false, topics })
-    // Turns off eligible leader replicas. With them the ISR could become empty.
+    // Turn off the eligible leader replicas feature, because the ISR can become empty while it is on.
     const feature = { feature: 'eligible.leader.replicas.version', maxVersionLevel: 0, upgradeType: 2 }
     t.equal((await c.ask(1, API_KEY.UPDATE_FEATURES, { featureUpdates: [feature] })).errorCode, ErrorCode.NONE)
     t.equal((await c.outcome(c.produce(1, ['a']))).errorCode, ErrorCode.NONE)

@@ -19,25 +19,28 @@ function watched(c: ScenarioCluster, values: string[], timeoutMs = 120_000) {
   return answer
 }
 
-t.test('a sole in-sync replica refuses acks=all and hides records of acks=1 from consumers (F3)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  t.equal((await c.outcome(c.produce(1, ['committed']))).errorCode, ErrorCode.NONE)
-  for (const id of [2, 3]) c.node(id).kill('written')
-  await c.until(() => c.partition().isr.length === 1, 'the ISR is b1')
-  await c.metadataApplied()
-  t.equal((await c.outcome(c.produce(1, ['refused']))).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS)
-  t.equal(c.replica(1).log.logEndOffset, 1)
-  t.match(await c.outcome(c.produce(1, ['one'], { acks: 1 })), { errorCode: ErrorCode.NONE, baseOffset: 1 })
-  await c.run(5_000)
-  t.same([c.replica(1).log.logEndOffset, c.replica(1).highWatermark], [2, 1])
-  t.same(await c.read(1), ['committed'])
-  t.match(await c.fetch(1, 0), { highWatermark: 1 })
-  for (const id of [2, 3]) await c.boot(id)
-  await c.allInSync()
-  t.same(await c.read(1), ['committed', 'one'])
-})
+t.test(
+  'a leader that is the only in-sync replica refuses acks=all, and hides records written with acks=1 from consumers (F3)',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    t.equal((await c.outcome(c.produce(1, ['committed']))).errorCode, ErrorCode.NONE)
+    for (const id of [2, 3]) c.node(id).kill('written')
+    await c.until(() => c.partition().isr.length === 1, 'the ISR is b1')
+    await c.metadataApplied()
+    t.equal((await c.outcome(c.produce(1, ['refused']))).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS)
+    t.equal(c.replica(1).log.logEndOffset, 1)
+    t.match(await c.outcome(c.produce(1, ['one'], { acks: 1 })), { errorCode: ErrorCode.NONE, baseOffset: 1 })
+    await c.run(5_000)
+    t.same([c.replica(1).log.logEndOffset, c.replica(1).highWatermark], [2, 1])
+    t.same(await c.read(1), ['committed'])
+    t.match(await c.fetch(1, 0), { highWatermark: 1 })
+    for (const id of [2, 3]) await c.boot(id)
+    await c.allInSync()
+    t.same(await c.read(1), ['committed', 'one'])
+  },
+)
 
-t.test('acks=all fails if the ISR shrinks below min.insync.replicas while it waits (F4)', async (t) => {
+t.test('a waiting append with acks=all fails if the ISR shrinks below min.insync.replicas (F4)', async (t) => {
   const c = await scenario(t, { controllers: 1 })
   c.node(2).kill('written')
   c.node(3).pause()
@@ -121,50 +124,53 @@ t.test('acks=all waits for a follower as soon as the leader has proposed adding 
   await c.allInSync()
 })
 
-t.test('a fetch with the broker epoch of an earlier run does not add the replica to the ISR (F7)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  const old = c.image.cluster.brokers.get(3)!.epoch
-  c.node(3).kill('written')
-  await c.until(() => c.partition().isr.length === 2, 'b3 is out')
-  c.cut(3, [1, 2])
-  c.node(3).boot()
-  const broker = () => c.image.cluster.brokers.get(3)!
-  while (broker().epoch === old) await c.run(0.1)
-  c.cut(3, [CONTROLLER])
-  const leaderKnows = () => c.until(() => c.components(1).loader.image.offset >= c.image.offset, 'b1 knows')
-  await leaderKnows()
-  const topicId = c.topic().id
-  const fetch = async (replicaEpoch: number) => {
-    const wanted = {
-      partition: 0,
-      fetchOffset: c.replica(1).log.logEndOffset,
-      partitionMaxBytes: 1000,
-      currentLeaderEpoch: c.partition().leaderEpoch,
+t.test(
+  "a fetch with a broker epoch from before the broker's restart does not add the replica to the ISR (F7)",
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    const old = c.image.cluster.brokers.get(3)!.epoch
+    c.node(3).kill('written')
+    await c.until(() => c.partition().isr.length === 2, 'b3 is out')
+    c.cut(3, [1, 2])
+    c.node(3).boot()
+    const broker = () => c.image.cluster.brokers.get(3)!
+    while (broker().epoch === old) await c.run(0.1)
+    c.cut(3, [CONTROLLER])
+    const leaderKnows = () => c.until(() => c.components(1).loader.image.offset >= c.image.offset, 'b1 knows')
+    await leaderKnows()
+    const topicId = c.topic().id
+    const fetch = async (replicaEpoch: number) => {
+      const wanted = {
+        partition: 0,
+        fetchOffset: c.replica(1).log.logEndOffset,
+        partitionMaxBytes: 1000,
+        currentLeaderEpoch: c.partition().leaderEpoch,
+      }
+      const topics = [{ topicId, partitions: [wanted] }]
+      const replicaState = { replicaId: 3, replicaEpoch: BigInt(replicaEpoch) }
+      const body = { replicaState, maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] }
+      return (await c.ask(1, API_KEY.FETCH, body, { version: 17 })).responses[0]!.partitions[0]!.errorCode
     }
-    const topics = [{ topicId, partitions: [wanted] }]
-    const replicaState = { replicaId: 3, replicaEpoch: BigInt(replicaEpoch) }
-    const body = { replicaState, maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] }
-    return (await c.ask(1, API_KEY.FETCH, body, { version: 17 })).responses[0]!.partitions[0]!.errorCode
-  }
-  t.equal(broker().fenced, true, 'the new run is registered and still fenced')
-  t.equal(await fetch(old), ErrorCode.NONE)
-  await c.run(2_000)
-  t.same(
-    [c.partition().isr, c.replica(1).leaderState!.maximalIsr],
-    [
-      [1, 2],
-      [1, 2],
-    ],
-  )
-  c.world.network.heal('n3', `n${CONTROLLER}`)
-  await c.until(() => !broker().fenced, 'the new run is unfenced')
-  await leaderKnows()
-  t.equal(await fetch(old), ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  await c.run(2_000)
-  t.same(c.partition().isr, [1, 2])
-  t.equal(await fetch(broker().epoch), ErrorCode.NONE)
-  await c.until(() => c.partition().isr.length === 3, 'b3 is added')
-})
+    t.equal(broker().fenced, true, 'the new run is registered and still fenced')
+    t.equal(await fetch(old), ErrorCode.NONE)
+    await c.run(2_000)
+    t.same(
+      [c.partition().isr, c.replica(1).leaderState!.maximalIsr],
+      [
+        [1, 2],
+        [1, 2],
+      ],
+    )
+    c.world.network.heal('n3', `n${CONTROLLER}`)
+    await c.until(() => !broker().fenced, 'the new run is unfenced')
+    await leaderKnows()
+    t.equal(await fetch(old), ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    await c.run(2_000)
+    t.same(c.partition().isr, [1, 2])
+    t.equal(await fetch(broker().epoch), ErrorCode.NONE)
+    await c.until(() => c.partition().isr.length === 3, 'b3 is added')
+  },
+)
 
 t.test('a fenced broker that keeps fetching joins the ISR only when it is unfenced (F8)', async (t) => {
   const c = await scenario(t, { controllers: 1 })

@@ -46,15 +46,18 @@ t.test('a second process with the same node id waits until the session of the fi
   t.ok(c.image.cluster.brokers.get(1)!.epoch > epoch)
 })
 
-t.test('the controller unfences a broker only when it has read its registration (F22)', async (t) => {
-  const c = await scenario(t, { controllers: 1 })
-  const { errorCode, brokerEpoch } = await register(c, registration(9))
-  t.equal(errorCode, ErrorCode.NONE)
-  t.match(await heartbeat(c, 9, brokerEpoch, Number(brokerEpoch) - 1), { isCaughtUp: false, isFenced: true })
-  t.ok(c.image.cluster.brokers.get(9)!.fenced)
-  t.match(await heartbeat(c, 9, brokerEpoch, Number(brokerEpoch)), { isCaughtUp: true, isFenced: false })
-  t.notOk(c.image.cluster.brokers.get(9)!.fenced)
-})
+t.test(
+  'the controller unfences a broker only after the broker has read its own registration from the metadata log (F22)',
+  async (t) => {
+    const c = await scenario(t, { controllers: 1 })
+    const { errorCode, brokerEpoch } = await register(c, registration(9))
+    t.equal(errorCode, ErrorCode.NONE)
+    t.match(await heartbeat(c, 9, brokerEpoch, Number(brokerEpoch) - 1), { isCaughtUp: false, isFenced: true })
+    t.ok(c.image.cluster.brokers.get(9)!.fenced)
+    t.match(await heartbeat(c, 9, brokerEpoch, Number(brokerEpoch)), { isCaughtUp: true, isFenced: false })
+    t.notOk(c.image.cluster.brokers.get(9)!.fenced)
+  },
+)
 
 t.test('a broker with a long metadata log to read does not serve clients before it has caught up (F22)', async (t) => {
   const c = await scenario(t, { controllers: 1 })
@@ -85,7 +88,7 @@ t.test('a broker with a long metadata log to read does not serve clients before 
   t.notOk(c.image.cluster.brokers.get(2)!.fenced)
 })
 
-t.test('clients get only NOT_LEADER_OR_FOLLOWER during a controlled shutdown (F23)', async (t) => {
+t.test('the only error that producers get during a controlled shutdown is NOT_LEADER_OR_FOLLOWER (F23)', async (t) => {
   const c = await scenario(t)
   const codes = new Set<number>()
   let isLoaded = true

@@ -136,21 +136,24 @@ t.test('a candidate whose log is behind does not win an election (F15)', async (
   t.ok(c.components(behind).quorum.leader.id === next.id || next.id === behind)
 })
 
-t.test('a new broker gets the snapshot and the log after it, and then registers (F16)', async (t) => {
-  const config = {
-    'metadata.log.max.record.bytes.between.snapshots': '2000',
-    'metadata.max.retention.bytes': '4000',
-    'metadata.log.segment.ms': '1000',
-  }
-  const c = await scenario(t, { controllers: 3, config })
-  for (let i = 0; i < 30; i++) t.equal(await c.createTopic(`topic-${i}`), ErrorCode.NONE)
-  const { log } = c.active.components!.quorum
-  await c.until(() => log.logStartOffset > 0, 'the log begins with a snapshot', 240_000)
-  c.addNode(4)
-  await c.boot(4)
-  const broker = c.image.cluster.brokers.get(4)!
-  t.notOk(broker.fenced)
-  await c.metadataApplied()
-  t.ok(c.components(4).quorum.log.logStartOffset > 0, 'its log begins after a snapshot')
-  t.equal(c.components(4).loader.image.topics.byName.size, c.image.topics.byName.size)
-})
+t.test(
+  'a new broker fetches the metadata snapshot and the log records that follow it, and then registers (F16)',
+  async (t) => {
+    const config = {
+      'metadata.log.max.record.bytes.between.snapshots': '2000',
+      'metadata.max.retention.bytes': '4000',
+      'metadata.log.segment.ms': '1000',
+    }
+    const c = await scenario(t, { controllers: 3, config })
+    for (let i = 0; i < 30; i++) t.equal(await c.createTopic(`topic-${i}`), ErrorCode.NONE)
+    const { log } = c.active.components!.quorum
+    await c.until(() => log.logStartOffset > 0, 'the log begins with a snapshot', 240_000)
+    c.addNode(4)
+    await c.boot(4)
+    const broker = c.image.cluster.brokers.get(4)!
+    t.notOk(broker.fenced)
+    await c.metadataApplied()
+    t.ok(c.components(4).quorum.log.logStartOffset > 0, 'its log begins after a snapshot')
+    t.equal(c.components(4).loader.image.topics.byName.size, c.image.topics.byName.size)
+  },
+)

@@ -80,30 +80,37 @@ t.test('a leader that a reassignment removes hands over to a new replica (F28)',
   t.same(await c.read(2), [...Array.from({ length: 5 }, () => 'kept'), 'after'])
 })
 
-t.test('a throttled reassignment stays near its rate and does not delay acks=all (F29)', async (t) => {
-  const c = await scenario(t, { controllers: 1, topics: TWO_REPLICAS, config: { 'replica.fetch.max.bytes': '100000' } })
-  const record = 'x'.repeat(100_000)
-  await produceMany(c, 100, record)
-  const rate = 1_000_000
-  const rates = {
-    'leader.replication.throttled.rate': String(rate),
-    'follower.replication.throttled.rate': String(rate),
-  }
-  for (const id of [1, 2, 3]) t.equal(await c.configure(BROKER, String(id), rates, id), ErrorCode.NONE)
-  const throttled = {
-    'leader.replication.throttled.replicas': '0:1,0:2',
-    'follower.replication.throttled.replicas': '0:3',
-  }
-  t.equal(await c.configure(TOPIC, 't', throttled), ErrorCode.NONE)
-  await c.metadataApplied()
-  t.equal(await reassign(c, [1, 2, 3]), ErrorCode.NONE)
-  await c.run(4_000)
-  const copied = c.replica(3).log.sizeBytes
-  t.ok(copied > 2 * rate && copied < 8 * rate, `${copied} bytes in 4 s`)
-  const startMs = c.world.time.monotonicMs()
-  t.equal((await c.outcome(c.produce(1, [record]))).errorCode, ErrorCode.NONE)
-  t.ok(c.world.time.monotonicMs() - startMs < 1_000, 'acks=all waits only for b2')
-  t.same([...c.partition().isr].sort(), [1, 2])
-  await c.until(() => !isReassigning(c), 'the reassignment is complete')
-  t.same([...c.partition().isr].sort(), [1, 2, 3])
-})
+t.test(
+  'a throttled reassignment copies at about the configured rate, and does not delay appends with acks=all (F29)',
+  async (t) => {
+    const c = await scenario(t, {
+      controllers: 1,
+      topics: TWO_REPLICAS,
+      config: { 'replica.fetch.max.bytes': '100000' },
+    })
+    const record = 'x'.repeat(100_000)
+    await produceMany(c, 100, record)
+    const rate = 1_000_000
+    const rates = {
+      'leader.replication.throttled.rate': String(rate),
+      'follower.replication.throttled.rate': String(rate),
+    }
+    for (const id of [1, 2, 3]) t.equal(await c.configure(BROKER, String(id), rates, id), ErrorCode.NONE)
+    const throttled = {
+      'leader.replication.throttled.replicas': '0:1,0:2',
+      'follower.replication.throttled.replicas': '0:3',
+    }
+    t.equal(await c.configure(TOPIC, 't', throttled), ErrorCode.NONE)
+    await c.metadataApplied()
+    t.equal(await reassign(c, [1, 2, 3]), ErrorCode.NONE)
+    await c.run(4_000)
+    const copied = c.replica(3).log.sizeBytes
+    t.ok(copied > 2 * rate && copied < 8 * rate, `${copied} bytes in 4 s`)
+    const startMs = c.world.time.monotonicMs()
+    t.equal((await c.outcome(c.produce(1, [record]))).errorCode, ErrorCode.NONE)
+    t.ok(c.world.time.monotonicMs() - startMs < 1_000, 'acks=all waits only for b2')
+    t.same([...c.partition().isr].sort(), [1, 2])
+    await c.until(() => !isReassigning(c), 'the reassignment is complete')
+    t.same([...c.partition().isr].sort(), [1, 2, 3])
+  },
+)

@@ -48,7 +48,7 @@ t.test('a broker that was down while a topic was recreated does not restore old 
 })
 
 t.test(
-  'DeleteRecords is answered when all live replicas have the new log start offset, and they keep that offset (F32)',
+  'DeleteRecords is answered when all live replicas have the new log start offset, and that offset survives a restart (F32)',
   async (t) => {
     const c = await scenario(t, { controllers: 1 })
     for (const value of ['a', 'b', 'c', 'd']) await c.outcome(c.produce(1, [value]))

@@ -123,7 +123,7 @@ t.test('an observer can become a voter, and the leader can remove itself (F19)',
   t.not(c.active, first)
 })
 
-t.test('adding a voter needs a majority of the new voters (F19)', async (t) => {
+t.test('adding a voter needs a majority of the enlarged voter set (F19)', async (t) => {
   const c = await scenario(t, { controllers: 2, dynamic: true })
   const first = c.active
   const third = c.addNode(103)

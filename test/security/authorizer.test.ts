@@ -205,20 +205,23 @@ t.test(
   },
 )
 
-t.test('after any changes the authorizer decides like a new authorizer with the same ACLs', async (t) => {
-  const decisions = (authorizer: Authorizer) => [
-    ...NAMES.map((name) => authorizer.isAllowed(alice, 'READ', 'TOPIC', name)),
-    authorizer.isAllowedSomewhere(alice, 'READ', 'TOPIC'),
-  ]
-  const changes = fc.array(fc.tuple(fc.constantFrom('0', '1', '2', '3'), fc.option(someAcl)), { maxLength: 20 })
-  const agrees = fc.property(changes, fc.boolean(), (steps, allowsUnlisted) => {
-    let acls = mapOf([])
-    const options = { acls: () => acls, allowsUnlisted }
-    const following = authorizerOf([], options)
-    return steps.every(([id, acl]) => {
-      acls = acl ? acls.with(id, acl) : acls.without(id)
-      return decisions(following).join() === decisions(authorizerOf([], options)).join()
+t.test(
+  'after any sequence of ACL changes, the authorizer makes the same decisions as a new authorizer with the same ACLs',
+  async (t) => {
+    const decisions = (authorizer: Authorizer) => [
+      ...NAMES.map((name) => authorizer.isAllowed(alice, 'READ', 'TOPIC', name)),
+      authorizer.isAllowedSomewhere(alice, 'READ', 'TOPIC'),
+    ]
+    const changes = fc.array(fc.tuple(fc.constantFrom('0', '1', '2', '3'), fc.option(someAcl)), { maxLength: 20 })
+    const agrees = fc.property(changes, fc.boolean(), (steps, allowsUnlisted) => {
+      let acls = mapOf([])
+      const options = { acls: () => acls, allowsUnlisted }
+      const following = authorizerOf([], options)
+      return steps.every(([id, acl]) => {
+        acls = acl ? acls.with(id, acl) : acls.without(id)
+        return decisions(following).join() === decisions(authorizerOf([], options)).join()
+      })
     })
-  })
-  t.doesNotThrow(() => fc.assert(agrees))
-})
+    t.doesNotThrow(() => fc.assert(agrees))
+  },
+)

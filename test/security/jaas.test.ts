@@ -46,7 +46,7 @@ t.test('errors for an invalid JAAS entry contain no secrets', (t) => {
   t.end()
 })
 
-t.test('many blanks and comments are parsed in linear time', (t) => {
+t.test('a JAAS entry with many blanks and comments is parsed in linear time', (t) => {
   const blanks = `${' '.repeat(5000)}${'/**/ '.repeat(500)}`
   t.equal(parseJaas(`${blanks}M${blanks}required${blanks}a=b${blanks};${blanks}`).options.get('a'), 'b')
   t.end()

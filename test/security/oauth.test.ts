@@ -110,15 +110,18 @@ function validatorWith(jwk: object, clock = new ManualTime(Date.now())) {
   return async (token: string) => validate(token, { extensions: {} })
 }
 
-t.test('a token is accepted only between its start and its expiry, extended by the allowed clock skew', async (t) => {
-  const { jwk, sign } = await signingKey('key')
-  const now = 1_800_000_000
-  const validate = validatorWith(jwk, new ManualTime(now * 1000))
-  t.match(await validate(await sign({ exp: now - 29 })), { user: 'alice', expiresAt: (now - 29) * 1000 })
-  for (const seconds of [31, 8 * 3600]) await t.rejects(validate(await sign({ exp: now - seconds })), /"exp" claim/)
-  await t.resolves(validate(await sign({ exp: now + 600, nbf: now + 29 })))
-  await t.rejects(validate(await sign({ exp: now + 600, nbf: now + 31 })), /"nbf" claim/)
-})
+t.test(
+  'a token is accepted only between its nbf and exp times, with a tolerance for clock skew at both ends',
+  async (t) => {
+    const { jwk, sign } = await signingKey('key')
+    const now = 1_800_000_000
+    const validate = validatorWith(jwk, new ManualTime(now * 1000))
+    t.match(await validate(await sign({ exp: now - 29 })), { user: 'alice', expiresAt: (now - 29) * 1000 })
+    for (const seconds of [31, 8 * 3600]) await t.rejects(validate(await sign({ exp: now - seconds })), /"exp" claim/)
+    await t.resolves(validate(await sign({ exp: now + 600, nbf: now + 29 })))
+    await t.rejects(validate(await sign({ exp: now + 600, nbf: now + 31 })), /"nbf" claim/)
+  },
+)
 
 t.test('a JWKS key verifies tokens even if it is also marked for signing, or includes its private key', async (t) => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
@@ -189,7 +192,7 @@ t.test('unsigned tokens are accepted only if their validator is configured expli
   await t.rejects(as(''), /insufficient_scope/)
 })
 
-t.test("a test's own function can validate the tokens of a broker and of a cluster", async (t) => {
+t.test('a function passed to startBroker or startCluster can validate the OAUTHBEARER tokens of clients', async (t) => {
   const sasl = { oauthbearer: async (token: string) => token === 'signed-url' && 'alice' }
   for (const running of [await startBroker({ sasl }), await startCluster({ brokers: 2, sasl, topics: ['orders'] })]) {
     t.teardown(() => running.stop())
@@ -204,7 +207,7 @@ t.test("a test's own function can validate the tokens of a broker and of a clust
   }
 })
 
-t.test('the reason of a refusal does not contain the token', async (t) => {
+t.test('the message that explains why a token was refused does not contain the token', async (t) => {
   const server = new OAuthBearerServer((token) => Promise.reject(new Error(`${token} is wrong`)))
   t.match(await server.step(firstMessage('s3cret')), { refusal: 'OAUTHBEARER token refused: <token> is wrong' })
 })
@@ -253,7 +256,7 @@ t.test(
   },
 )
 
-t.test('an HTTP response is refused if it is too large, is cut off, or has an error status', async (t) => {
+t.test('the OAuth HTTP client refuses a response that is too large, is cut off, or has an error status', async (t) => {
   const url = await serve(t, (request, response) => {
     if (request.url === '/large') response.end(Buffer.alloc(2 << 20))
     else if (request.url === '/cut') response.write('{', () => response.destroy())

@@ -19,7 +19,7 @@ t.test('a principal stays the same after encoding and decoding', (t) => {
   t.end()
 })
 
-t.test('decoding invalid bytes fails', (t) => {
+t.test('decoding a principal from invalid bytes fails', (t) => {
   const whole = encodePrincipal(userPrincipal('alice'))
   const otherVersion = Buffer.from(whole)
   otherVersion.writeInt16BE(1)

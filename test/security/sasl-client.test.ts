@@ -76,17 +76,20 @@ async function world({ maxReauthMs = 0, mechanisms = ['PLAIN', ...SCRAM] as stri
   return { ...made, connect, users, refusals, hooks }
 }
 
-t.test('a client authenticates with each mechanism, and its requests have its principal', async (t) => {
-  for (const mechanism of ['PLAIN', ...SCRAM]) {
-    const { connect, users, settle } = await world()
-    const peer = await connect(mechanism, 'alice', 'secret')
-    peer.send(API_KEY.METADATA, { topics: null }).catch(() => {})
-    await settle()
-    t.same(users, ['alice'], mechanism)
-    peer.close()
-    await settle()
-  }
-})
+t.test(
+  'a client can authenticate with each SASL mechanism, and the server attributes its requests to the authenticated user',
+  async (t) => {
+    for (const mechanism of ['PLAIN', ...SCRAM]) {
+      const { connect, users, settle } = await world()
+      const peer = await connect(mechanism, 'alice', 'secret')
+      peer.send(API_KEY.METADATA, { topics: null }).catch(() => {})
+      await settle()
+      t.same(users, ['alice'], mechanism)
+      peer.close()
+      await settle()
+    }
+  },
+)
 
 t.test('a failed authentication rejects the connection and calls onRefused', async (t) => {
   for (const mechanism of ['PLAIN', ...SCRAM]) {
@@ -110,18 +113,21 @@ t.test('a failed authentication rejects the connection and calls onRefused', asy
   await t.rejects(connect('SCRAM-SHA-256', 'alice', 'secret'), { code: 'EAUTH', message })
 })
 
-t.test('a client authenticates again before its session expires, and other requests wait (KIP-368)', async (t) => {
-  const { connect, users, settle, time, server, hooks } = await world({ maxReauthMs: 10_000 })
-  const peer = await connect('SCRAM-SHA-256', 'alice', 'secret')
-  hooks.onBegin = () => {
-    for (let i = 0; i < 2; i++) peer.send(API_KEY.METADATA, { topics: null }).catch(() => {})
-  }
-  await time.run(5 * 8500)
-  t.same(users, Array(10).fill('alice'))
-  t.equal(server.connections.size, 1)
-  peer.close()
-  await settle()
-})
+t.test(
+  'a client authenticates again before its session expires, and holds back other requests until it has finished (KIP-368)',
+  async (t) => {
+    const { connect, users, settle, time, server, hooks } = await world({ maxReauthMs: 10_000 })
+    const peer = await connect('SCRAM-SHA-256', 'alice', 'secret')
+    hooks.onBegin = () => {
+      for (let i = 0; i < 2; i++) peer.send(API_KEY.METADATA, { topics: null }).catch(() => {})
+    }
+    await time.run(5 * 8500)
+    t.same(users, Array(10).fill('alice'))
+    t.equal(server.connections.size, 1)
+    peer.close()
+    await settle()
+  },
+)
 
 t.test('a SCRAM client rejects a server that does not know the password (RFC 5802)', (t) => {
   const exchange = (mechanism: ScramMechanism = 'SCRAM-SHA-256') => {

@@ -129,17 +129,20 @@ t.test('wrong credentials get an error after a delay, and the connection is clos
   t.match(warnings.join(), /Invalid username or password/)
 })
 
-t.test('the response to a disabled mechanism lists the enabled ones, and the connection is closed', async (t) => {
-  const { connect, time } = await server()
-  const client = await connect()
-  client.send(handshake(1, 'GSSAPI'))
-  await time.run(DELAY_MS)
-  t.same(answer(client, API_KEY.SASL_HANDSHAKE, 1), {
-    errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM,
-    mechanisms: MECHANISMS,
-  })
-  t.ok(client.closed)
-})
+t.test(
+  'a SaslHandshake for a disabled mechanism is answered with the list of enabled mechanisms, and the connection is closed',
+  async (t) => {
+    const { connect, time } = await server()
+    const client = await connect()
+    client.send(handshake(1, 'GSSAPI'))
+    await time.run(DELAY_MS)
+    t.same(answer(client, API_KEY.SASL_HANDSHAKE, 1), {
+      errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM,
+      mechanisms: MECHANISMS,
+    })
+    t.ok(client.closed)
+  },
+)
 
 t.test('a request that is not part of the login closes an unauthenticated connection without a response', async (t) => {
   const garbage = Buffer.alloc(20)

@@ -65,7 +65,7 @@ function finalWith(nonce: string): string {
 }
 
 t.test(
-  "the final nonce must match the server's, but may repeat the client nonce in front, as librdkafka < 2.6.1 does",
+  "the nonce in the client-final message must match the server's nonce, but may be prefixed with the client nonce, which librdkafka < 2.6.1 sends twice",
   (t) => {
     for (const [nonce, kind] of [
       [NONCE, 'done'],

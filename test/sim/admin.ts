@@ -24,7 +24,7 @@ const VOTER_CHANGES = 3
 type Existence = 'there' | 'gone' | 'unknown'
 
 export interface AdminOptions {
-  /** Topics used by the producers, for reassignments and configuration changes. */
+  /** The topics that the producers write to. The administrator reassigns their partitions and changes their configs. */
   readonly topics: readonly string[]
   readonly brokers: number
   readonly replicationFactor: number

@@ -73,7 +73,7 @@ export class ClusterClient {
     return undefined
   }
 
-  /** Discards the metadata. */
+  /** Discards the cached cluster metadata. */
   forget(): void {
     this.#metadata = undefined
   }

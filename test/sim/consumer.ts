@@ -31,7 +31,7 @@ const RETRIABLE: readonly ErrorCode[] = [
 ]
 
 export interface ConsumerOptions {
-  /** Rack of the replica to read from (KIP-392). Default: reads only from the leader. */
+  /** The rack of the replica to read from (KIP-392). By default the consumer reads only from the leader. */
   readonly rackId?: string
   /** First offset to read. Default: 0. */
   readonly position?: number

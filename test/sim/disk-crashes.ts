@@ -70,7 +70,7 @@ export const AIMS = {
   metadata: { begins: /^(rename|remove) .*__cluster_metadata/, span: 8 },
 } as const satisfies Record<string, Aim>
 
-/** Makes the crash happen during log recovery at the node's next start. */
+/** Aims a simulated crash at the disk operations of log recovery, during the node's next start. */
 export const RECOVERY: Aim = { begins: /^lock /, span: 80 }
 
 const POWER_FAILURES = ['synced', 'journaled', 'partial'] as const

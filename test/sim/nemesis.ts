@@ -14,7 +14,7 @@ import type { World } from './world.ts'
 const CRITICAL_MOMENT = /^(ISR change proposed|the metadata quorum|is the active controller)/
 /** A voter may lose its disk only if the quorum has at least this many voters. */
 const MIN_VOTERS = 3
-/** Mean time between two faults in a run for crashes at disk operations. */
+/** The mean time between two faults in a run that crashes nodes at disk operations. */
 const DISK_CRASH_PAUSE_MS = 700
 
 interface Fault {
@@ -238,7 +238,7 @@ export class Nemesis {
     return this.#random.below(2) === 0 ? 'synced' : 'journaled'
   }
 
-  /** Restarts a node with one of its log directories unusable, and restores it later. */
+  /** Restarts a node while one of its log directories is unusable. Returns a function that repairs the directory. */
   #breakDir(node: SimNode): (() => void) | undefined {
     if (node.state === 'down' || node.hasBrokenDir || !this.#mayKill()) return undefined
     const random = this.#random

@@ -29,7 +29,7 @@ export interface SeedReport {
 export interface PoolOptions {
   readonly jobs: number
   readonly tasks: Iterable<SeedTask>
-  /** Path of the compiled worker. */
+  /** The path of the compiled script that each worker runs. */
   readonly worker?: string
   /** Called for each finished seed. If it returns true, no further seeds are started. */
   report(report: SeedReport): boolean

@@ -33,7 +33,7 @@ export interface ProducerOptions {
 interface Batch {
   readonly sequence: number
   readonly values: readonly string[]
-  /** Time of the first attempt. */
+  /** The time of the first attempt to send this batch. */
   readonly sentMs: number
   tries: number
 }

@@ -54,7 +54,7 @@ export interface SimNodeOptions {
   readonly clusterId?: string
   /** Supported feature levels. Default: those of this release. */
   readonly features?: ReadonlyMap<string, VersionRange>
-  /** Host name. Default: `n` and the node id. */
+  /** The host name. The default is `n` followed by the node id, such as `n1`. */
   readonly host?: string
   /**
    * Whether the disk records its changes, so that it can simulate a 'partial' power failure. Recording slows the
@@ -201,7 +201,8 @@ export class SimNode {
     }
     this.kill('written')
     repair()
-    // The node loses the data that it has written to the replacement directory.
+    // The repair brings back the original directory, so the node loses whatever it wrote to the directory that stood in
+    // for it.
     if (newId !== undefined && newId !== id) this.unclean = true
     this.#note('can use all log directories again')
   }
@@ -231,7 +232,7 @@ export class SimNode {
     this.#note('has a new disk')
   }
 
-  /** Empties the directory with the metadata log for good. The node must be down. */
+  /** Permanently empties the directory that holds the metadata log. The node must be down. */
   emptyMetadataDir(): void {
     this.#loseMetadata()
     this.disk.unmount(this.dirs[0]!)
@@ -351,7 +352,7 @@ export class SimNode {
     })
   }
 
-  /** Stops the node with a controlled shutdown; kills it after `limitMs`. */
+  /** Stops the node with a controlled shutdown, and kills it if the shutdown takes longer than `limitMs`. */
   stop(limitMs: number): void {
     if (this.state !== 'up' || this.isPaused) return
     this.state = 'stopping'

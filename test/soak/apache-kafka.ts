@@ -22,7 +22,10 @@ export function jarsOf(folder: string): string {
   return join(cwd, 'target/jars')
 }
 
-/** Returns the programs of a cluster in which the nodes with the ids `apache` run Apache Kafka. */
+/**
+ * Returns a function that gives the broker program for a node id. The nodes listed in `apache` run Apache Kafka, and
+ * the others run Odradek.
+ */
 export function programsOf(
   apache: readonly number[],
   jvmFlags: readonly string[] = ['-Xmx512M'],

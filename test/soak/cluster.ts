@@ -17,7 +17,7 @@ export const REPLICATED = {
 // The segments are small, so that a restarted broker has several segments to recover.
 const CONFIG = { ...SOAK_TIMES, ...REPLICATED, 'log.segment.bytes': String(1 << 20) }
 const PROBE = { topic: 'probe', partitions: 6 }
-/** The longest pause from the moment at which all replicas are in sync until the next kill. */
+/** Once all replicas are in sync, the test waits a random time of up to this long before it kills the next node. */
 const PAUSE_MS = 2000
 /** Longest time until a killed node is restarted. */
 const DOWN_MS = 7000

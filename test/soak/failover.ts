@@ -9,7 +9,7 @@ import { Probe } from './probe.ts'
 import { sleep, spread, until } from './waiting.ts'
 
 const PARTITIONS = 3
-/** The longest pause from the moment at which all replicas are in sync until the next kill. */
+/** Once all replicas are in sync, the test waits a random time of up to this long before it kills the next node. */
 const PAUSE_MS = 300
 
 /**

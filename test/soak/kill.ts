@@ -152,7 +152,7 @@ class KillSoak {
       numPartitions,
       replicationFactor: 1,
       assignments: [],
-      // The segments are small, so that the log rolls within a few rounds.
+      // The segments are small, so that the log rolls within a few rounds of killing and restarting the broker.
       configs: [{ name: 'segment.bytes', value: String(1 << 20) }],
     })
     const { topics } = await peer.send(API_KEY.CREATE_TOPICS, {

@@ -14,7 +14,7 @@ const CONFIG = {
   'offsets.topic.num.partitions': '6',
   'group.initial.rebalance.delay.ms': '0',
 }
-/** Ids of the nodes that run Apache Kafka, for each run. */
+/** Each entry describes one run, and lists the ids of the nodes that run Apache Kafka in it. */
 const MIXES: readonly (readonly number[])[] = [[2], [1, 3]]
 
 /**

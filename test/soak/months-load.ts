@@ -153,7 +153,11 @@ async function initProducer(peer: Peer, transactionalId: string | null): Promise
   return { transactionalId, producerId, producerEpoch }
 }
 
-/** Repeats a request while its coordinator is not ready. @throws Violation after any other error */
+/**
+ * Sends a request, and repeats it while the error code says that the coordinator is not ready.
+ *
+ * @throws Violation if the response has any other error code, or if `MAX_TRIES` attempts have failed
+ */
 async function succeeded<T extends { readonly errorCode: number }>(send: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     const answer = await send()

@@ -137,7 +137,7 @@ export class SoakNode {
     this.#program!.signal('SIGCONT')
   }
 
-  /** Stops the node with SIGTERM. It must stop cleanly. */
+  /** Stops the node with SIGTERM, and throws if the node does not stop cleanly. */
   async stop(): Promise<void> {
     const program = this.#program!
     program.signal('SIGTERM')

@@ -43,7 +43,7 @@ export class Checks {
   }
 }
 
-/** Starts the nodes, runs `soak` on them, and ends them. An exception counts as a failed check. */
+/** Starts the nodes, runs `soak` on them, and then terminates them. An exception counts as a failed check. */
 export async function withNodes(
   { keep }: SoakRun,
   name: string,

@@ -11,7 +11,7 @@ const RETRY_MS = 20
 export class Probe {
   readonly ledger: Ledger
   readonly #client: ClusterClient
-  /** Times of acknowledged requests, by partition. */
+  /** For each partition, the times at which each acknowledged request was sent and answered. */
   readonly #answers: { sentMs: number; answeredMs: number }[][]
   #running: Promise<unknown> | undefined
   #ending = false

@@ -34,7 +34,7 @@ t.test('an invalid schema is refused with the location and the cause of the erro
   for (const [schema, message] of cases) t.throws(() => jsonSchema(schema), { name: 'SchemaError', message })
 })
 
-t.test('a $ref resolves to a referenced schema by the name of the reference or by the $id of the schema', async (t) => {
+t.test('a $ref can identify a referenced schema either by its reference name or by its $id', async (t) => {
   const referred = {
     'customer.json': { $id: 'https://example.com/crm/c.json', $defs: { name: string }, type: 'object' },
   }
@@ -126,15 +126,18 @@ t.test('no regular expression in a schema takes exponential time to match', asyn
   )
 })
 
-t.test('unevaluatedProperties and unevaluatedItems skip what the matching branches have evaluated', async (t) => {
-  const branches = [{ properties: { a: string } }, { properties: { b: string } }]
-  const object = jsonSchema({ $schema, anyOf: branches, unevaluatedProperties: false })
-  t.ok(object.encode({ a: '', b: '' }))
-  t.throws(() => object.encode({ a: '', b: 1 }), /\$\.b: the schema allows nothing here/)
-  const list = jsonSchema({ $schema, allOf: [{ prefixItems: [true] }], contains: string, unevaluatedItems: false })
-  t.ok(list.encode([1, 'a']))
-  t.throws(() => list.encode([1, 'a', 2]), /\$\[2\]/)
-})
+t.test(
+  'unevaluatedProperties and unevaluatedItems do not apply to properties and items that a matching subschema has evaluated',
+  async (t) => {
+    const branches = [{ properties: { a: string } }, { properties: { b: string } }]
+    const object = jsonSchema({ $schema, anyOf: branches, unevaluatedProperties: false })
+    t.ok(object.encode({ a: '', b: '' }))
+    t.throws(() => object.encode({ a: '', b: 1 }), /\$\.b: the schema allows nothing here/)
+    const list = jsonSchema({ $schema, allOf: [{ prefixItems: [true] }], contains: string, unevaluatedItems: false })
+    t.ok(list.encode([1, 'a']))
+    t.throws(() => list.encode([1, 'a', 2]), /\$\[2\]/)
+  },
+)
 
 t.test(
   'after a random schema change that is reported as compatible, the values of the old schema are still valid',
@@ -165,7 +168,7 @@ t.test("patterns support JavaScript's Unicode classes, lookaheads and lookbehind
   }
 })
 
-t.test('the interpreter of patterns agrees with RegExp', async (t) => {
+t.test("the registry's own regular expression interpreter gives the same results as RegExp", async (t) => {
   const { sequence } = fc.letrec<{ sequence: string; part: string }>((tie) => ({
     sequence: fc.array(tie('part'), { maxLength: 4 }).map((parts) => parts.join('')),
     part: fc.oneof(
@@ -183,7 +186,7 @@ t.test('the interpreter of patterns agrees with RegExp', async (t) => {
   t.doesNotThrow(() => fc.assert(agrees, { seed: Number(process.env.PROPERTY_SEED ?? 1), numRuns: 300 }))
 })
 
-t.test('a $ref may name the meta-schema of a draft', async (t) => {
+t.test('a $ref may point to the meta-schema of a JSON Schema draft', async (t) => {
   for (const draft of ['draft-04', 'draft-06', 'draft-07', 'draft/2019-09', 'draft/2020-12']) {
     const schema = jsonSchema({
       properties: { s: { $ref: `http${draft.includes('/') ? 's' : ''}://json-schema.org/${draft}/schema#` } },
@@ -198,7 +201,7 @@ t.test('a $ref may name the meta-schema of a draft', async (t) => {
   t.throws(() => jsonSchema({ $ref: 'http://json-schema.org/draft-03/schema' }), /nothing is fetched/)
 })
 
-t.test('an error in a schema of several lines names the line of its subschema', async (t) => {
+t.test('an error in a multi-line schema names the line of the subschema that is invalid', async (t) => {
   for (const wrong of ['{"type":"strnig"}', '{"pattern":"["}', '{"$ref":"#/nowhere"}'])
     t.throws(() => jsonSchema(`{"properties":{\n"a":{},\n"b":${wrong}\n}}`), /^line 3: /, wrong)
   t.throws(() => jsonSchema({ type: 'array', items: 'string' }), /looks like AVRO/)

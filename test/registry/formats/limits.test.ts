@@ -15,7 +15,7 @@ t.test('a schema of 10 MB is refused before it is parsed', async (t) => {
   }
 })
 
-t.test('a schema that nests 1,000 deep is refused', async (t) => {
+t.test('a schema that is nested 1,000 levels deep is refused', async (t) => {
   const nested = (open: string, inner: string, close: string) => open.repeat(1000) + inner + close.repeat(1000)
   t.throws(() => avro(nested('{"type":"array","items":', '"int"', '}')), /nests more than 200 levels deep/)
   t.throws(() => jsonSchema(nested('{"items":', '{}', '}')), /nests more than 200 levels deep/)
@@ -31,32 +31,38 @@ t.test('a schema with more than 10,000 declarations is refused', async (t) => {
   t.throws(() => protobuf(hex('22 00'.repeat(100_000)).toString('base64')), tooMany)
 })
 
-t.test('references that are missing, circular, too many or of another type are refused', async (t) => {
-  const referring = (subject: string) => ({ schema: '"int"', references: [{ name: 'N', subject, version: 1 }] })
-  t.throws(() => parseSchema(referring('a')), /the reference N names version 1 of subject a, which does not exist/)
-  t.throws(
-    () => parseSchema(referring('a'), ({ subject }) => referring(subject === 'a' ? 'b' : 'a')),
-    /a cycle: version 1 of subject a -> version 1 of subject b -> version 1 of subject a/,
-  )
-  t.throws(() => parseSchema(referring('a'), ({ subject }) => referring(`${subject}a`)), /more than 200 schemas/)
-  t.throws(() => parseSchema(referring('a'), () => ({ schemaType: 'JSON', schema: '{}' })), /not of type AVRO/)
-  t.throws(() => avro('"A"', { A: '{' }), /in the reference A: the schema is not JSON/)
-})
-
-t.test('a comparison or a validation that would take exponential time ends at its limit', async (t) => {
-  const choices = jsonSchema({
-    type: 'string',
-    allOf: times(40, (n) => ({ anyOf: [{ minLength: n }, { maxLength: n }] })),
-  })
-  t.same(problems(jsonSchema({ maxLength: 1 }), choices), ['TOO_COMPLEX schema'])
-  const twice = (n: number) => (n === 40 ? {} : { allOf: times(2, () => ({ $ref: `#/definitions/${n + 1}` })) })
-  const doubling = jsonSchema({ $ref: '#/definitions/0', definitions: { ...times(41, twice) } })
-  t.throws(() => doubling.encode(1), /the value takes more than 1000000 steps/)
-  t.throws(() => jsonSchema({ anyOf: [{ $ref: '#' }] }).encode(1), /leads more than 600 levels deep/)
-})
+t.test(
+  'a schema is refused if a reference is missing, is circular or has another schema type, or if there are too many references',
+  async (t) => {
+    const referring = (subject: string) => ({ schema: '"int"', references: [{ name: 'N', subject, version: 1 }] })
+    t.throws(() => parseSchema(referring('a')), /the reference N names version 1 of subject a, which does not exist/)
+    t.throws(
+      () => parseSchema(referring('a'), ({ subject }) => referring(subject === 'a' ? 'b' : 'a')),
+      /a cycle: version 1 of subject a -> version 1 of subject b -> version 1 of subject a/,
+    )
+    t.throws(() => parseSchema(referring('a'), ({ subject }) => referring(`${subject}a`)), /more than 200 schemas/)
+    t.throws(() => parseSchema(referring('a'), () => ({ schemaType: 'JSON', schema: '{}' })), /not of type AVRO/)
+    t.throws(() => avro('"A"', { A: '{' }), /in the reference A: the schema is not JSON/)
+  },
+)
 
 t.test(
-  'decoding refuses many empty Protobuf messages of a type with many fields, and messages nested too deeply',
+  'a schema comparison or a value validation that would take exponential time stops at a complexity limit',
+  async (t) => {
+    const choices = jsonSchema({
+      type: 'string',
+      allOf: times(40, (n) => ({ anyOf: [{ minLength: n }, { maxLength: n }] })),
+    })
+    t.same(problems(jsonSchema({ maxLength: 1 }), choices), ['TOO_COMPLEX schema'])
+    const twice = (n: number) => (n === 40 ? {} : { allOf: times(2, () => ({ $ref: `#/definitions/${n + 1}` })) })
+    const doubling = jsonSchema({ $ref: '#/definitions/0', definitions: { ...times(41, twice) } })
+    t.throws(() => doubling.encode(1), /the value takes more than 1000000 steps/)
+    t.throws(() => jsonSchema({ anyOf: [{ $ref: '#' }] }).encode(1), /leads more than 600 levels deep/)
+  },
+)
+
+t.test(
+  'Protobuf decoding refuses a payload that takes too many steps to decode, or whose messages are nested too deeply',
   async (t) => {
     const wide = protobuf(
       `syntax = "proto3"; message M { repeated M m = 1; ${times(500, (n) => `bool f${n} = ${n + 2};`).join('')} }`,

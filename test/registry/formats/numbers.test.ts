@@ -105,14 +105,17 @@ t.test('JSON Schema compares numbers by their exact values', async (t) => {
   t.same(problems(jsonSchema('{"minimum":-1.0}'), jsonSchema('{"type":"integer","exclusiveMinimum":-1.5}')), [])
 })
 
-t.test('in Protobuf a number of a Struct stays a number, and a float is shown with its shortest digits', async (t) => {
-  const schema =
-    protobuf(`syntax = "proto3"; import "google/protobuf/struct.proto"; import "google/protobuf/wrappers.proto";
+t.test(
+  'a number in a Protobuf Struct is read back as a number, and a float is printed with the fewest digits that identify it',
+  async (t) => {
+    const schema =
+      protobuf(`syntax = "proto3"; import "google/protobuf/struct.proto"; import "google/protobuf/wrappers.proto";
     message M { google.protobuf.Struct s = 1; float f = 2; map<string, float> m = 3; repeated google.protobuf.FloatValue w = 4; }`)
-  const text = '{"s":{"n":10000000000000000},"f":0.1,"m":{"a":0.2},"w":[0.3]}'
-  t.equal(readBack(schema, text), text)
-  t.throws(() => schema.encode(parsed('{"s":{"n":10000000000000001}}')), /10000000000000001 would lose digits/)
-})
+    const text = '{"s":{"n":10000000000000000},"f":0.1,"m":{"a":0.2},"w":[0.3]}'
+    t.equal(readBack(schema, text), text)
+    t.throws(() => schema.encode(parsed('{"s":{"n":10000000000000001}}')), /10000000000000001 would lose digits/)
+  },
+)
 
 t.test('a Protobuf double in quotes keeps its digits or is refused, like a number without quotes', async (t) => {
   const schema = protobuf('syntax = "proto3"; message M { repeated double d = 1; string s = 2; }')

@@ -164,25 +164,28 @@ t.test('a value that does not match the schema is refused with the cause', async
   t.doesNotThrow(() => schema.validate(hex('00 50 01')), 'an unknown field is allowed')
 })
 
-t.test("the options of confluent/meta.proto need no import, since Kafka Connect's converter writes none", async (t) => {
-  const schema = proto3(`import "confluent/type/decimal.proto";
+t.test(
+  "a schema may use the options of confluent/meta.proto without importing it, because Kafka Connect's converter omits the import",
+  async (t) => {
+    const schema = proto3(`import "confluent/type/decimal.proto";
     message V { int32 n = 1 [(confluent.field_meta) = { params: [{ key: "connect.type", value: "int16" }] }]; }`)
-  t.match(
-    schema.text,
-    /^(?!.*meta\.proto).*\[\(confluent\.field_meta\) = \{ params:? \{ key: "connect\.type" value: "int16" \} \}\]/s,
-  )
-  t.equal(protobuf(schema.text).text, schema.text)
-  t.equal(protobuf(schema.serialized()).text, schema.text)
-  const option = 'message A { option (confluent.message_meta).doc = "a"; '
-  t.ok(
-    proto3(`import "b"; ${option} }`, { b: 'import "confluent/meta.proto";' }),
-    'also if only an import has the file',
-  )
-  t.throws(
-    () => proto3('message A { confluent.Meta m = 1 [(confluent.field_meta).doc = "a"]; }'),
-    /the type confluent\.Meta is unknown/,
-  )
-})
+    t.match(
+      schema.text,
+      /^(?!.*meta\.proto).*\[\(confluent\.field_meta\) = \{ params:? \{ key: "connect\.type" value: "int16" \} \}\]/s,
+    )
+    t.equal(protobuf(schema.text).text, schema.text)
+    t.equal(protobuf(schema.serialized()).text, schema.text)
+    const option = 'message A { option (confluent.message_meta).doc = "a"; '
+    t.ok(
+      proto3(`import "b"; ${option} }`, { b: 'import "confluent/meta.proto";' }),
+      'also if only an import has the file',
+    )
+    t.throws(
+      () => proto3('message A { confluent.Meta m = 1 [(confluent.field_meta).doc = "a"]; }'),
+      /the type confluent\.Meta is unknown/,
+    )
+  },
+)
 
 t.test('an error in a declaration or an import names the line', async (t) => {
   t.throws(
@@ -203,7 +206,7 @@ t.test(
 )
 
 t.test(
-  "a payload whose message indexes fit two message types is refused, unless its content or the client's numbering scheme decides the type",
+  "if the message indexes of a payload fit two message types, its content or the client's numbering scheme must identify one, or the payload is refused",
   async (t) => {
     const schema = proto3(`message Order { map<string, string> notes = 1;
     message Tax { int32 rate = 1; } message Gift { bool wrapped = 1; } }`)

@@ -26,7 +26,7 @@ t.test('a schema has one id under all subjects, and a second registration adds n
   t.match(await ask('GET /schemas?latestOnly=True&subjectPrefix=a'), { length: 1, 0: { version: 2 } })
 })
 
-t.test('each error has a code and a message, also for an unknown route', async (t) => {
+t.test('each error response has a code and a message, including the response for an unknown route', async (t) => {
   await register('a', ORDER)
   const fails = async (code: number, message: RegExp, ...request: Parameters<typeof send>) =>
     t.match(await send(...request), { status: Number(`${code}`.slice(0, 3)), json: { error_code: code, message } })
@@ -65,7 +65,7 @@ t.test('a subject name may have any printable characters, and is never served as
 })
 
 t.test(
-  'each compatibility level checks in its own direction, against the latest version or all versions',
+  'the compatibility level decides whether a schema is checked backward or forward, and against the latest version or all versions',
   async (t) => {
     const history = [record('R', 'a'), record('R', 'a?', 'b?')]
     const candidates = { needsB: record('R', 'a?', 'b'), lacksA: record('R', 'b?'), needsC: record('R', 'a?', 'c') }

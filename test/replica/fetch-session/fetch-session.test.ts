@@ -109,13 +109,16 @@ t.test('an unknown session id fails with FETCH_SESSION_ID_NOT_FOUND, and a new s
   t.ok(open(cache, [partition('a', 0)]) > 0)
 })
 
-t.test('a wrong epoch fails with INVALID_FETCH_SESSION_EPOCH and session id 0', async (t) => {
-  const { cache } = cacheOf()
-  const id = open(cache, [partition('a', 0)])
-  const answer = cache.begin(request(id, 2)).build([])
-  t.same(answer, { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: 0, responses: [] })
-  t.equal(cache.begin(request(id, 1)).errorCode, 0)
-})
+t.test(
+  'a fetch with a wrong session epoch fails with INVALID_FETCH_SESSION_EPOCH, and the response has session id 0',
+  async (t) => {
+    const { cache } = cacheOf()
+    const id = open(cache, [partition('a', 0)])
+    const answer = cache.begin(request(id, 2)).build([])
+    t.same(answer, { errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: 0, responses: [] })
+    t.equal(cache.begin(request(id, 1)).errorCode, 0)
+  },
+)
 
 t.test('a session uses either topic names or topic ids', async (t) => {
   const { cache } = cacheOf()
@@ -212,7 +215,7 @@ t.test('in a full cache, any new session can evict a session that was idle for m
 })
 
 t.test(
-  "in a full cache, a follower's session evicts a consumer's session at once, while a larger consumer session evicts only old sessions",
+  "in a full cache, a follower's session evicts a consumer's session at once, but a consumer's session evicts an active session only if that session is smaller and over two minutes old",
   async (t) => {
     const { cache, time } = cacheOf(8)
     const ids = Array.from({ length: 8 }, (_, i) => open(cache, [partition('a', i)]))
@@ -237,15 +240,18 @@ t.test('session ids are random, and each id leads to the cache shard that holds 
   for (const id of ids) t.equal(cache.begin(request(id, 1)).errorCode, 0)
 })
 
-t.test('a throttled response is empty, and leaves changes for the next response', async (t) => {
-  const { cache } = cacheOf()
-  const of = partition('a', 0)
-  const id = open(cache, [of])
-  t.same(cache.begin(request(id, 1)).throttled(), { errorCode: 0, sessionId: id, responses: [] })
-  const answer = cache.begin(request(id, 2)).build([result(of, { highWatermark: 12 })])
-  t.same(named(answer.responses), ['a-0'])
-  t.same(cache.begin(request(0, 0, { partitions: [of] })).throttled(), { errorCode: 0, sessionId: 0, responses: [] })
-})
+t.test(
+  'a throttled response is empty, and the partition changes that it omits are sent in the next response',
+  async (t) => {
+    const { cache } = cacheOf()
+    const of = partition('a', 0)
+    const id = open(cache, [of])
+    t.same(cache.begin(request(id, 1)).throttled(), { errorCode: 0, sessionId: id, responses: [] })
+    const answer = cache.begin(request(id, 2)).build([result(of, { highWatermark: 12 })])
+    t.same(named(answer.responses), ['a-0'])
+    t.same(cache.begin(request(0, 0, { partitions: [of] })).throttled(), { errorCode: 0, sessionId: 0, responses: [] })
+  },
+)
 
 t.test('a session without partitions is closed, and the response has session id 0', async (t) => {
   const { cache } = cacheOf()
@@ -289,7 +295,7 @@ t.test('non-adjacent partitions of the same topic appear under separate topic en
   )
 })
 
-t.test('all sessions together have a limited number of partitions', async (t) => {
+t.test('the total number of partitions in all fetch sessions is limited', async (t) => {
   const time = new ManualTime()
   const cache = new FetchSessionCache({ clock: time, random: new SeededRandom(1), slots: 1000, maxPartitions: 100 })
   const many = (count: number) => Array.from({ length: count }, (_, index) => partition('a', index))
@@ -310,15 +316,18 @@ t.test('all sessions together have a limited number of partitions', async (t) =>
   t.equal(cache.size, 1)
 })
 
-t.test('long topic names count against the limit for the partitions of all sessions', async (t) => {
-  const options = { clock: new ManualTime(), random: new SeededRandom(1), slots: 1000, maxPartitions: 100 }
-  const cache = new FetchSessionCache(options)
-  const open = (first: SessionPartition) =>
-    cache.begin(request(0, 0, { partitions: [first] })).build([result(first)]).sessionId
-  const named = (length: number, index = 0) => partition('x'.repeat(length), index)
-  t.equal(open(named(32_000)), 0, 'the fetch is answered without a session')
-  const id = open(named(4000))
-  const exchange = { partitions: [named(4000, 1)], forgotten: [named(4000)] }
-  t.equal(cache.begin(request(id, 1, exchange)).errorCode, ErrorCode.NONE)
-  t.equal(cache.begin(request(id, 2, { partitions: [named(4000)] })).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
-})
+t.test(
+  "a partition with a long topic name counts as several partitions towards the cache's limit on partitions",
+  async (t) => {
+    const options = { clock: new ManualTime(), random: new SeededRandom(1), slots: 1000, maxPartitions: 100 }
+    const cache = new FetchSessionCache(options)
+    const open = (first: SessionPartition) =>
+      cache.begin(request(0, 0, { partitions: [first] })).build([result(first)]).sessionId
+    const named = (length: number, index = 0) => partition('x'.repeat(length), index)
+    t.equal(open(named(32_000)), 0, 'the fetch is answered without a session')
+    const id = open(named(4000))
+    const exchange = { partitions: [named(4000, 1)], forgotten: [named(4000)] }
+    t.equal(cache.begin(request(id, 1, exchange)).errorCode, ErrorCode.NONE)
+    t.equal(cache.begin(request(id, 2, { partitions: [named(4000)] })).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+  },
+)

@@ -40,7 +40,7 @@ t.test('the first request lists all partitions, and later requests list only cha
 })
 
 t.test(
-  'the next request lists all partitions after an error or a broken connection, and if there is no session',
+  'the next request lists all partitions if the previous one got an error, if the connection broke, or if there is no session',
   (t) => {
     const open = () => {
       const client = new FetchSessionClient()
@@ -69,7 +69,7 @@ t.test(
   },
 )
 
-t.test('leader and follower agree on the partitions of a session after any requests and failures', (t) => {
+t.test('leader and follower agree on the partitions of a session after any sequence of requests and failures', (t) => {
   const partition = fc.record({ index: fc.nat(4), fetchOffset: fc.nat(3), topic: fc.constantFrom('A', 'Q') })
   const rounds = fc.array(fc.record({ want: fc.array(partition, { maxLength: 6 }), lost: fc.nat(9) }), {
     maxLength: 30,

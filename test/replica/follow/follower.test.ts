@@ -33,7 +33,7 @@ t.test('a new follower truncates to its high watermark only if its log has no le
   t.end()
 })
 
-t.test('a diverged log is truncated to the end of the common epoch', (t) => {
+t.test('a diverged log is truncated to the end of the last epoch that it shares with the leader', (t) => {
   const ours = log(
     [
       [1, 5],

@@ -2,20 +2,23 @@ import t from 'tap'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import { clusterWithTopic, ROUNDS_MS } from '../cluster.ts'
 
-t.test('below min.insync.replicas acks=all is refused, and records of acks=1 stay uncommitted', async (t) => {
-  const c = await clusterWithTopic()
-  for (const id of [2, 3]) {
-    c.kill(id)
-    c.fence(id)
-  }
-  c.change({ isr: [1] })
-  const partition = c.node(1).partition()
-  t.equal((await c.settled(c.append(['a']))).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS)
-  t.equal(partition.log.logEndOffset, 0)
-  t.match(await c.settled(c.append(['b'], { acks: 1 })), { errorCode: ErrorCode.NONE, baseOffset: 0 })
-  t.same([partition.log.logEndOffset, partition.highWatermark], [1, 0])
-  t.same((await c.read(c.node(1), 0)).records, [])
-})
+t.test(
+  'below min.insync.replicas, an append with acks=all is refused, and records appended with acks=1 stay uncommitted',
+  async (t) => {
+    const c = await clusterWithTopic()
+    for (const id of [2, 3]) {
+      c.kill(id)
+      c.fence(id)
+    }
+    c.change({ isr: [1] })
+    const partition = c.node(1).partition()
+    t.equal((await c.settled(c.append(['a']))).errorCode, ErrorCode.NOT_ENOUGH_REPLICAS)
+    t.equal(partition.log.logEndOffset, 0)
+    t.match(await c.settled(c.append(['b'], { acks: 1 })), { errorCode: ErrorCode.NONE, baseOffset: 0 })
+    t.same([partition.log.logEndOffset, partition.highWatermark], [1, 0])
+    t.same((await c.read(c.node(1), 0)).records, [])
+  },
+)
 
 t.test('an append with acks=all does not succeed if the ISR shrinks while it waits (scenario F4)', async (t) => {
   const c = await clusterWithTopic()
@@ -49,38 +52,45 @@ t.test('a slow follower delays acks=all, and leaves the ISR after 30 to 45 secon
   t.same(c.node(1).replicas.counts().underReplicatedPartitions, 1)
 })
 
-t.test('a caught-up follower is added to the ISR by one request with broker epochs (scenario F6)', async (t) => {
-  const c = await clusterWithTopic()
-  c.pause(3)
-  c.change({ isr: [1, 2] })
-  for (let i = 0; i < 3; i++) await c.settled(c.append(['x'], { acks: 1 }))
-  await c.run(ROUNDS_MS)
-  c.controllerResponds = false
-  c.resume(3)
-  await c.run(ROUNDS_MS)
-  const partition = c.node(1).partition()
-  t.same(
-    [partition.isr, partition.leaderState!.maximalIsr],
-    [
-      [1, 2],
-      [1, 2, 3],
-    ],
-  )
-  c.pause(3)
-  const waiting = c.append(['y'], { timeoutMs: 60_000 })
-  await c.run(ROUNDS_MS)
-  t.same([partition.log.logEndOffset, partition.highWatermark], [4, 3], 'the follower counts as soon as it is proposed')
-  c.controllerResponds = true
-  c.resume(3)
-  await c.run(ROUNDS_MS)
-  t.equal((await waiting).errorCode, ErrorCode.NONE)
-  t.equal(c.alterRequests.length, 1)
-  const [change] = c.alterRequests[0]!.topics[0]!.partitions
-  const epochs = [1, 2, 3].map((id) => ({ brokerId: id, brokerEpoch: BigInt(c.node(id).epoch) }))
-  t.same(change!.newIsrWithEpochs, epochs)
-  t.same(c.registration().isr, [1, 2, 3])
-  t.equal(c.node(1).replicas.isr!.expands, 1)
-})
+t.test(
+  'the leader adds a caught-up follower to the ISR with one AlterPartition request that includes the broker epochs (scenario F6)',
+  async (t) => {
+    const c = await clusterWithTopic()
+    c.pause(3)
+    c.change({ isr: [1, 2] })
+    for (let i = 0; i < 3; i++) await c.settled(c.append(['x'], { acks: 1 }))
+    await c.run(ROUNDS_MS)
+    c.controllerResponds = false
+    c.resume(3)
+    await c.run(ROUNDS_MS)
+    const partition = c.node(1).partition()
+    t.same(
+      [partition.isr, partition.leaderState!.maximalIsr],
+      [
+        [1, 2],
+        [1, 2, 3],
+      ],
+    )
+    c.pause(3)
+    const waiting = c.append(['y'], { timeoutMs: 60_000 })
+    await c.run(ROUNDS_MS)
+    t.same(
+      [partition.log.logEndOffset, partition.highWatermark],
+      [4, 3],
+      'the follower counts as soon as it is proposed',
+    )
+    c.controllerResponds = true
+    c.resume(3)
+    await c.run(ROUNDS_MS)
+    t.equal((await waiting).errorCode, ErrorCode.NONE)
+    t.equal(c.alterRequests.length, 1)
+    const [change] = c.alterRequests[0]!.topics[0]!.partitions
+    const epochs = [1, 2, 3].map((id) => ({ brokerId: id, brokerEpoch: BigInt(c.node(id).epoch) }))
+    t.same(change!.newIsrWithEpochs, epochs)
+    t.same(c.registration().isr, [1, 2, 3])
+    t.equal(c.node(1).replicas.isr!.expands, 1)
+  },
+)
 
 t.test('a fetch with an outdated broker epoch is refused and adds no replica to the ISR (scenario F7)', async (t) => {
   const c = await clusterWithTopic()
@@ -101,7 +111,7 @@ t.test('a fetch with an outdated broker epoch is refused and adds no replica to 
   t.same(c.registration().isr, [1, 2, 3])
 })
 
-t.test('a fenced follower that keeps fetching is added once it is unfenced (scenario F8)', async (t) => {
+t.test('a fenced follower that keeps fetching is added to the ISR once it is unfenced (scenario F8)', async (t) => {
   const c = await clusterWithTopic()
   c.fence(3)
   c.change({ isr: [1, 2] })
@@ -112,23 +122,26 @@ t.test('a fenced follower that keeps fetching is added once it is unfenced (scen
   t.same(c.registration().isr, [1, 2, 3])
 })
 
-t.test('a leader with old metadata keeps its ISR change pending until it has caught up (scenario F9)', async (t) => {
-  const c = await clusterWithTopic()
-  const leader = c.node(1)
-  leader.receivesMetadata = false
-  c.pause(3)
-  c.change({ isr: [1, 2, 3] })
-  await c.settled(c.append(['a'], { acks: 1 }))
-  await c.run(46_000)
-  t.equal(c.alterRequests.length, 1)
-  t.equal(leader.replicas.isr!.failures, 1, 'refused with INVALID_UPDATE_VERSION')
-  t.equal(leader.partition().leaderState?.proposal?.kind, 'shrink', 'pending, so that no other change is proposed')
-  leader.receivesMetadata = true
-  leader.applyMetadata()
-  t.equal(leader.partition().leaderState?.proposal, undefined)
-  await c.run(15_000)
-  t.same(c.registration().isr, [1, 2])
-})
+t.test(
+  'a leader with stale metadata keeps its ISR change pending until it receives the current metadata (scenario F9)',
+  async (t) => {
+    const c = await clusterWithTopic()
+    const leader = c.node(1)
+    leader.receivesMetadata = false
+    c.pause(3)
+    c.change({ isr: [1, 2, 3] })
+    await c.settled(c.append(['a'], { acks: 1 }))
+    await c.run(46_000)
+    t.equal(c.alterRequests.length, 1)
+    t.equal(leader.replicas.isr!.failures, 1, 'refused with INVALID_UPDATE_VERSION')
+    t.equal(leader.partition().leaderState?.proposal?.kind, 'shrink', 'pending, so that no other change is proposed')
+    leader.receivesMetadata = true
+    leader.applyMetadata()
+    t.equal(leader.partition().leaderState?.proposal, undefined)
+    await c.run(15_000)
+    t.same(c.registration().isr, [1, 2])
+  },
+)
 
 t.test('after NEW_LEADER_ELECTED an ISR change is pending until the new leader is known (scenario F28)', async (t) => {
   const c = await clusterWithTopic()
@@ -142,15 +155,18 @@ t.test('after NEW_LEADER_ELECTED an ISR change is pending until the new leader i
   t.same([partition.isLeader, partition.leaderState?.proposal], [false, undefined])
 })
 
-t.test('after INELIGIBLE_REPLICA the leader returns to the committed ISR and tries again', async (t) => {
-  const c = await clusterWithTopic()
-  c.change({ isr: [1, 2] })
-  c.nextErrors.push({ partition: ErrorCode.INELIGIBLE_REPLICA })
-  await c.run(500)
-  t.equal(c.node(1).replicas.isr!.failures, 1)
-  await c.run(1_000)
-  t.same(c.registration().isr, [1, 2, 3])
-})
+t.test(
+  'after INELIGIBLE_REPLICA the leader falls back to the committed ISR, and later proposes the ISR change again',
+  async (t) => {
+    const c = await clusterWithTopic()
+    c.change({ isr: [1, 2] })
+    c.nextErrors.push({ partition: ErrorCode.INELIGIBLE_REPLICA })
+    await c.run(500)
+    t.equal(c.node(1).replicas.isr!.failures, 1)
+    await c.run(1_000)
+    t.same(c.registration().isr, [1, 2, 3])
+  },
+)
 
 t.test('AlterPartition is retried after errors that have no special handling', async (t) => {
   const c = await clusterWithTopic()

@@ -83,7 +83,7 @@ async function completeMove(t: Test, w: World, expected: string[]): Promise<void
 const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `value ${from + i}`)
 
 t.test(
-  'moving a replica to another log directory replaces the old log once the copy has caught up and the new directory is reported (KIP-113)',
+  'a move to another log directory replaces the old log once the copy has caught up and the new directory has been reported to the controller (KIP-113)',
   async (t) => {
     const w = await world(SMALL)
     await fill(w, 100)
@@ -145,7 +145,7 @@ t.test(
   },
 )
 
-t.test('a moved log keeps producers, leader epochs, log start and high watermark', async (t) => {
+t.test('a moved log keeps its producer state, leader epochs, log start offset and high watermark', async (t) => {
   const w = await world()
   const one = { producerId: 7, producerEpoch: 0, baseSequence: 0 }
   await w.produce(batch(['value 0', 'value 1'], one))
@@ -311,7 +311,7 @@ t.test('deleting a partition removes both its current log and its future log', a
 })
 
 t.test(
-  'if the target directory fails, the replica stays, and a move that was reported to the controller is reverted',
+  'if the target directory of a move fails, the replica stays in its source directory, and any assignment already sent to the controller is reverted',
   async (t) => {
     for (const when of ['copying', 'swap']) {
       const w = await world(SMALL)
@@ -354,21 +354,24 @@ t.test(
   },
 )
 
-t.test('a disk read continues while the log is replaced, and later fetches succeed', async (t) => {
-  const w = await world(SMALL)
-  await fill(w, 100)
-  move(w, 'b')
-  await w.time.settle()
-  w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
-  const old = w.partition('t').log
-  assignDirectory(w, 'b')
-  const read = old.read({ offset: 0, maxBytes: 1000, upTo: 100, minOneBatch: true })
-  await w.time.settle()
-  t.equal(dirOf(w), '/b')
-  t.ok((await read).bytes > 0)
-  t.ok((await old.read({ offset: 50, maxBytes: 1000, upTo: 100, minOneBatch: true })).bytes > 0)
-  t.equal((await w.fetchOne({ fetchOffset: 50 })).errorCode, ErrorCode.NONE)
-})
+t.test(
+  'a disk read that is in progress succeeds although a move replaces the log, and later fetches succeed too',
+  async (t) => {
+    const w = await world(SMALL)
+    await fill(w, 100)
+    move(w, 'b')
+    await w.time.settle()
+    w.logs.environment.tails.evictIdle(Number.POSITIVE_INFINITY)
+    const old = w.partition('t').log
+    assignDirectory(w, 'b')
+    const read = old.read({ offset: 0, maxBytes: 1000, upTo: 100, minOneBatch: true })
+    await w.time.settle()
+    t.equal(dirOf(w), '/b')
+    t.ok((await read).bytes > 0)
+    t.ok((await old.read({ offset: 50, maxBytes: 1000, upTo: 100, minOneBatch: true })).bytes > 0)
+    t.equal((await w.fetchOne({ fetchOffset: 50 })).errorCode, ErrorCode.NONE)
+  },
+)
 
 t.test('replicas move one at a time, in order of topic names, within the configured rate', async (t) => {
   const config = {
@@ -413,26 +416,29 @@ async function restarted(
   return next
 }
 
-t.test('a restarted broker continues a move, before and after the metadata has the new directory', async (t) => {
-  for (const hasAgreed of [false, true]) {
-    const w = await world(SMALL)
-    await fill(w, 100)
-    move(w, 'b')
-    await w.time.settle()
-    w.replicas.moves.close()
-    await fill(w, 20, 100)
-    const next = await restarted(w, hasAgreed ? 'b' : 'a', 'written')
-    t.equal(dirOf(next), '/a')
-    await next.time.settle()
-    t.same(asked(next), hasAgreed ? [] : ['/b'])
-    t.not(next.logs.future('t', 0)?.hasTopicConfig, false, 'the copy has the configuration of the topic')
-    assignDirectory(next, 'b')
-    await next.time.settle()
-    t.equal(dirOf(next), '/b')
-    t.same(await values(next), numbered(120), 'including records that had not been copied')
-    t.same(folders(next.disk), ['/a delete', '/b log'])
-  }
-})
+t.test(
+  'a restarted broker continues a move, whether or not the metadata already names the new directory',
+  async (t) => {
+    for (const hasAgreed of [false, true]) {
+      const w = await world(SMALL)
+      await fill(w, 100)
+      move(w, 'b')
+      await w.time.settle()
+      w.replicas.moves.close()
+      await fill(w, 20, 100)
+      const next = await restarted(w, hasAgreed ? 'b' : 'a', 'written')
+      t.equal(dirOf(next), '/a')
+      await next.time.settle()
+      t.same(asked(next), hasAgreed ? [] : ['/b'])
+      t.not(next.logs.future('t', 0)?.hasTopicConfig, false, 'the copy has the configuration of the topic')
+      assignDirectory(next, 'b')
+      await next.time.settle()
+      t.equal(dirOf(next), '/b')
+      t.same(await values(next), numbered(120), 'including records that had not been copied')
+      t.same(folders(next.disk), ['/a delete', '/b log'])
+    }
+  },
+)
 
 t.test('a move loses no record if a power failure leaves a gap in the future log', async (t) => {
   const w = await world(SMALL)

@@ -85,18 +85,21 @@ t.test('Produce v0 to v2 without a complete message succeeds with base offset -1
   t.match(result, { errorCode: ErrorCode.NONE, baseOffset: -1 })
 })
 
-t.test('an invalid size or magic in a first batch fails all partitions with CORRUPT_MESSAGE', async (t) => {
-  const w = await world({ partitions: 2 })
-  const bad = batch(['a'])
-  bad[16] = 9
-  const results = await w.append([{ records: batch(['a']) }, { partition: 1, records: bad }])
-  t.same(
-    results.map(({ errorCode }) => errorCode),
-    [ErrorCode.CORRUPT_MESSAGE, ErrorCode.CORRUPT_MESSAGE],
-  )
-  t.ok(results[0]!.errorMessage, 'an error of the whole request has a message')
-  t.equal(w.partition('t').log.logEndOffset, 0)
-})
+t.test(
+  'an invalid size or magic in the first batch of any partition fails all partitions of the request with CORRUPT_MESSAGE',
+  async (t) => {
+    const w = await world({ partitions: 2 })
+    const bad = batch(['a'])
+    bad[16] = 9
+    const results = await w.append([{ records: batch(['a']) }, { partition: 1, records: bad }])
+    t.same(
+      results.map(({ errorCode }) => errorCode),
+      [ErrorCode.CORRUPT_MESSAGE, ErrorCode.CORRUPT_MESSAGE],
+    )
+    t.ok(results[0]!.errorMessage, 'an error of the whole request has a message')
+    t.equal(w.partition('t').log.logEndOffset, 0)
+  },
+)
 
 t.test(
   'a batch with a wrong checksum fails only its own partition, with CORRUPT_MESSAGE and log start offset -1',
@@ -161,7 +164,7 @@ t.test('records stay uncommitted if the ISR shrinks below min.insync.replicas wh
 })
 
 t.test(
-  'an acks=-1 append of committed records fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR falls below min.insync.replicas before the response',
+  'an append with acks=-1 fails with NOT_ENOUGH_REPLICAS_AFTER_APPEND if the ISR falls below min.insync.replicas between the commit and the response',
   async (t) => {
     const w = await world({ partitions: 2, replicas: [1, 2], config: { 'min.insync.replicas': '2' } })
     const sent = () => batch(['a'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
@@ -180,16 +183,19 @@ t.test(
   },
 )
 
-t.test('uncommitted records of acks=-1 fail with REQUEST_TIMED_OUT, and stay in the log', async (t) => {
-  const w = await world({ replicas: [1, 2] })
-  const appended = w.append([{ records: batch(['a']) }], { acks: -1, timeoutMs: 100 })
-  await w.time.run(99)
-  t.equal(w.replicas.produces.size, 1)
-  await w.time.run(1)
-  t.match((await appended)[0], { errorCode: ErrorCode.REQUEST_TIMED_OUT })
-  t.equal(w.partition('t').log.logEndOffset, 1)
-  t.equal(w.replicas.produces.size, 0)
-})
+t.test(
+  'an append with acks=-1 that is not committed in time fails with REQUEST_TIMED_OUT, and its records stay in the log',
+  async (t) => {
+    const w = await world({ replicas: [1, 2] })
+    const appended = w.append([{ records: batch(['a']) }], { acks: -1, timeoutMs: 100 })
+    await w.time.run(99)
+    t.equal(w.replicas.produces.size, 1)
+    await w.time.run(1)
+    t.match((await appended)[0], { errorCode: ErrorCode.REQUEST_TIMED_OUT })
+    t.equal(w.partition('t').log.logEndOffset, 1)
+    t.equal(w.replicas.produces.size, 0)
+  },
+)
 
 t.test(
   'an append with acks=0 completes after the disk write, and its result has the error code of each partition',
@@ -208,7 +214,7 @@ t.test('acks=0 fails for a partition led by another broker, so that the connecti
   t.match(await w.append([{ records: batch(['a']) }], { acks: 0 }), [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }])
 })
 
-t.test('acks=1 completes when the records are in the file', async (t) => {
+t.test('an append with acks=1 completes when its records have been written to the segment file', async (t) => {
   const w = await world()
   let answered = false
   const appended = w.append([{ records: batch(['a']) }]).then((results) => {
@@ -281,7 +287,7 @@ t.test('a batch larger than max.message.bytes fails with MESSAGE_TOO_LARGE', asy
 })
 
 t.test(
-  'a duplicate batch is answered with the original offset, even if both arrive in the same event loop iteration',
+  'a duplicate batch is answered with the offset of the original, even if the two batches arrive in the same event loop iteration',
   async (t) => {
     const w = await world()
     const sent = () => batch(['a', 'b'], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
@@ -359,7 +365,7 @@ t.test('an append fails if the topic is deleted before the records are written',
 })
 
 t.test(
-  'after a failed disk write, its appends and all later appends are answered with KAFKA_STORAGE_ERROR',
+  'if a disk write fails, the appends in that write and all later appends are answered with KAFKA_STORAGE_ERROR',
   async (t) => {
     const w = await world({ partitions: 2 })
     await w.produce(batch(['kept']))
@@ -424,7 +430,7 @@ t.test('the failure of one log directory does not affect appends to another log 
   t.match(await appended, [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR }, { errorCode: 0, baseOffset: 0 }])
 })
 
-t.test('batches of a coordinator are not validated like those of clients, and can be read back', async (t) => {
+t.test('batches that a coordinator appends skip the validation of client batches, and can be read back', async (t) => {
   const w = await world()
   const sent = [batch(['a', 'b']), batch(['c'])]
   for (const records of sent) {
@@ -465,25 +471,31 @@ t.test('applying a metadata delta returns the partition changes that concern thi
   t.equal(w.replicas.partition('t', 0), undefined)
 })
 
-t.test('a deleted topic leaves a -delete directory, and its name can be used again at once', async (t) => {
-  const w = await world()
-  await w.produce(batch(['a']))
-  w.apply(w.deleteRecord('t'), ...w.topicRecords('t'))
-  const names = w.disk.list('/data').map(({ name }) => name)
-  t.ok(names.includes('t-0'))
-  t.equal(names.filter((name) => /^t-0\.[0-9a-f]{32}-delete$/.test(name)).length, 1)
-})
+t.test(
+  'deleting a topic gives its directory the suffix -delete, and the topic name can be used again at once',
+  async (t) => {
+    const w = await world()
+    await w.produce(batch(['a']))
+    w.apply(w.deleteRecord('t'), ...w.topicRecords('t'))
+    const names = w.disk.list('/data').map(({ name }) => name)
+    t.ok(names.includes('t-0'))
+    t.equal(names.filter((name) => /^t-0\.[0-9a-f]{32}-delete$/.test(name)).length, 1)
+  },
+)
 
-t.test('a log of an earlier topic with the same name is renamed to -stray', async (t) => {
-  const w = await World.start()
-  w.logs.getOrCreate('t', 0, 'BBBBBBBBBBBBBBBBBBBBBA', defaultsOf(topicConfig))
-  w.createTopic('t')
-  t.match(await w.produce(batch(['a'])), { errorCode: 0, baseOffset: 0 })
-  const names = w.disk.list('/data').map(({ name }) => name)
-  t.equal(names.filter((name) => /^t-0\.[0-9a-f]{32}-stray$/.test(name)).length, 1)
-})
+t.test(
+  'the directory of a log left over from an earlier topic with the same name gets the suffix -stray',
+  async (t) => {
+    const w = await World.start()
+    w.logs.getOrCreate('t', 0, 'BBBBBBBBBBBBBBBBBBBBBA', defaultsOf(topicConfig))
+    w.createTopic('t')
+    t.match(await w.produce(batch(['a'])), { errorCode: 0, baseOffset: 0 })
+    const names = w.disk.list('/data').map(({ name }) => name)
+    t.equal(names.filter((name) => /^t-0\.[0-9a-f]{32}-stray$/.test(name)).length, 1)
+  },
+)
 
-t.test('a replica whose directory cannot be created is answered with KAFKA_STORAGE_ERROR', async (t) => {
+t.test('an append to a replica whose directory cannot be created fails with KAFKA_STORAGE_ERROR', async (t) => {
   const w = await World.start()
   w.disk.hook = ({ kind }) => (kind === 'create' ? new DiskError('EIO', 'create: EIO') : undefined)
   w.createTopic('t')

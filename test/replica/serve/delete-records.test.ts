@@ -12,16 +12,19 @@ async function filled(...args: Parameters<World['createTopic']>[1][]): Promise<W
 const deleteTo = async (w: World, offset: number, topic = 't') =>
   (await w.replicas.deleteRecords(1000, [{ topic, partition: 0, offset }]))[0]
 
-t.test('records below the new log start cannot be read, and their files are kept', async (t) => {
-  const w = await filled()
-  t.match(await deleteTo(w, 50), { errorCode: 0, lowWatermark: 50 })
-  t.equal((await w.fetchOne({ fetchOffset: 10 })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
-  t.equal((await w.listOne(-2)).offset, 50)
-  t.match(await w.fetchOne({ fetchOffset: 50 }), { errorCode: 0, logStartOffset: 50 })
-  t.ok(w.disk.exists('/data/t-0/00000000000000000000.log'))
-})
+t.test(
+  'after DeleteRecords, records below the new log start offset cannot be read, although their segment file still exists',
+  async (t) => {
+    const w = await filled()
+    t.match(await deleteTo(w, 50), { errorCode: 0, lowWatermark: 50 })
+    t.equal((await w.fetchOne({ fetchOffset: 10 })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
+    t.equal((await w.listOne(-2)).offset, 50)
+    t.match(await w.fetchOne({ fetchOffset: 50 }), { errorCode: 0, logStartOffset: 50 })
+    t.ok(w.disk.exists('/data/t-0/00000000000000000000.log'))
+  },
+)
 
-t.test('deleted records stay deleted after a power failure right after the response', async (t) => {
+t.test('deleted records stay deleted even if the power fails right after the DeleteRecords response', async (t) => {
   const w = await filled()
   await w.partition('t').log.flush()
   await deleteTo(w, 50)
@@ -29,14 +32,17 @@ t.test('deleted records stay deleted after a power failure right after the respo
   t.equal((await World.start({ disk: w.disk })).logs.get('t', 0)!.logStartOffset, 50)
 })
 
-t.test('DeleteRecords to -1 deletes up to the high watermark, and other offsets outside the log fail', async (t) => {
-  const w = await filled()
-  t.match(await deleteTo(w, 101), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, lowWatermark: -1 })
-  t.match(await deleteTo(w, -2), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, lowWatermark: -1 })
-  t.match(await deleteTo(w, -1), { errorCode: 0, lowWatermark: 100 })
-  t.match(await deleteTo(w, 5), { errorCode: 0, lowWatermark: 100 }, 'the log start does not decrease')
-  t.match(await deleteTo(w, 5, 'nowhere'), { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
-})
+t.test(
+  'DeleteRecords with offset -1 deletes up to the high watermark, and any other negative offset or an offset beyond the log end fails',
+  async (t) => {
+    const w = await filled()
+    t.match(await deleteTo(w, 101), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, lowWatermark: -1 })
+    t.match(await deleteTo(w, -2), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, lowWatermark: -1 })
+    t.match(await deleteTo(w, -1), { errorCode: 0, lowWatermark: 100 })
+    t.match(await deleteTo(w, 5), { errorCode: 0, lowWatermark: 100 }, 'the log start does not decrease')
+    t.match(await deleteTo(w, 5, 'nowhere'), { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
+  },
+)
 
 t.test('a topic with cleanup.policy=compact alone refuses DeleteRecords', async (t) => {
   t.match(await deleteTo(await filled({ config: { 'cleanup.policy': 'compact' } }), 0), {

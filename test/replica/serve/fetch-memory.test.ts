@@ -25,21 +25,24 @@ t.test(
   },
 )
 
-t.test('consumers that do not read their responses leave memory for other consumers and for followers', async (t) => {
-  let unsent = 0
-  const memory = new FetchMemory(() => unsent)
-  const answer = () => {
-    const bytes = memory.room(false)
-    unsent += bytes
-    return bytes
-  }
-  for (let stalled = 0; stalled < 3; stalled++) answer()
-  t.ok(memory.room(false) > 10 * MIB, `${memory.room(false)} bytes for the next consumer after three`)
-  t.ok(memory.room(true) > 80 * MIB, `${memory.room(true)} bytes for a follower after three`)
-  for (let stalled = 3; stalled < 300; stalled++) t.ok(answer() >= MIN_CONSUMER_BYTES)
-  t.equal(memory.room(true), MIN_FOLLOWER_BYTES)
-  t.ok(unsent <= MAX_FETCHED_BYTES + 300 * MIN_CONSUMER_BYTES, `${unsent} bytes are held for all consumers`)
-})
+t.test(
+  'consumers that do not read their responses cannot use up the memory that other consumers and followers need',
+  async (t) => {
+    let unsent = 0
+    const memory = new FetchMemory(() => unsent)
+    const answer = () => {
+      const bytes = memory.room(false)
+      unsent += bytes
+      return bytes
+    }
+    for (let stalled = 0; stalled < 3; stalled++) answer()
+    t.ok(memory.room(false) > 10 * MIB, `${memory.room(false)} bytes for the next consumer after three`)
+    t.ok(memory.room(true) > 80 * MIB, `${memory.room(true)} bytes for a follower after three`)
+    for (let stalled = 3; stalled < 300; stalled++) t.ok(answer() >= MIN_CONSUMER_BYTES)
+    t.equal(memory.room(true), MIN_FOLLOWER_BYTES)
+    t.ok(unsent <= MAX_FETCHED_BYTES + 300 * MIN_CONSUMER_BYTES, `${unsent} bytes are held for all consumers`)
+  },
+)
 
 t.test(
   'the bytes that a Fetch response already holds are subtracted from the memory that it may still use',

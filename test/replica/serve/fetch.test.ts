@@ -34,29 +34,35 @@ t.test('fetch.max.bytes limits the response', async (t) => {
   t.equal(size(result!.records), 1024, 'min bytes are capped at the same value')
 })
 
-t.test('from Fetch v3 on the first partition with data returns a whole batch, whatever the limits', async (t) => {
-  const w = await world({ partitions: 2, config: { 'max.message.bytes': '6000000' } })
-  await w.produce(batchOf(5_000_000), { partition: 1 })
-  const asked = [{ partition: 0 }, { partition: 1, partitionMaxBytes: 10 }]
-  const [empty, full] = await w.fetch(asked, { maxBytes: 1000 })
-  t.equal(size(empty!.records), 0)
-  t.equal(size(full!.records), 5_000_000)
-})
+t.test(
+  'in Fetch v3 and later, the first partition with data returns a whole batch even if the batch exceeds the size limits',
+  async (t) => {
+    const w = await world({ partitions: 2, config: { 'max.message.bytes': '6000000' } })
+    await w.produce(batchOf(5_000_000), { partition: 1 })
+    const asked = [{ partition: 0 }, { partition: 1, partitionMaxBytes: 10 }]
+    const [empty, full] = await w.fetch(asked, { maxBytes: 1000 })
+    t.equal(size(empty!.records), 0)
+    t.equal(size(full!.records), 5_000_000)
+  },
+)
 
-t.test('later partitions get the remaining bytes, possibly with an incomplete last batch', async (t) => {
-  const w = await world({ partitions: 3 })
-  for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
-  const asked = [0, 1, 2].map((partition) => ({ partition }))
-  const sizes = async (maxBytes: number, more = {}) =>
-    (await w.fetch(asked, { maxBytes, ...more })).map(({ records }) => size(records))
-  t.same(await sizes(4500), [3000, 1500, 0])
-  t.same(await sizes(3700), [3000, 0, 0], 'from v3 on a partition gets nothing if its first batch does not fit')
-  t.same(await sizes(10), [1000, 0, 0])
-  asked[0] = { partition: 0, partitionMaxBytes: 1500 } as never
-  t.same(await sizes(100_000), [1500, 3000, 3000])
-})
+t.test(
+  'each partition of a fetch gets the part of max_bytes that earlier partitions have left, so its last batch may be incomplete',
+  async (t) => {
+    const w = await world({ partitions: 3 })
+    for (const partition of [0, 1, 2]) for (let i = 0; i < 3; i++) await w.produce(batchOf(1000), { partition })
+    const asked = [0, 1, 2].map((partition) => ({ partition }))
+    const sizes = async (maxBytes: number, more = {}) =>
+      (await w.fetch(asked, { maxBytes, ...more })).map(({ records }) => size(records))
+    t.same(await sizes(4500), [3000, 1500, 0])
+    t.same(await sizes(3700), [3000, 0, 0], 'from v3 on a partition gets nothing if its first batch does not fit')
+    t.same(await sizes(10), [1000, 0, 0])
+    asked[0] = { partition: 0, partitionMaxBytes: 1500 } as never
+    t.same(await sizes(100_000), [1500, 3000, 3000])
+  },
+)
 
-t.test('Fetch v0 to v2 returns a fragment of a batch that exceeds the limit', async (t) => {
+t.test('Fetch v0 to v2 returns only a fragment of a batch that exceeds the size limit of the fetch', async (t) => {
   const w = await world()
   await w.produce(batchOf(1000))
   const { records } = await w.fetchOne({ partitionMaxBytes: 300 }, { apiVersion: 2, maxBytes: 2147483647 })
@@ -65,7 +71,7 @@ t.test('Fetch v0 to v2 returns a fragment of a batch that exceeds the limit', as
   t.ok(records[0]!.readInt32BE(8) + 12 > 300)
 })
 
-t.test('records start with the batch that contains the fetch offset', async (t) => {
+t.test('the fetched records start with the batch that contains the fetch offset', async (t) => {
   const w = await world()
   await w.produce(batch(['a', 'b', 'c']))
   await w.produce(batch(['d', 'e']))
@@ -148,14 +154,17 @@ t.test('bytes above partition_max_bytes do not count towards the min_bytes of a 
   t.equal(size(fetched.value![0]!.records), 150)
 })
 
-t.test('a fetch from an older segment is answered at once', async (t) => {
-  const w = await world({ config: { 'segment.bytes': '1048576' } })
-  await w.produce(batchOf(600_000))
-  await w.produce(batchOf(600_000))
-  t.equal(w.partition('t').log.segments.length, 2)
-  const result = await w.fetchOne({}, { maxWaitMs: 1000, minBytes: 2_000_000 })
-  t.equal(size(result.records), 600_000, 'one response never spans two segments')
-})
+t.test(
+  'a fetch from a segment other than the active one is answered at once, even with fewer than min_bytes',
+  async (t) => {
+    const w = await world({ config: { 'segment.bytes': '1048576' } })
+    await w.produce(batchOf(600_000))
+    await w.produce(batchOf(600_000))
+    t.equal(w.partition('t').log.segments.length, 2)
+    const result = await w.fetchOne({}, { maxWaitMs: 1000, minBytes: 2_000_000 })
+    t.equal(size(result.records), 600_000, 'one response never spans two segments')
+  },
+)
 
 t.test('a fetch outside the log fails with OFFSET_OUT_OF_RANGE at once', async (t) => {
   const w = await world()
@@ -198,7 +207,7 @@ t.test('read_committed returns no records after the start of an open transaction
   })
 })
 
-t.test('a fetch with another leader epoch fails, and the response names the leader from v16 on', async (t) => {
+t.test('a fetch with a wrong leader epoch fails, and in v16 and later the response names the leader', async (t) => {
   const w = await world({ leaderEpoch: 5 })
   t.match(await w.fetchOne({ currentLeaderEpoch: 4 }), {
     errorCode: ErrorCode.FENCED_LEADER_EPOCH,
@@ -209,25 +218,28 @@ t.test('a fetch with another leader epoch fails, and the response names the lead
   t.match(await w.fetchOne({ currentLeaderEpoch: 5 }), { errorCode: 0 })
 })
 
-t.test('a client whose log has diverged gets the end of the common epoch', async (t) => {
-  const w = await world()
-  await w.produce(batch(['a', 'b']))
-  w.change('t', 0, { leader: 1 })
-  w.change('t', 0, { leader: 1 })
-  await w.produce(batch(['c']))
-  const asked = (lastFetchedEpoch: number, fetchOffset: number) =>
-    w.fetchOne({ lastFetchedEpoch, fetchOffset }, { maxWaitMs: 1000 })
-  t.match(await asked(0, 3), {
-    errorCode: 0,
-    divergingEpoch: { epoch: 0, endOffset: 2 },
-    records: [],
-    highWatermark: 3,
-  })
-  t.match(await asked(1, 2), { errorCode: 0, divergingEpoch: { epoch: 0, endOffset: 2 } })
-  t.equal((await asked(0, 2)).divergingEpoch, undefined)
-  t.match(await asked(9, 2), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
-  t.equal((await asked(0, 3)).abortedTransactions, null)
-})
+t.test(
+  'a client whose log has diverged gets the end offset of the last epoch that it shares with the leader',
+  async (t) => {
+    const w = await world()
+    await w.produce(batch(['a', 'b']))
+    w.change('t', 0, { leader: 1 })
+    w.change('t', 0, { leader: 1 })
+    await w.produce(batch(['c']))
+    const asked = (lastFetchedEpoch: number, fetchOffset: number) =>
+      w.fetchOne({ lastFetchedEpoch, fetchOffset }, { maxWaitMs: 1000 })
+    t.match(await asked(0, 3), {
+      errorCode: 0,
+      divergingEpoch: { epoch: 0, endOffset: 2 },
+      records: [],
+      highWatermark: 3,
+    })
+    t.match(await asked(1, 2), { errorCode: 0, divergingEpoch: { epoch: 0, endOffset: 2 } })
+    t.equal((await asked(0, 2)).divergingEpoch, undefined)
+    t.match(await asked(9, 2), { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
+    t.equal((await asked(0, 3)).abortedTransactions, null)
+  },
+)
 
 t.test('a fetch can name the topic by id', async (t) => {
   const w = await world()
@@ -245,21 +257,32 @@ t.test('Fetch v0 to v5 returns NOT_LEADER_OR_FOLLOWER instead of KAFKA_STORAGE_E
   t.equal((await w.fetchOne({}, { apiVersion: 6 })).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
 })
 
-t.test('a topic with zstd cannot be fetched by clients that need an older message format', async (t) => {
-  const w = await world({ config: { 'compression.type': 'zstd' } })
-  await w.produce(batch(['a']))
-  const old = await w.fetchOne({}, { apiVersion: 3 })
-  t.match(old, { errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, highWatermark: -1, records: [] })
-  // Apache Kafka 4.3 also serves a zstd topic to Fetch versions 4 to 9, although earlier releases require version 10.
-  for (const apiVersion of [4, 9, 10]) t.match(await w.fetchOne({}, { apiVersion }), { errorCode: 0, highWatermark: 1 })
-})
+t.test(
+  'a topic with compression.type=zstd cannot be fetched by clients that need an older message format',
+  async (t) => {
+    const w = await world({ config: { 'compression.type': 'zstd' } })
+    await w.produce(batch(['a']))
+    const old = await w.fetchOne({}, { apiVersion: 3 })
+    t.match(old, { errorCode: ErrorCode.UNSUPPORTED_COMPRESSION_TYPE, highWatermark: -1, records: [] })
+    // Apache Kafka 4.3 also serves a zstd topic to Fetch versions 4 to 9, although earlier releases require version 10.
+    for (const apiVersion of [4, 9, 10])
+      t.match(await w.fetchOne({}, { apiVersion }), { errorCode: 0, highWatermark: 1 })
+  },
+)
 
-t.test('from v11 on a consumer can fetch from a follower, up to its high watermark', async (t) => {
-  const w = await world({ replicas: [2, 1], leader: 2, leaderEpoch: 1 })
-  t.equal((await w.fetchOne({}, { apiVersion: 10 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  t.match(await w.fetchOne({}, { apiVersion: 11 }), { errorCode: 0, preferredReadReplica: -1 })
-  t.equal((await w.fetchOne({}, { replicaId: 3 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER, 'other replicas cannot')
-})
+t.test(
+  "in Fetch v11 and later, a consumer can fetch from a follower, up to the follower's high watermark",
+  async (t) => {
+    const w = await world({ replicas: [2, 1], leader: 2, leaderEpoch: 1 })
+    t.equal((await w.fetchOne({}, { apiVersion: 10 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    t.match(await w.fetchOne({}, { apiVersion: 11 }), { errorCode: 0, preferredReadReplica: -1 })
+    t.equal(
+      (await w.fetchOne({}, { replicaId: 3 })).errorCode,
+      ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      'other replicas cannot',
+    )
+  },
+)
 
 t.test('a fetch from a broker that is not a replica of the partition is refused', async (t) => {
   const w = await world({ replicas: [1, 2] })
@@ -424,7 +447,7 @@ t.test('a fetch is answered if the topic is deleted or leadership is lost during
 })
 
 t.test(
-  'with read_committed, no aborted transactions are listed for a partition whose first batch does not fit',
+  'with read_committed, no aborted transactions are listed for a partition whose first batch does not fit into the response',
   async (t) => {
     const w = await world({ partitions: 2 })
     for (const partition of [0, 1]) await w.produce(batchOf(1000), { partition })

@@ -17,7 +17,7 @@ import { batchOf, offsets, World } from '../world.ts'
 const MIB = 1024 * 1024
 const LIMIT = 'max.decompressed.message.bytes'
 
-/** Returns a batch that is small when compressed. */
+/** Returns a batch that is small when compressed but large when decompressed (40 MiB by default). */
 const large = (codec: Codec = Codec.GZIP, bytes = 40 * MIB, key: Buffer | null = Buffer.from('k')) =>
   buildBatch({
     codec,

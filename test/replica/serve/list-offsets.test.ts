@@ -36,13 +36,16 @@ t.test(
   },
 )
 
-t.test('special timestamps return the earliest, earliest local and latest tiered offset', async (t) => {
-  const w = await filled({ leaderEpoch: 3 })
-  t.match(await w.listOne(-2), { errorCode: 0, offset: 0, timestamp: -1, leaderEpoch: 3 })
-  t.match(await w.listOne(-4), { errorCode: 0, offset: 0, timestamp: -1, leaderEpoch: 3 })
-  t.match(await w.listOne(-5), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
-  t.match(await w.listOne(-6), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
-})
+t.test(
+  'ListOffsets supports the special timestamps for the earliest offset, the earliest local offset and the latest tiered offset',
+  async (t) => {
+    const w = await filled({ leaderEpoch: 3 })
+    t.match(await w.listOne(-2), { errorCode: 0, offset: 0, timestamp: -1, leaderEpoch: 3 })
+    t.match(await w.listOne(-4), { errorCode: 0, offset: 0, timestamp: -1, leaderEpoch: 3 })
+    t.match(await w.listOne(-5), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
+    t.match(await w.listOne(-6), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
+  },
+)
 
 t.test('timestamp -3 returns the first record with the largest timestamp', async (t) => {
   const w = await filled()
@@ -65,7 +68,7 @@ t.test(
   },
 )
 
-t.test('a timestamp returns the first record at or after it', async (t) => {
+t.test('ListOffsets returns the first record whose timestamp is at or after the requested timestamp', async (t) => {
   const w = await filled({ leaderEpoch: 3 })
   const at = async (timestamp: number) => {
     const { offset, timestamp: found, leaderEpoch } = await w.listOne(timestamp)
@@ -77,13 +80,16 @@ t.test('a timestamp returns the first record at or after it', async (t) => {
   t.same(await at(301), [6, 400, 3])
 })
 
-t.test('without a committed record at or after the timestamp the offset is -1', async (t) => {
-  const w = await filled()
-  t.match(await w.listOne(401), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
-  const behind = await filled({ replicas: [1, 2] })
-  t.match(await behind.listOne(100), { errorCode: 0, offset: -1, timestamp: -1 })
-  t.match(await behind.listOne(100, { replicaId: 2 }), { errorCode: 0, offset: 0, timestamp: 100 })
-})
+t.test(
+  'ListOffsets returns offset -1 if there is no committed record at or after the requested timestamp',
+  async (t) => {
+    const w = await filled()
+    t.match(await w.listOne(401), { errorCode: 0, offset: -1, timestamp: -1, leaderEpoch: -1 })
+    const behind = await filled({ replicas: [1, 2] })
+    t.match(await behind.listOne(100), { errorCode: 0, offset: -1, timestamp: -1 })
+    t.match(await behind.listOne(100, { replicaId: 2 }), { errorCode: 0, offset: 0, timestamp: 100 })
+  },
+)
 
 t.test(
   'a new leader returns no offsets above its log start until the high watermark reaches the start of its epoch',
@@ -135,7 +141,7 @@ t.test('ListOffsets v0 returns the start offsets of segments, newest first', asy
 })
 
 t.test(
-  'ListOffsets refuses a wrong leader epoch, and a follower answers only the debugging replica id -2',
+  'ListOffsets refuses a wrong leader epoch, and a follower serves the request only if it has the debugging replica id -2',
   async (t) => {
     const w = await world({ leaderEpoch: 2 })
     t.equal((await w.listOne(-1, { currentLeaderEpoch: 1 })).errorCode, ErrorCode.FENCED_LEADER_EPOCH)
@@ -151,7 +157,7 @@ t.test(
   },
 )
 
-t.test('OffsetForLeaderEpoch returns the end of an epoch', async (t) => {
+t.test('OffsetForLeaderEpoch returns the end offset of a leader epoch', async (t) => {
   const w = await world({ leaderEpoch: 5 })
   await w.produce(batch(['a', 'b']))
   for (let i = 0; i < 3; i++) w.change('t', 0, { leader: 1 })

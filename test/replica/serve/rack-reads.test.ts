@@ -16,19 +16,26 @@ async function clusterInRacks(): Promise<Cluster> {
   return c
 }
 
-t.test('the leader directs a consumer to the replica in its rack, which serves it (scenario F33)', async (t) => {
-  const c = await clusterInRacks()
-  const first = await c.read(c.node(1), 0, { rackId: 'r2' })
-  t.match(first, { errorCode: ErrorCode.NONE, preferredReadReplica: 2, records: [], highWatermark: 2 })
-  const there = await c.read(c.node(2), 0, { rackId: 'r2' })
-  t.match(there, { errorCode: ErrorCode.NONE, preferredReadReplica: -1 })
-  t.same(offsets(there.records), [0])
-  const atLeader = await c.read(c.node(1), 0, { rackId: 'r1' })
-  t.same([atLeader.preferredReadReplica, offsets(atLeader.records)], [-1, [0]], 'the consumer is in the leader’s rack')
-  for (const rackId of ['', 'r9']) {
-    t.equal((await c.read(c.node(1), 0, { rackId })).preferredReadReplica, -1, `rack "${rackId}"`)
-  }
-})
+t.test(
+  "the leader directs a consumer to the replica in the consumer's rack, and that replica serves the fetch (scenario F33)",
+  async (t) => {
+    const c = await clusterInRacks()
+    const first = await c.read(c.node(1), 0, { rackId: 'r2' })
+    t.match(first, { errorCode: ErrorCode.NONE, preferredReadReplica: 2, records: [], highWatermark: 2 })
+    const there = await c.read(c.node(2), 0, { rackId: 'r2' })
+    t.match(there, { errorCode: ErrorCode.NONE, preferredReadReplica: -1 })
+    t.same(offsets(there.records), [0])
+    const atLeader = await c.read(c.node(1), 0, { rackId: 'r1' })
+    t.same(
+      [atLeader.preferredReadReplica, offsets(atLeader.records)],
+      [-1, [0]],
+      'the consumer is in the leader’s rack',
+    )
+    for (const rackId of ['', 'r9']) {
+      t.equal((await c.read(c.node(1), 0, { rackId })).preferredReadReplica, -1, `rack "${rackId}"`)
+    }
+  },
+)
 
 t.test('consumers are directed only to live in-sync replicas that have the requested offset', async (t) => {
   const c = await clusterInRacks()
@@ -47,17 +54,20 @@ t.test('consumers are directed only to live in-sync replicas that have the reque
   t.equal(await preferred(2), -1)
 })
 
-t.test('without replica.selector.class, and for followers, the leader serves all fetches', async (t) => {
-  const without = await clusterWithTopic({ racks: true })
-  await without.settled(without.append(['a'], { acks: 1 }))
-  t.equal((await without.read(without.node(1), 0, { rackId: 'r2' })).preferredReadReplica, -1)
-  const c = await clusterInRacks()
-  const follower = { rackId: 'r2', replicaId: 3, replicaEpoch: c.node(3).epoch }
-  t.equal((await c.read(c.node(1), 0, follower)).preferredReadReplica, -1)
-})
+t.test(
+  'the leader serves a fetch itself if replica.selector.class is not set or if the fetch comes from a follower',
+  async (t) => {
+    const without = await clusterWithTopic({ racks: true })
+    await without.settled(without.append(['a'], { acks: 1 }))
+    t.equal((await without.read(without.node(1), 0, { rackId: 'r2' })).preferredReadReplica, -1)
+    const c = await clusterInRacks()
+    const follower = { rackId: 'r2', replicaId: 3, replicaEpoch: c.node(3).epoch }
+    t.equal((await c.read(c.node(1), 0, follower)).preferredReadReplica, -1)
+  },
+)
 
 t.test(
-  'a follower serves consumers up to its high watermark, and completes waiting fetches when it advances',
+  'a follower serves consumers up to its high watermark, and completes waiting fetches when the high watermark advances',
   async (t) => {
     const c = await clusterInRacks()
     const waiting = c.read(c.node(2), 2, { maxWaitMs: 60_000 })

@@ -11,7 +11,7 @@ const step = fc.record({
 })
 
 t.test(
-  'after any changes, the ranges of in-flight records have no gaps, and agree with the counts per state',
+  'after any sequence of changes, the ranges of in-flight records have no gaps, and agree with the count of records in each state',
   async (t) => {
     const property = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       const records = new InFlightRecords(0)

@@ -4,7 +4,7 @@ import { MAX_SHARE_PARTITIONS } from '../../../protocol/share/limits.ts'
 import { SharePartitions, type ShareSession } from '../../../src/replica/share/share-partitions.ts'
 
 t.test(
-  'a broker serves a limited number of share partitions, and ended share partitions do not count towards the limit',
+  'a broker serves a limited number of share partitions, and those that it no longer leads do not count towards the limit',
   async (t) => {
     const lost = new Set<number>()
     const find = ({ partition }: { partition: number }) => ({

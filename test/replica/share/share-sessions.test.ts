@@ -11,7 +11,7 @@ function setUp() {
 }
 
 t.test(
-  'share sessions report every nonexistent partition that is requested, but together remember only a limited number of such partitions',
+  'share sessions report every requested partition that does not exist, but the total number of such partitions that they store is limited',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(1000)
@@ -26,7 +26,7 @@ t.test(
 )
 
 t.test(
-  'all share sessions have a common limit on partitions, and a closed or replaced session no longer counts',
+  'the total number of partitions in all share sessions is limited, and the partitions of a closed or replaced session no longer count',
   async (t) => {
     const { sessions, open } = setUp()
     const asked = partitionsOf(SESSION_LIMITS.partitionsOfSession)

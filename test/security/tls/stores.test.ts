@@ -33,23 +33,26 @@ const store = (name: string, more: Texts = {}) => ({
 const access = { kind: 'keystore', password: 'changeit', keyPassword: null } as const
 const jks = { 'keystore.location': made('ec.jks'), 'keystore.password': 'changeit', 'key.password': 'keypass' }
 
-t.test('the format of a store is detected from its content, and a subject is written as Java writes it', async (t) => {
-  t.strictSame(chainIn({ ...jks, 'keystore.type': 'PKCS12' }), [
-    '1.2.840.113549.1.9.1=#160d7a406578616d706c652e6f7267,2.5.4.5=#13023432,CN=Zoë+UID=z1,OU=a\\+b,O=Acme\\, Inc.,ST=Maz,C=PL,DC=org',
-  ])
-  const { identities, trusted } = read({
-    'keystore.location': made('rsa.p12'),
-    'keystore.password': 'changeit',
-    'truststore.location': made('trust-java8.p12'),
-    'truststore.password': 'changeit',
-  })
-  const [original] = read({ 'truststore.location': made('rsa.cer') }).trusted!
-  t.strictSame([identities[0]!.chain[0].raw, trusted![0]!.raw], [original!.raw, original!.raw])
-  t.equal(read({ 'truststore.location': made('ec.jks') }).trusted!.length, 1, 'JKS needs no password for trust')
-})
+t.test(
+  'the format of a store is detected from its content, and the subject of a certificate is formatted as in Java',
+  async (t) => {
+    t.strictSame(chainIn({ ...jks, 'keystore.type': 'PKCS12' }), [
+      '1.2.840.113549.1.9.1=#160d7a406578616d706c652e6f7267,2.5.4.5=#13023432,CN=Zoë+UID=z1,OU=a\\+b,O=Acme\\, Inc.,ST=Maz,C=PL,DC=org',
+    ])
+    const { identities, trusted } = read({
+      'keystore.location': made('rsa.p12'),
+      'keystore.password': 'changeit',
+      'truststore.location': made('trust-java8.p12'),
+      'truststore.password': 'changeit',
+    })
+    const [original] = read({ 'truststore.location': made('rsa.cer') }).trusted!
+    t.strictSame([identities[0]!.chain[0].raw, trusted![0]!.raw], [original!.raw, original!.raw])
+    t.equal(read({ 'truststore.location': made('ec.jks') }).trusted!.length, 1, 'JKS needs no password for trust')
+  },
+)
 
 t.test(
-  "a trust store with a key trusts that key's certificate and the imported certificates, but not the key's issuer",
+  "if a trust store contains a private key, the key's certificate and the imported certificates are trusted, but the key's issuer is not",
   async (t) => {
     const { trusted } = read({ 'truststore.location': made('both.p12'), 'truststore.password': 'changeit' })
     const [imported] = read({ 'truststore.location': made('rsa.cer') }).trusted!
@@ -68,10 +71,13 @@ t.test(
   },
 )
 
-t.test('a certificate with an RSA-PSS signature keeps its bytes, so that the signature stays valid', async (t) => {
-  const [own, issuer] = read(store('salt-20.p12')).identities[0]!.chain
-  t.ok(own.verify(issuer!.publicKey))
-})
+t.test(
+  'loading a certificate with an RSA-PSS signature does not change its bytes, so the signature stays valid',
+  async (t) => {
+    const [own, issuer] = read(store('salt-20.p12')).identities[0]!.chain
+    t.ok(own.verify(issuer!.publicKey))
+  },
+)
 
 t.test(
   'keys load whatever their type and encryption, even from a store with entries that TLS does not need',
@@ -135,7 +141,7 @@ t.test(
 )
 
 t.test(
-  "a key store's content given in place of its path is refused, and the error does not quote the content",
+  'if the content of a key store is configured instead of its path, the setting is refused and the error does not quote the content',
   async (t) => {
     const [pem, pkcs12, javas] = ['md5-des.pem', 'rsa.p12', 'ec.jks'].map((name) => readFileSync(made(name)))
     for (const content of [`${pem}`, pkcs12!.toString('latin1'), pkcs12!.toString('base64'), javas!.toString('base64')])
@@ -146,7 +152,7 @@ t.test(
 )
 
 t.test(
-  'a store with a changed byte or a missing end is either read, or refused with a reason in plain words',
+  'a store that is truncated or has a changed byte is either read, or refused with a readable error message',
   async (t) => {
     const stores = ['former.jks', 'pbmac1.p12'].map((name) => readFileSync(made(name)))
     const damage = fc.tuple(fc.constantFrom(...stores), fc.nat(), fc.option(fc.nat(255), { freq: 4 }), fc.boolean())
@@ -170,29 +176,32 @@ t.test(
   },
 )
 
-t.test('PEM is read with any line ends, encoding and key encryption, and its chain is put in order', async (t) => {
-  const root = makeCertificate({ name: 'root', isCa: true })
-  const middle = makeCertificate({ name: 'middle', isCa: true }, root)
-  const { key, cert } = makeCertificate({ name: ' a=b ' }, middle)
-  const text = root.cert + key + middle.cert + cert
-  const encrypted = (type: 'sec1' | 'pkcs8') =>
-    text.replace(
-      key,
-      String(createPrivateKey(key).export({ type, format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' })),
-    )
-  const files = {
-    crlf: `\uFEFF${text.replaceAll('\n', '\r\n')}`,
-    utf16: Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    blanks: text.replaceAll('\n', ' '),
-    escaped: text.replaceAll('\n', '\\n'),
-    traditional: encrypted('sec1'),
-    pkcs8: encrypted('pkcs8'),
-  }
-  const dir = t.testdir(files)
-  const expected = ['CN=\\ a\\=b\\ ', 'CN=middle', 'CN=root']
-  for (const name of Object.keys(files))
-    t.strictSame(chainIn({ 'keystore.location': `${dir}/${name}`, 'key.password': 'p' }), expected, name)
-})
+t.test(
+  'a PEM file is read whatever its line endings, text encoding and key encryption, and its certificates are sorted into a chain',
+  async (t) => {
+    const root = makeCertificate({ name: 'root', isCa: true })
+    const middle = makeCertificate({ name: 'middle', isCa: true }, root)
+    const { key, cert } = makeCertificate({ name: ' a=b ' }, middle)
+    const text = root.cert + key + middle.cert + cert
+    const encrypted = (type: 'sec1' | 'pkcs8') =>
+      text.replace(
+        key,
+        String(createPrivateKey(key).export({ type, format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' })),
+      )
+    const files = {
+      crlf: `\uFEFF${text.replaceAll('\n', '\r\n')}`,
+      utf16: Buffer.from(`\uFEFF${text}`, 'utf16le'),
+      blanks: text.replaceAll('\n', ' '),
+      escaped: text.replaceAll('\n', '\\n'),
+      traditional: encrypted('sec1'),
+      pkcs8: encrypted('pkcs8'),
+    }
+    const dir = t.testdir(files)
+    const expected = ['CN=\\ a\\=b\\ ', 'CN=middle', 'CN=root']
+    for (const name of Object.keys(files))
+      t.strictSame(chainIn({ 'keystore.location': `${dir}/${name}`, 'key.password': 'p' }), expected, name)
+  },
+)
 
 t.test('an unusable key store or combination of ssl settings is refused, and the error gives the cause', async (t) => {
   const [one, other] = [makeCertificate({ name: 'one' }), makeCertificate({ name: 'other' })]
@@ -241,7 +250,7 @@ t.test(
   },
 )
 
-t.test("mapping rules have the syntax of Java's regular expressions", async (t) => {
+t.test("ssl.principal.mapping.rules accepts the syntax of Java's regular expressions", async (t) => {
   const patterns = [
     '^CN=([\\w-.]+).*$',
     '^(?i)cn=([^,]+).*$',

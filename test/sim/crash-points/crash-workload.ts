@@ -31,7 +31,7 @@ const TOPIC_CONFIG = {
   'delete.retention.ms': 30 * SECOND_MS,
 }
 
-/** Ids of the two topics. */
+/** The two topics of the workload, with their ids and configs. */
 const TOPICS = [
   { topic: 'logged', topicId: 'topic0000000000000001A', config: { 'retention.ms': 60 * SECOND_MS } },
   { topic: 'keyed', topicId: 'topic0000000000000002A', config: { 'cleanup.policy': ['compact'] } },

@@ -4,7 +4,9 @@ import type { FaultScript, ScriptContext } from './script-context.ts'
 
 /** A delay that exceeds the longest time for which a follower's fetch waits for records at the leader. */
 const FETCH_WAIT_MS = 700
-/** Time from the end of the old session until the restarted broker can join the ISR again. */
+/**
+ * The time from the expiry of the follower's old broker session until the restarted follower can join the ISR again.
+ */
 const RETURN_MS = 3000
 
 /**
@@ -61,7 +63,7 @@ function pickPartition({ world, random }: ScriptContext): Roles | undefined {
 const isNoController = ({ components }: SimNode): boolean =>
   components !== undefined && components.controller?.role.isActive !== true
 
-/** Returns whether the follower has all records of its leader, and all are committed. */
+/** Returns whether the follower has all of its leader's records, and all of those records are committed. */
 function isInSync({ components }: SimNode, { topicId, index, log, highWatermark }: Partition): boolean {
   for (const replica of components?.broker?.replicas.partitions() ?? []) {
     if (replica.topicId === topicId && replica.index === index)

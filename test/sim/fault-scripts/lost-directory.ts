@@ -39,7 +39,7 @@ export const lostDirectory: FaultScript = function* (context) {
 }
 
 interface Roles {
-  /** The node that leads the partition, and that the script makes its last in-sync replica. */
+  /** The node that leads the partition. The script makes this node the partition's last in-sync replica. */
   readonly holder: SimNode
   readonly others: readonly SimNode[]
   /** The log directory in which the leader keeps its replica of the partition. */

@@ -57,7 +57,10 @@ export class SimulatedGroup {
     return isComplete && isSpread ? [] : [`${this.#describe()}, of ${items}`]
   }
 
-  /** Starts a new process for a member each time the previous process has left or was killed. */
+  /**
+   * Keeps one member of the group running: starts a new client process whenever the previous member has left the group
+   * or was killed.
+   */
   async #occupy(place: number): Promise<void> {
     const { protocol, newClient, work } = this.#options
     const random = this.#world.random.fork()

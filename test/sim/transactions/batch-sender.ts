@@ -54,7 +54,7 @@ export class BatchSender {
     this.#options = options
   }
 
-  /** Starts with sequence 0 again, after a change of the producer epoch. */
+  /** Resets the sequence numbers of all partitions to 0. It is called after the producer epoch has changed. */
   reset(): void {
     this.#sequences.clear()
   }

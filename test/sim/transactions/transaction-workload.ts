@@ -108,7 +108,7 @@ export class TransactionWorkload {
     }
   }
 
-  /** Makes the client processes begin no further transactions. */
+  /** Tells the client processes not to begin any further transactions. */
   stop(): void {
     for (const id of this.#ids) id.stop()
   }
@@ -138,7 +138,10 @@ export class TransactionWorkload {
     }
   }
 
-  /** Sets the level of transaction.version, which says whether clients may use the newer protocol. */
+  /**
+   * Sets the level of the feature transaction.version, which decides whether clients may use the transaction protocol
+   * of KIP-890.
+   */
   async #setLevel(admin: ClusterClient, level: number): Promise<void> {
     for (let tries = 0; ; tries++) {
       const upgradeType = tries % 2 === 0 ? UPGRADE_TYPE.UPGRADE : UPGRADE_TYPE.SAFE_DOWNGRADE
