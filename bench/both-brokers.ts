@@ -26,7 +26,7 @@ export interface BothOptions {
   /** Number of nodes of each cluster. */
   readonly count: number
   readonly config?: Readonly<Record<string, string>>
-  /** Adds a listener named SSL. It works only if there is a single node. */
+  /** If true, the node gets an additional listener named SSL. This option works only if there is a single node. */
   readonly hasTls?: boolean
   readonly configOf?: NodesOptions['configOf']
 }

@@ -149,7 +149,10 @@ function answerOf<Result>(child: ChildProcess): Promise<Result> {
 export const cpuSeconds = (pid: number | null, { mainThread = false } = {}): number | null =>
   secondsIn(procFile(pid, mainThread ? `task/${pid}/stat` : 'stat'))
 
-/** Returns the CPU time of the compiler threads of a JVM so far; 0 for another program. */
+/**
+ * Returns the CPU time that the JIT compiler threads of a JVM have used so far. Returns 0 if the process is not a JVM,
+ * and null if /proc has no entry for the process.
+ */
 export function jitSeconds(pid: number): number | null {
   if (!existsSync(`/proc/${pid}/task`)) return null
   const stats = readdirSync(`/proc/${pid}/task`).map((thread) => procFile(pid, `task/${thread}/stat`) ?? '')

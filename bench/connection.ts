@@ -61,7 +61,10 @@ export class Connection {
     return connections
   }
 
-  /** Replaces both callbacks. `onFailure` is called when the connection fails or ends. */
+  /**
+   * Sets the callbacks of the connection, replacing any earlier ones. `onFrame` is called for each response, and
+   * `onFailure` is called when the connection fails or ends.
+   */
   listen(onFrame: (frame: Buffer) => void, onFailure: (error: Error) => void): void {
     this.#onFrame = onFrame
     this.#failure = onFailure

@@ -92,7 +92,7 @@ async function fill(address: string, megabytes: number): Promise<void> {
 /** Returns the highest resident memory of a running process so far, in MB, or 0 on a system without /proc. */
 const peakMb = (pid: number | null): number => ((residentMiB(pid, { peak: true }) ?? 0) * 2 ** 20) / 1e6
 
-/** Runs a program to its end, and returns its time and its highest memory. */
+/** Runs a program until it exits, and returns its running time and its peak resident memory. */
 async function timed(command: string, args: readonly string[], stdout: number | 'ignore' = 'ignore') {
   const from = performance.now()
   const child = spawn(command, args, { stdio: ['ignore', stdout, 'inherit'] })

@@ -92,7 +92,7 @@ async function untilStable(dataDir: string): Promise<void> {
   }
 }
 
-/** Returns the size of all segment files. */
+/** Returns the total size in bytes of the segment files in `dir` and its subdirectories. */
 function sizeOf(dir: string): number {
   const entries = readdirSync(dir, { withFileTypes: true })
   return entries.reduce((sum, entry) => {

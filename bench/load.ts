@@ -16,7 +16,7 @@ export interface LoadOptions {
   warmUpRequests: number
   connections: number
   inFlight: number
-  /** The rate of the load, or undefined to send as fast as possible. */
+  /** The number of requests to send per second, or undefined to send as fast as possible. */
   perSecond?: number
   /**
    * The API and version with which responses are decoded and checked for errors. It is null for the baseline servers of
@@ -87,7 +87,7 @@ function flood(count: number): Promise<{ seconds: number; answerBytes: number }>
   })
 }
 
-/** Sends `count` requests at a constant rate over the first connection, and measures each. */
+/** Sends `count` requests at a constant rate over the first connection, and measures the latency of each request. */
 function steady(count: number, perSecond: number): Promise<{ latenciesMs: number[]; lateMs: number; seconds: number }> {
   const connection = connections[0]!
   const startedAt = performance.now()

@@ -11,7 +11,7 @@ export function percentile(values: readonly number[], percent: number): number {
   return sorted[Math.max(0, Math.ceil((percent / 100) * sorted.length) - 1)]!
 }
 
-/** Returns the median of each field over all rows; null if any row has null. */
+/** Returns the median of each field over all rows. A field of the result is null if that field is null in any row. */
 export function mediansOf<T extends { [key: string]: number | null }>(rows: readonly T[]): T {
   const keys = Object.keys(rows[0]!)
   const pick = (key: string) => {

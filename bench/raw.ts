@@ -24,7 +24,7 @@ const files =
     : []
 let nextFile = 0
 
-/** Appends the chunks with vectored writes of `writeBytes`, without copying them. */
+/** Appends the chunks without copying them, in vectored writes of at most `options.writeBytes` bytes each. */
 function append(chunks: readonly Buffer[], bytes: number): void {
   if (options.writeBytes! >= bytes) {
     writeAll(files[nextFile++ % files.length]!, chunks, bytes)

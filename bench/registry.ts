@@ -12,7 +12,7 @@ import { batchOf, produceRequest, sendOnce } from './workload.ts'
 const SIZES = [0, 1000, 10_000]
 const CONNECTIONS = 8
 const LOOK_UPS = 5000
-/** Number of fields in a large schema, which is close to the registry's limit of declarations. */
+/** Number of fields in a large schema. It is close to the maximum number of declarations that the registry accepts. */
 const LARGE_FIELDS = 4000
 const FLAGS = ['--schema-registry', '0']
 

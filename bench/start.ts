@@ -81,7 +81,10 @@ async function timesOf({ address, readyMs, spawnedAt }: StartedBroker) {
   return { readyMs, firstAckMs: performance.now() - spawnedAt }
 }
 
-/** Returns the memory of a broker that has been idle since its first record; NaN without /proc. */
+/**
+ * Returns the resident memory of a broker that has been idle since it received its first record. Returns NaN on a
+ * system without /proc.
+ */
 async function idleMiB(broker: StartedBroker): Promise<number> {
   await timesOf(broker)
   await new Promise((resolve) => setTimeout(resolve, IDLE_MS))

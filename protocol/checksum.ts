@@ -78,7 +78,7 @@ export function crc32c(buffer: Buffer, start = 0, end = buffer.length, sofar = 0
   return (checksums === null ? plainCrc32c.buf(bytes, sofar) : checksums.crc32c(bytes, sofar)) >>> 0
 }
 
-/** Returns the CRC-32C of the concatenated buffers. */
+/** Returns the CRC-32C of the concatenated buffers. To continue a checksum over earlier bytes, pass it as `sofar`. */
 export function crc32cOf(buffers: readonly Buffer[], sofar = 0): number {
   let crc = sofar
   for (const buffer of buffers) crc = crc32c(buffer, 0, buffer.length, crc)

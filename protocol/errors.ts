@@ -184,7 +184,7 @@ const TABLE = {
 
 type Table = typeof TABLE
 type ErrorName = keyof Table
-/** Number of the error on the wire, an int16. */
+/** A Kafka error code, which is an int16 on the wire. */
 export type ErrorCode = Table[ErrorName][0]
 
 /** Maps the name of each error to its code. For example, `ErrorCode.NOT_LEADER_OR_FOLLOWER` is 6. */

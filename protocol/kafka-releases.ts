@@ -28,7 +28,7 @@ export type KafkaRelease = (typeof KAFKA_RELEASES)[number]
 type ApiName = keyof typeof API_KEY
 type Range = readonly [oldest: number, newest: number]
 
-/** Changes of a release compared to the one before it. */
+/** What has changed in a Kafka release since the previous release. */
 interface Changes {
   /**
    * The client APIs whose versions changed. A number is the new highest version, a range gives the lowest and the
@@ -192,7 +192,7 @@ const CHANGES: Readonly<Record<KafkaRelease, Changes>> = {
 const changesUntil = (release: KafkaRelease): Changes[] =>
   KAFKA_RELEASES.slice(0, KAFKA_RELEASES.indexOf(release) + 1).map((each) => CHANGES[each])
 
-/** Returns the versions that a broker of the release accepts from clients, by API. */
+/** Returns, for each API, the range of versions that a broker of this Kafka release accepts from clients. */
 export function apisOf(release: KafkaRelease): ReadonlyMap<ApiName, Range> {
   const ranges = new Map<ApiName, Range>()
   for (const { apis = {} } of changesUntil(release)) {
@@ -210,7 +210,7 @@ export interface FeatureLevels {
   readonly fresh: number
 }
 
-/** Returns the features of the release. Empty before 3.3. */
+/** Returns the feature flags of a Kafka release with their levels. The map is empty for releases before 3.3. */
 export function featuresOf(release: KafkaRelease): ReadonlyMap<string, FeatureLevels> {
   const changes = changesUntil(release).flatMap(({ features = {} }) => Object.entries(features))
   return new Map(

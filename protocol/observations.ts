@@ -130,16 +130,16 @@ export interface GroupEvidence {
    * The start of the current period in which the group has had members. A short time without members does not end it.
    */
   readonly activeSinceMs: number
-  /** Time of the last heartbeat, join or leave. */
+  /** The last time at which a member of the group sent a heartbeat, joined or left. */
   readonly activeMs: number
-  /** Time of the last join or rebalance. */
+  /** The last time at which a member joined the group or the group rebalanced. */
   readonly changedMs: number
   /**
    * The rebalances that happened because a member missed a timeout, or because a member left the group and rejoined it
    * on the same connection.
    */
   readonly dropouts: readonly { readonly atMs: number; readonly reason: string }[]
-  /** The number of distinct minutes in which the group has rebalanced. */
+  /** The number of minutes during which the group has rebalanced at least once. */
   readonly rebalanceMinutes: number
   readonly lastReason: string | null
   /** The group's committed offsets that have not changed for at least ten minutes (`STALL_MS`). */
@@ -247,7 +247,7 @@ export interface OffsetTrend {
  * the sample divided by TREND_STEP_MS.
  */
 export interface Trends {
-  /** The numbers of the oldest and the newest sample, or null if the broker has no samples. */
+  /** The sequence numbers of the oldest and the newest sample, or null if the broker has no samples. */
   readonly samples: { readonly first: number; readonly last: number } | null
   readonly offsets: readonly OffsetTrend[]
 }

@@ -5,7 +5,7 @@ const MIB = 1024 * 1024
  * the limits for users.
  */
 export const REQUEST_LIMITS = {
-  /** Total number of array elements and tagged fields in a request. */
+  /** The maximum total number of array elements and tagged fields in a request. */
   elements: 1_000_000,
   /**
    * The most array elements that the broker handles without yielding to other work. If the broker splits a large
@@ -38,9 +38,9 @@ export const BROKER_LIMITS = {
    * work, and counts its elements towards the broker-wide limit `elements`.
    */
   largeRequestElements: 10_000,
-  /** Total number of elements in the large requests that have no response yet. */
+  /** The maximum total number of array elements and tagged fields in the large requests that have no response yet. */
   elements: 2_000_000,
-  /** Total size of the responses that are being built incrementally. */
+  /** The maximum total size of the responses that are being built incrementally. */
   responseBytes: 256 * MIB,
   /** Once this many bytes of batches have been validated in one turn of the event loop, further batches wait. */
   turnBytes: 16 * MIB,

@@ -42,7 +42,7 @@ async function firstRequestsInTurns({ rounds }: Settings): Promise<Figures[][]> 
     const kfake = await startKfake(binary)
     return firstRequests(kfake.address).finally(kfake.stop)
   }
-  // The first round warms the client up.
+  // The result of the first round is discarded, because that round only warms up the client.
   const [_, ...measured] = await inTurns([ours, theirs], 1 + ROUNDS_FACTOR * rounds, (measure) => measure())
   return measured
 }

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { ROOT } from '../../test/node/broker-process.ts'
 
-/** The version of Node that the Docker image has. */
+/** The major version of Node.js in the Docker image. */
 const MAJOR = 24
 
 /**

@@ -18,7 +18,7 @@ async function outputOf(command: string, args: readonly (string | number)[]): Pr
   return (await promisify(execFile)(command, args.map(String))).stdout
 }
 
-/** Runs kcat, whose output is dropped, and returns the time from its start to its end. */
+/** Runs kcat, discards its output, and returns how long the process ran. */
 async function kcat({ contender }: Run, args: readonly string[]): Promise<{ seconds: number }> {
   const startMs = performance.now()
   const child = spawn('kcat', ['-q', '-b', contender.bootstrap.join(), ...args], {
@@ -50,7 +50,7 @@ export const kcatConsume = (argsFor: (run: Run) => string[]): Workload => ({
   measure: (run) => rated(run.contender, run.bytes, () => kcat(run, ['-c', String(recordsOf(run)), ...argsFor(run)])),
 })
 
-/** Runs one of Apache Kafka's tools with the JVM flags of its script. */
+/** Runs one of Apache Kafka's tools with the JVM flags that the tool's shell script would pass. */
 function perfTest(tool: string, { contender, topic }: Run, args: readonly (string | number)[]): Promise<string> {
   const flags = ['-Xmx512M', '-server', '-XX:+UseG1GC', '-XX:MaxGCPauseMillis=20']
   const classPath = ['-cp', join(jarsOf('bench/compare/tools'), '*')]

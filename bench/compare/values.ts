@@ -43,7 +43,7 @@ function order(random: SeededRandom, bytes: number): string {
   return text(hex(2 * bytes).slice(0, bytes - text('').length))
 }
 
-/** Returns distinct record values of this size. Every run gets the same values. */
+/** Returns distinct record values of `bytes` bytes each. Every run gets the same values. */
 export function valuesOf(data: Data, bytes = RECORD_BYTES): Buffer[] {
   const random = new SeededRandom(1)
   const value = () => (data === 'JSON' ? Buffer.from(order(random, bytes)) : random.bytes(bytes))

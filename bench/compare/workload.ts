@@ -18,7 +18,7 @@ const JAVA_BATCH_BYTES = 16 * 1024
  * partition only after its pending Fetch has returned, which takes up to 500 ms.
  */
 const FOLLOWER_START_MS = 1500
-/** The time after which both brokers begin to remove the files of a deleted topic. */
+/** The time after the deletion of a topic at which Odradek and Apache Kafka begin to remove the topic's files. */
 const DELETION_MS = 150
 const SERVED_WITHIN_MS = 300_000
 

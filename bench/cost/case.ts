@@ -9,7 +9,10 @@ export type Load = (broker: StartedBroker) => Promise<string>
 
 /** An input that is expensive for a broker. Each case gets a broker of its own. */
 export interface CostCase {
-  /** Flags for `odradek start`. The broker's `output` has the addresses of its HTTP servers. */
+  /**
+   * Flags for `odradek start`. If a flag starts an HTTP server, the case finds the server's address in the `output` of
+   * the broker.
+   */
   readonly flags?: readonly string[]
   /** Sets up the broker before the expensive input is sent. Stalls of the broker during this step are not measured. */
   prepare?(broker: StartedBroker): Promise<unknown>

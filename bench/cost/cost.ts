@@ -55,7 +55,7 @@ async function measure(broker: StartedBroker, load: Load): Promise<Result> {
   return { ...stall, ...ending, peakMiB: round(residentMiB(broker.pid, { peak: true }), 0) }
 }
 
-/** Formats a result as a table row, and sets the exit code if the case has failed. */
+/** Formats a result as a table row. If the case has failed, it also sets a nonzero exit code for the process. */
 function judge({ isServed, hasFailed, waitMs, cpuMs, peakMiB, outcome }: Result): string {
   const verdict = !isServed ? 'BROKER ENDED' : hasFailed ? 'LOAD FAILED' : waitMs > LONGEST_WAIT_MS ? 'STALLED' : 'ok'
   if (verdict !== 'ok') process.exitCode = 1

@@ -13,7 +13,7 @@ export interface GrowthCase {
    * at the smaller size, and the cost would seem to grow more slowly than it does.
    */
   readonly warmsUp?: boolean
-  /** Does the work at the size `n`, and returns its cost in milliseconds. */
+  /** Runs the measured operation on an input of size `n`, and returns its cost in milliseconds. */
   measure(n: number): Promise<number>
 }
 

@@ -16,7 +16,10 @@ const START_DEADLINE_MS = 180_000
 const STOP_DEADLINE_MS = 30_000
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required;'
 
-/** Commands that format and start each program, and the output that shows that it is ready. */
+/**
+ * For each program: the command that formats its storage, the command that starts it, and the output that it prints
+ * when it is ready.
+ */
 export const PROGRAMS = {
   apache: {
     format: (file) => [...JAVA, 'kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file],
@@ -109,7 +112,7 @@ export class SharedNode {
     })
   }
 
-  /** Stops the program with SIGTERM. It must shut down cleanly. */
+  /** Stops the program with SIGTERM, and throws if it does not shut down cleanly. */
   async stop() {
     const child = this.#child
     if (!child || child.exitCode !== null) return
@@ -147,7 +150,7 @@ export class SharedNode {
     return files.map((file) => (existsSync(file) ? readFileSync(file, 'utf8') : '')).join('')
   }
 
-  /** Returns the first offsets of a partition's segments. */
+  /** Returns the base offset of each segment of a partition. */
   segments(partition) {
     const dirs = ['a', 'b'].map((dir) => join(this.#dir, dir, partition)).filter(existsSync)
     const names = dirs.flatMap((dir) => readdirSync(dir)).filter((name) => name.endsWith('.log'))

@@ -11,7 +11,7 @@ const RECORDS = 50_000
 const LINES = `${'x'.repeat(1000)}\n`.repeat(RECORDS)
 const ODRADEK = fileURLToPath(new URL('../../bin/odradek.js', import.meta.url))
 
-/** Runs a command, and resolves to the bytes per second at which it has handled all records. */
+/** Runs a command that produces or consumes all records, and resolves to its throughput in bytes per second. */
 async function timed(command, args, input) {
   const startMs = performance.now()
   const running = promisify(execFile)(command, args)

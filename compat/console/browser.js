@@ -29,7 +29,7 @@ export async function openTab(options = {}) {
       await page.waitForFunction(() => !/Loading…|Searching…/.test(document.body.textContent))
     },
     button: (name) => page.getByRole('button', { name, exact: true }).last(),
-    /** Kills a node with the button on the open page. */
+    /** Kills a node by clicking its "Kill node" button on the open page and confirming the dialog. */
     async killNode(id) {
       await page.getByRole('button', { name: `Kill node ${id}` }).click()
       await page.getByRole('button', { name: 'Kill', exact: true }).click()

@@ -1,4 +1,4 @@
-// The scenario in which a cluster of three nodes loses a node, then its quorum, and recovers.
+// In this scenario a cluster of three nodes first loses one node, then loses its quorum, and finally recovers.
 import assert from 'node:assert/strict'
 import { eventually, scenario } from '../lib/runner.js'
 import { PAGES } from './pages.js'

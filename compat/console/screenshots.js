@@ -11,7 +11,7 @@ import { ORDERS, order, Shop } from './shop.js'
 
 /** Time to wait until the brokers have enough samples to fill the plots. */
 const PLOT_MS = 52_000
-/** Time to wait until a page has loaded its data twice, which rates need. */
+/** Time to wait until a page has loaded its data twice. A page needs two samples to compute rates. */
 const SETTLE_MS = 2000
 const FAILOVER_MS = 10_000
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }

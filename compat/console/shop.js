@@ -63,7 +63,10 @@ export class Shop {
     return shop
   }
 
-  /** Writes Avro by hand, so that the test does not depend on the encoder of the console. */
+  /**
+   * Produces a customer record whose Avro bytes are assembled here, so that the test does not depend on the console's
+   * Avro encoder.
+   */
   async #addCustomer(registryUrl) {
     await register(registryUrl, 'customers-value', CUSTOMER[0])
     const id = await register(registryUrl, 'customers-value', CUSTOMER[1])
@@ -95,7 +98,7 @@ export class Shop {
     return consumer
   }
 
-  /** Commits this offset for each partition of `orders`, which creates a group without members. */
+  /** Commits `offset` for each partition of the topic `orders`. The commit creates a group without members. */
   commit(groupId, offset) {
     const partitions = [0, 1, 2].map((partition) => ({ partition, offset: String(offset) }))
     return this.admin.setOffsets({ groupId, topic: 'orders', partitions })

@@ -25,7 +25,7 @@ export class Transformer {
   #logFile
   #program
   #committedBefore = 0
-  /** How often the client has exited by itself. */
+  /** The number of times that the client has exited by itself. */
   exits = 0
 
   /**

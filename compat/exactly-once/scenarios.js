@@ -124,7 +124,7 @@ async function readInput(cluster, ledger) {
   return input
 }
 
-/** Waits until the committed offsets are at the end of the input. */
+/** Waits until the group has committed the end offset of each partition of the input topic. */
 async function commitsReach(brokers, input) {
   const admin = new Kafka({ brokers, logLevel: logLevel.NOTHING }).admin()
   await admin.connect()

@@ -47,7 +47,7 @@ export class Members {
     }
   }
 
-  /** Returns the values that any member has read. */
+  /** Returns the set of record values that at least one member has read. */
   values() {
     return new Set(this.#lines('read').map(({ words }) => words[1]))
   }
@@ -61,7 +61,7 @@ export class Members {
   checkOwners() {
     const byTime = (one, other) => one.words[2] - other.words[2]
     const owners = new Map()
-    // If two events have the same millisecond, giving up a partition is sorted before getting it.
+    // If two events happened in the same millisecond, the 'gave' event is sorted before the 'got' event.
     const events = [...this.#lines('gave'), ...this.#lines('got')].sort(byTime)
     for (const { member, words } of events) {
       const [event, partition] = words

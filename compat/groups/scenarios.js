@@ -74,7 +74,7 @@ class Group {
     return errorCode === 0 && this.#written.push(value)
   }
 
-  /** Kills the coordinator, runs `meanwhile`, and starts the node again. */
+  /** Kills the node that is the group coordinator, runs `meanwhile`, and starts that node again. */
   async withoutCoordinator(meanwhile) {
     const node = this.nodes.node((await this.cluster.partition(OFFSETS)).leader)
     await node.kill()

@@ -56,7 +56,7 @@ export async function withAdmin(bootstrap, use) {
   }
 }
 
-/** Produces `messages`, which have the format of kafkajs, and returns the broker's responses. */
+/** Produces `messages`, which are kafkajs message objects, and returns the broker's responses. */
 export async function produce({ bootstrap, topic, messages, codec = 'none', acks = -1, producerOptions = {} }) {
   const producer = connect(bootstrap).producer({ allowAutoTopicCreation: false, ...producerOptions })
   await producer.connect()

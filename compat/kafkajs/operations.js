@@ -1,4 +1,4 @@
-// Implements with kafkajs the client operations that ../lib/node-scenarios.js needs.
+// Uses kafkajs to implement the client operations that ../lib/node-scenarios.js needs.
 import assert from 'node:assert/strict'
 import { connect, consume, TYPES, withAdmin } from './client.js'
 

@@ -46,7 +46,7 @@ export async function kcat(bootstrap, args, options) {
   return stdout.toString()
 }
 
-/** Calls `use(path)` with a temporary file, which kcat sends as one message. */
+/** Writes `content` to a temporary file, and calls `use` with its path. Given a file, kcat sends it as one message. */
 export async function withFile(content, use) {
   const dir = mkdtempSync(join(tmpdir(), 'compat-kcat-'))
   try {

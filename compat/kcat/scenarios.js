@@ -234,7 +234,7 @@ function member(bootstrap, groupId, topic, args = []) {
   ])
   return {
     ...running,
-    /** Returns the partitions that the member owns, according to all reports so far. */
+    /** Returns the partitions that the member owns, according to the rebalances that kcat has logged so far. */
     assigned() {
       // kcat reports an eager rebalance as 'rebalanced (memberid ..): assigned: t [0], t [1]', and a cooperative
       // rebalance as 'rebalanced: incremental assignment of 2 ..'.

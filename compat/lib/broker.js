@@ -44,7 +44,7 @@ function externalBroker({ BOOTSTRAP_SERVERS, RESTART_COMMAND, DATA_DIR }) {
   }
 }
 
-/** Formats the directory with SCRAM credentials, so that they exist before the first start. */
+/** Formats the data directory with SCRAM credentials, so that the users exist before the broker first starts. */
 function format(dataDir, scramUsers) {
   const file = join(dataDir, 'format.properties')
   writeFileSync(file, `node.id=1\nlog.dirs=${dataDir}\ncontroller.quorum.voters=1@localhost:9093\n`)

@@ -41,7 +41,7 @@ async function output(broker, [command, ...args], input = '') {
   return (await running).stdout
 }
 
-/** Runs a command of Odradek, whose input and output are one JSON record in each line. */
+/** Runs an Odradek command that reads and prints records as JSON, one record per line. */
 async function odradek(broker, words, records = []) {
   const command = [process.execPath, '../../bin/odradek.js', ...words.split(' '), '--json', '-b', broker.bootstrap]
   const lines = await output(broker, command, records.map((record) => `${JSON.stringify(record)}\n`).join(''))

@@ -30,7 +30,7 @@ const path = (name) => fileURLToPath(new URL(name, import.meta.url))
 const CLASSES = [path('target/jars/*'), path('target/classes')].join(delimiter)
 const QUIET = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'
 
-/** Returns size and first offset of a replica, from its files. */
+/** Returns the size and the first offset of a replica, as shown by its segment files. */
 function replica(nodes, id, topic) {
   const dir = join(nodes.dir, `node-${id}`, `${topic}-0`)
   const segments = readdirSync(dir).filter((name) => name.endsWith('.log'))

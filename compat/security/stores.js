@@ -12,7 +12,7 @@ import { freePorts, JAVA, SharedNode } from '../apache/node.js'
 import { run, scenario } from '../lib/runner.js'
 import { clientCertificates, keyStores, PASSWORD } from './store-matrix.js'
 
-/** Stores that Odradek serves and Apache Kafka cannot load. */
+/** Key stores with which Odradek serves TLS connections, but which Apache Kafka cannot load. */
 const ONLY_ODRADEK_LOADS = [
   'openssl-pss-pem',
   'openssl-ed25519-pem',
@@ -25,7 +25,7 @@ const ONLY_ODRADEK_LOADS = [
   'pbes2-pem',
   'scrypt-pem',
 ]
-/** Stores for which the two programs present different certificates. */
+/** Key stores from which Odradek and Apache Kafka present different certificates to a client. */
 const OTHER_CERTIFICATES = ['with-trust-store-pem', 'former-issuer-p12', 'two-keys-p12']
 /**
  * True if the running version of Node refuses certificates with short keys. Node 24.5 and later do, because their
@@ -46,7 +46,7 @@ const ONLY_APACHE_SERVES = [
 const BOTH_REFUSE = ['issuer-is-no-ca']
 
 const ANY_CIPHER = 'ALL:@SECLEVEL=0'
-/** A request of ApiVersions v0 without a client id. */
+/** An ApiVersions v0 request without a client id. */
 const API_VERSIONS = Buffer.from('0000000a0012000000000001ffff', 'hex')
 const PROVIDERS = 'org.apache.kafka.common.config.provider'
 
@@ -220,7 +220,7 @@ scenario(
         refusedByOdradek: ours.refused,
       },
       {
-        // Both programs load a DSA key, but TLS 1.3 cannot use it.
+        // Both Odradek and Apache Kafka load a DSA key, but TLS 1.3 cannot use it.
         notServed: ['keytool-dsa-jks', 'keytool-dsa-p12'],
         unloadable: ONLY_ODRADEK_LOADS,
         differing: OTHER_CERTIFICATES,

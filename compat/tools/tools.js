@@ -20,7 +20,7 @@ const MAIN_CLASSES = {
   'kafka-storage': 'kafka.tools.StorageTool',
 }
 
-/** Runs one of our tools as a process. */
+/** Runs one of Odradek's command-line tools as a child process. */
 export const ours = (words, input) =>
   new Promise((resolve) => {
     const child = execFile(process.execPath, [BINARY, ...words], (_, stdout, stderr) =>

@@ -36,7 +36,7 @@ export class Compressor {
     this.#encoder = createEncoder(codec, { level })
   }
 
-  /** The codec of the result. */
+  /** The codec with which the output is compressed. */
   get codec(): Codec {
     return this.#codec
   }

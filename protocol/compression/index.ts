@@ -28,7 +28,7 @@ export interface DecodingOptions {
 }
 
 export interface DecompressOptions extends DecodingOptions {
-  /** Limit for the decompressed size. Default MAX_DECOMPRESSED_BYTES. */
+  /** The maximum size of the decompressed data. The default is MAX_DECOMPRESSED_BYTES. */
   maxBytes?: number | undefined
 }
 

@@ -7,7 +7,7 @@ import { unavailable } from './failures.ts'
  */
 export type PackageLoader = (packageName: string) => unknown
 
-/** A package that could not be loaded, as on a platform without a prebuilt binary. */
+/** An npm package that could not be loaded, for example because it has no prebuilt binary for this platform. */
 export interface MissingPackage {
   readonly codec: string
   readonly packageName: string

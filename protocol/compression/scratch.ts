@@ -2,7 +2,7 @@ import { BLOCK_DECODERS } from './block-decoders.ts'
 import { compileWasm, createWasmMemory, instantiateWasm } from './webassembly.ts'
 
 const SCRATCH_BYTES = 8 * 1024 * 1024
-/** The largest block of an LZ4 frame. */
+/** The maximum size of a block in an LZ4 frame. */
 const MAX_BLOCK_BYTES = 4 * 1024 * 1024
 /**
  * The number of spare bytes after the input area and after the output area. They are needed because the WebAssembly

@@ -9,7 +9,10 @@ export interface ZlibStream {
   readonly _handle: {
     writeSync(flush: number, from: Buffer, at: number, bytes: number, to: Buffer, toAt: number, room: number): void
   }
-  /** After `writeSync`, the numbers of unused bytes of the output and of the input. */
+  /**
+   * After `writeSync`, element 0 is the number of free bytes in the output buffer, and element 1 is the number of input
+   * bytes that were not consumed.
+   */
   readonly _writeState: Uint32Array
   /** True once the stream is unusable, as it is after damaged input. */
   readonly destroyed: boolean

@@ -1,6 +1,6 @@
-// The layout of a zstd frame (RFC 8878), and the limits that both zstd decoders share.
+// The layout of a zstd frame (RFC 8878), and the limits that the native and the WebAssembly zstd decoder share.
 
-/** The most bytes that one call of libzstd returns. */
+/** The maximum number of decompressed bytes that one call into libzstd returns. */
 export const PIECE_BYTES = 1024 * 1024
 /**
  * The maximum number of compressed bytes that are passed to libzstd in one call. If a whole frame fits in the input and

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16, string } from '../schema/types.ts'
 
-/** Sets the finalized level of a feature (KIP-584, KIP-778); 0 removes it. */
+/** Sets the finalized level of a feature (KIP-584, KIP-778). Level 0 removes the feature. */
 
 export const FeatureLevelRecord = message(
   'FeatureLevelRecord',

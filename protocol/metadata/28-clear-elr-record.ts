@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { string } from '../schema/types.ts'
 
-/** Clears the eligible and last known leader replicas of one topic, or of all topics (KIP-966). */
+/** Clears the eligible leader replicas (ELR) and the last known ELR of one topic, or of all topics (KIP-966). */
 
 export const ClearElrRecord = message(
   'ClearElrRecord',

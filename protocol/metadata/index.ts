@@ -102,7 +102,7 @@ export function encodeMetadataRecord({ type, version, value }: MetadataRecordInp
   return writer.finishContiguous()
 }
 
-/** Reads only the type of an encoded record; undefined for an unknown one. */
+/** Reads only the type of an encoded record. Returns undefined if the type or the frame version is unknown. */
 export function metadataRecordType(bytes: Buffer): MetadataRecordType | undefined {
   const reader = new Reader(bytes)
   return reader.uvarint() === FRAME_VERSION ? TYPE_BY_KEY[reader.uvarint()] : undefined

@@ -55,7 +55,7 @@ export const NO_PRODUCER_EPOCH = -1
 export const NO_SEQUENCE = -1
 export const NO_LEADER_EPOCH = -1
 
-/** Adds to a sequence number, which wraps to 0 after the largest int32. */
+/** Adds `increment` to a producer's sequence number. The sum wraps around to 0 after the largest int32. */
 export function addToSequence(sequence: number, increment: number): number {
   return sequence > MAX_SEQUENCE - increment ? increment - (MAX_SEQUENCE - sequence) - 1 : sequence + increment
 }
@@ -273,7 +273,7 @@ export class BatchView {
   }
 }
 
-/** Writes the checksum of the v2 batch in `buffer[start, end)`. */
+/** Computes the checksum of the v2 batch at `buffer[start, end)`, and writes it into the header of that batch. */
 export function writeBatchCrc(buffer: Buffer, start: number, end: number): void {
   buffer.writeUInt32BE(crc32c(buffer, start + BatchField.ATTRIBUTES, end), start + BatchField.CRC)
 }

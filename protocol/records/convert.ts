@@ -7,7 +7,10 @@ import { inflateRecords, readRecords } from './record.ts'
 
 /** The fixed cost of converting one record, expressed as the number of bytes that take as long to convert. */
 const RECORD_COST_BYTES = 256
-/** Limit for the cost of converting one batch, because all its records are in memory at once. */
+/**
+ * The maximum cost of converting one batch, counted as its decompressed size plus RECORD_COST_BYTES for each record.
+ * The limit is needed because all records of the batch are in memory at once.
+ */
 const MAX_BATCH_COST_BYTES = 64 * 1024 * 1024
 
 /** The number of bytes that a Fetch may still convert. The conversion ends after the batch that uses them up. */

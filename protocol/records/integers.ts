@@ -32,7 +32,7 @@ export function writeInt32(buffer: Buffer, value: number, at: number): void {
   buffer[at + 3] = value
 }
 
-/** Reads a signed 64-bit integer: exact within 2^53, the nearest double beyond. */
+/** Reads a signed 64-bit integer. A value beyond ±2^53 is rounded to the nearest double. */
 export function readInt64(buffer: Buffer, at: number): number {
   return readInt32(buffer, at) * HIGH + (readInt32(buffer, at + 4) >>> 0)
 }

@@ -126,7 +126,7 @@ export interface MessageSetInput {
   records: readonly LegacyInput[]
 }
 
-/** Builds a message set of magic 0 or 1. Empty if there are no records. */
+/** Builds a message set of magic 0 or 1. Returns an empty buffer if there are no records. */
 export function buildMessageSet(input: MessageSetInput): Buffer {
   const { magic, codec = Codec.NONE, records, timestampType = TimestampType.CREATE_TIME } = input
   if (records.length === 0) return Buffer.alloc(0)

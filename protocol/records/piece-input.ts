@@ -14,7 +14,7 @@ const MAX_STEP_BYTES = 256 * 1024
 const MIN_STEP_BYTES = 512
 const EMPTY: Buffer = Buffer.alloc(0)
 
-/** Receives the bytes in [start, end), which are valid only during the call. */
+/** A receiver of bytes. `write` gets the range [start, end) of a buffer that is valid only during that call. */
 export interface ByteSink {
   write(bytes: Buffer, start: number, end: number): void
 }
@@ -27,7 +27,7 @@ export class PieceInput {
   /** The cursor through which callers read the decompressed bytes. Its buffer is valid only until the next yield. */
   readonly cursor = new Cursor(EMPTY, 0, 0)
   readonly #pieces: Iterator<Buffer>
-  /** The buffer of decompressed bytes that the codec has returned last. */
+  /** The most recent buffer of decompressed bytes that the codec has returned. */
   #piece = EMPTY
   /** The position in the most recently decompressed buffer up to which bytes are read before the next yield. */
   #stepEnd = 0

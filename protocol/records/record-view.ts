@@ -13,7 +13,7 @@ export const MAX_SMALL_TIMESTAMP = 2 ** 50
  * including the key. One object is reused for all records.
  */
 export class RecordView {
-  /** Position among the records of the batch. */
+  /** The index of this record within its batch. */
   index = -1
   offset = 0
   /** Timestamp in milliseconds, or -1 for none. A value beyond 2^53 is rounded. */

@@ -19,7 +19,7 @@ export interface DecodedRecord {
 }
 
 export interface ReadOptions {
-  /** Limit for the decompressed records of one batch, see `decompress`. */
+  /** The maximum size of the records of one batch after decompression. See `decompress`. */
   maxBytes?: number | undefined
   /** If false, the headers of the records are not decoded. */
   headers?: boolean

@@ -83,7 +83,7 @@ export class Cursor {
     this.at += bytes
   }
 
-  /** Returns the next bytes; shares memory with `buffer`. */
+  /** Reads the given number of bytes. The result shares memory with `buffer`. */
   slice(bytes: number): Buffer {
     const start = this.at
     this.skip(bytes)

@@ -62,7 +62,7 @@ class MessageWalk implements ByteSink {
   readonly #input: PieceInput
   readonly #verify: boolean
   readonly #record = new RecordView()
-  /** Checksum of what has been read of the current message. */
+  /** The checksum of the bytes of the current message that have been read so far. */
   #crc = 0
 
   /** @param verify whether to verify the checksum of each message */

@@ -38,7 +38,7 @@ export class Message<F extends Fields> {
   readonly key: number
   readonly oldest: number
   readonly newest: number
-  /** First flexible version; Infinity if none is. */
+  /** The first flexible version, or Infinity if no version is flexible. */
   readonly flexible: number
   readonly struct: StructType
   readonly #decoders: (Decoder<ValueOf<F>> | undefined)[] = []

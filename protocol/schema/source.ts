@@ -12,7 +12,7 @@ export function identifier(name: string): string {
   return name
 }
 
-/** Formats a scalar default or null as a JavaScript expression. */
+/** Formats the default value of a field as a JavaScript expression. The value must be a scalar or null. */
 export function literal(value: unknown): string {
   if (typeof value === 'bigint') return `${value}n`
   if (value === null || ['number', 'boolean', 'string'].includes(typeof value)) return JSON.stringify(value)

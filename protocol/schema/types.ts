@@ -244,7 +244,7 @@ export function minBytes(type: Type, version: number, flexible: boolean): number
 export const isOptional = (spec: FieldSpec): boolean =>
   spec.defaultValue !== undefined || spec.tag !== undefined || spec.since > 0 || spec.until < Number.POSITIVE_INFINITY
 
-/** Returns the default of a field: a new object for arrays and structs. */
+/** Returns the default value of a field. For an array or a struct, each call returns a new object. */
 export function defaultOf(spec: FieldSpec): unknown {
   return spec.defaultValue === undefined ? emptyOf(spec.type) : spec.defaultValue
 }

@@ -8,7 +8,7 @@ import { uuidFromBytes } from './uuid.ts'
  */
 export const MAX_EMPTY_ELEMENTS = 1024
 
-/** Apache Kafka's limit for every string, compact ones included. */
+/** The maximum length of a string in Apache Kafka. It also applies to compact strings. */
 const MAX_STRING_BYTES = 0x7fff
 
 const TWO_POW_32 = 4294967296
@@ -19,7 +19,7 @@ export interface ElementLimits {
   readonly elements: number
   /** The most array elements that may be read without yielding to other work, counted from `Reader.pieceStart`. */
   readonly pieceElements: number
-  /** Limit for the number of elements multiplied by the length of the longest string. */
+  /** The maximum product of the number of array elements and the length of the longest string. */
   readonly elementTextBytes: number
 }
 
@@ -36,7 +36,7 @@ export class Reader {
   position: number
   /** One past the last byte that may be read. */
   readonly end: number
-  /** Counts the tagged fields read so far, and the elements that array lengths have announced. */
+  /** The number of tagged fields read so far, plus the sum of all array lengths read so far. */
   elements = 0
   /** Limits that are checked at each array length, before the elements are read. */
   limits: ElementLimits | undefined
@@ -216,7 +216,7 @@ export class Reader {
     return this.int8() > 0
   }
 
-  /** Returns the next `length` bytes, by reference. */
+  /** Returns the next `length` bytes without copying them. */
   slice(length: number): Buffer {
     const at = this.#take(length)
     return this.buffer.subarray(at, at + length)

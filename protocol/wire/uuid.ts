@@ -29,7 +29,7 @@ const UUID_CHARACTERS = 22
 const recentBytes = new Uint8Array(256 * UUID_BYTES)
 const recentTexts = new Array<string>(256).fill(ZERO_UUID)
 
-/** Returns the 16 bytes at `offset` as text. */
+/** Returns the UUID in the 16 bytes at `offset` as base64url text, which is how Kafka prints UUIDs. */
 export function uuidFromBytes(bytes: Buffer, offset = 0): string {
   const slot = bytes[offset + UUID_BYTES - 1]!
   let differences = 0
@@ -44,7 +44,7 @@ export function uuidFromBytes(bytes: Buffer, offset = 0): string {
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
 const DIGITS = Int8Array.from({ length: 128 }, (_, code) => ALPHABET.indexOf(String.fromCharCode(code)))
 
-/** Writes the text as 16 bytes at `offset`. Returns false if it is not a UUID in Kafka's form. */
+/** Writes a UUID as 16 bytes at `offset`. Returns false if `text` is not a UUID in Kafka's base64url format. */
 export function writeUuid(text: string, into: Uint8Array, offset: number): boolean {
   if (text.length !== UUID_CHARACTERS) return false
   let bits = 0
@@ -60,7 +60,7 @@ export function writeUuid(text: string, into: Uint8Array, offset: number): boole
   return (bits & 0xf) === 0
 }
 
-/** Returns the text as 16 bytes. Throws RangeError on anything but a UUID in Kafka's form. */
+/** Returns the 16 bytes of a UUID. Throws a RangeError if `text` is not a UUID in Kafka's base64url format. */
 export function uuidToBytes(text: string): Buffer {
   if (!isUuid(text)) throw new RangeError(`not a UUID in base64 form: ${JSON.stringify(text)}`)
   return Buffer.from(text, 'base64url')

@@ -24,7 +24,7 @@ export interface ExternalBytes {
   readonly isExternal: true
 }
 
-/** The value of a field of bytes or records, whole or in pieces. */
+/** The value of a field of type bytes or records. It is either a single buffer or a list of consecutive parts. */
 export type BytesInput = Uint8Array | readonly (Uint8Array | ExternalBytes)[]
 
 /**

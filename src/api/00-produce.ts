@@ -107,7 +107,7 @@ function checkTopics(
   return { entries: context.clientId === CONDITIONAL_PRODUCER ? entries.map(withExpectedOffset) : entries, refused }
 }
 
-/** Returns the error for all partitions of a topic, or undefined if the client may write to it. */
+/** Returns undefined if the client may write to the topic, and otherwise the error that each of its partitions gets. */
 function refusalOf(topic: string | undefined, mayWrite: Right, clientId: string): ErrorCode | undefined {
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
   if (!mayWrite(topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED

@@ -48,7 +48,10 @@ export const describeProducers = (services: Services) =>
     }),
   })
 
-/** Returns the error for all partitions of a topic, or undefined if the client may read it. */
+/**
+ * Returns undefined if the topic exists and the client may read it. Otherwise returns the error that each partition of
+ * the topic gets.
+ */
 function refusalOf(services: Services, topic: string, mayRead: Right): Refusal | undefined {
   const problem = problemOfTopicName(topic)
   if (problem !== undefined) return { errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, errorMessage: problem }

@@ -173,7 +173,7 @@ export async function whereAllowed<R extends Resource>(
   return { throttleTimeMs, responses: [...responses, ...refused] }
 }
 
-/** Returns the same error for each resource. */
+/** Builds a response in which every resource has the same error. */
 export const refusedConfigs = (resources: readonly Resource[], errorCode: ErrorCode, message: string | null) => ({
   throttleTimeMs: 0,
   responses: resources.map(({ resourceType, resourceName }) => ({

@@ -12,7 +12,7 @@ export interface RequestContext {
   readonly apiVersion: number
   readonly clientId: string
   readonly connection: ClientConnection
-  /** Charges the request to the quotas of its client; undefined if the client has none. */
+  /** Charges the request to the quotas of its client. It is undefined if the client has no quotas. */
   readonly usage?: RequestUsage | undefined
   /** Returns the error that a test has injected for a partition of a share session, if any. */
   readonly faultOf?: (topic: string, partition: number, isAcknowledgement: boolean) => ErrorCode | undefined
@@ -37,7 +37,9 @@ export type Answer<Response> = Response | null | Promise<Response | null>
  * The result of splitting a request into a part that the broker has handled and a part to forward to the controller.
  */
 export interface SplitRequest<Request, Response> {
-  /** The rest of the request, for the controller; undefined if nothing is left. */
+  /**
+   * The part of the request that the broker forwards to the controller, or undefined if there is nothing to forward.
+   */
   readonly forController: Request | undefined
   /** True if `forController` is the original request. */
   readonly isUnchanged: boolean

@@ -33,7 +33,10 @@ export const DIVISIONS: Readonly<Record<string, Division>> = {
   DescribeShareGroupOffsetsRequest: ['groups', 'groups', 1],
 }
 
-/** A request with at most this many elements is never divided. */
+/**
+ * A request that asks about at most this many items, such as topics or groups, is not split into parts, unless its
+ * arrays have more than `REQUEST_LIMITS.pieceElements` elements in total.
+ */
 const MAX_UNDIVIDED = 8
 /**
  * If a request repeats an array element, the encoded answer to it is reused, provided that it has at least this many

@@ -92,7 +92,7 @@ export interface Services {
   /** Current metadata image of this node. Do not keep it across an await. */
   image(): MetadataImage
   readonly replicas: ReplicaManager
-  /** Resolves when this node's replicas and coordinators have applied its metadata image. */
+  /** Resolves when the replicas and coordinators on this node have applied the node's current metadata image. */
   settled(): Promise<void>
   /** Log directories of this broker, with their logs. */
   logDirs(): readonly LogDirUsage[]

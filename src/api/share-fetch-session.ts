@@ -32,7 +32,7 @@ export async function sessionOf(
   throw new ProtocolError(session)
 }
 
-/** Longest time by which the error SHARE_SESSION_LIMIT_REACHED is delayed. */
+/** The longest time that the broker waits before it responds with SHARE_SESSION_LIMIT_REACHED. */
 const MAX_PAUSE_MS = 5000
 
 /**

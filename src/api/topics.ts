@@ -67,7 +67,7 @@ export const endpointFor = <Endpoint extends { readonly name: string }>(
   { listener }: Pick<ClientConnection, 'listener'>,
 ): Endpoint | undefined => endpoints.find(({ name }) => name === listener || listener === '')
 
-/** Returns replicas on fenced brokers and in offline log directories (KIP-858). */
+/** Returns the replicas that are on a fenced or unregistered broker, or in an offline log directory (KIP-858). */
 export function offlineReplicas(image: MetadataImage, { replicas, directories }: PartitionImage): number[] {
   return replicas.filter((id, index) => {
     const broker = image.cluster.brokers.get(id)
@@ -77,7 +77,7 @@ export function offlineReplicas(image: MetadataImage, { replicas, directories }:
   })
 }
 
-/** Returns the live brokers with their addresses for a listener, sorted by node id. */
+/** Returns the live brokers, sorted by node id. Each has the address of its listener that this client uses. */
 export function liveBrokers(image: MetadataImage, client: Client) {
   return [...image.cluster.brokers.values()]
     .flatMap(({ id }) => {
@@ -87,7 +87,7 @@ export function liveBrokers(image: MetadataImage, client: Client) {
     .sort((one, other) => one.nodeId - other.nodeId)
 }
 
-/** Returns the addresses of the leaders in a response, each once (KIP-951). */
+/** Returns the addresses of the leaders that a response names, without duplicates (KIP-951). */
 export function nodeEndpoints(image: MetadataImage, nodeIds: readonly number[], client: Client) {
   if (nodeIds.length === 0) return []
   return [...new Set(nodeIds)].flatMap((nodeId) => {

@@ -18,7 +18,7 @@ export function parseAddressRange(text: string): AddressRange | undefined {
   return address && prefixLength <= address.length * 8 ? { address, prefixLength } : undefined
 }
 
-/** Returns whether an address is in the range; false if one is IPv4 and the other IPv6. */
+/** Returns whether an address is in the range. An IPv4 address is never in an IPv6 range, and vice versa. */
 export function isInRange(bytes: Buffer, { address, prefixLength }: AddressRange): boolean {
   if (bytes.length !== address.length) return false
   const whole = prefixLength >> 3

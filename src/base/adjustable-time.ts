@@ -25,7 +25,7 @@ type TimerKind = 'all' | 'sessions'
 export class ClockShift {
   /** The adjustments of the wall clock, oldest first. Assigning an earlier list sets the wall clock back. */
   steps = REAL_TIME
-  /** How far the monotonic clocks are ahead. Unlike the wall clock, they are never set back. */
+  /** How far the monotonic clocks are ahead of real time. Unlike the wall clock, they are never set back. */
   readonly monotonicAheadMs: Record<TimerKind, number> = { all: 0, sessions: 0 }
 
   get aheadMs(): number {

@@ -37,9 +37,11 @@ interface KeyOptions<T> {
   doc: string
   /** Whether and where the key can be changed at runtime. The default is 'read-only'. */
   update?: UpdateMode
-  /** Broker keys that supply the default; the first one that is set counts. */
+  /** The broker config keys that supply the default value of this key. The first of them that is set is used. */
   synonyms?: readonly Synonym[]
-  /** If true, the key appears neither in DescribeConfigs nor in the reference page. */
+  /**
+   * If true, the key appears neither in DescribeConfigs responses nor in the documentation's configuration reference.
+   */
   internal?: boolean
   /**
    * If true, DescribeConfigs shows the key only if it is set, as Apache Kafka does for keys that it does not define.
@@ -93,7 +95,7 @@ export interface ConfigKey<T = unknown> {
   readonly values: readonly string[] | undefined
   readonly min: number | undefined
   readonly max: number | undefined
-  /** Parses the text form. @throws InvalidValueError */
+  /** Parses a value from its text form. @throws InvalidValueError */
   readonly parse: (raw: string) => T
   /** Formats a value as DescribeConfigs shows it. A null value stays null. */
   readonly format: (value: T) => string | null
@@ -311,7 +313,7 @@ export function list<const D extends readonly string[] | null>(
   })
 }
 
-/** Checks at load time that each key accepts its own default. */
+/** Defines a table of config keys, and asserts that each key accepts its own default value. */
 export function configTable<const T extends ConfigTable>(keys: T): T {
   for (const [name, key] of Object.entries(keys)) {
     if (key.default === undefined || key.default === null) continue
@@ -394,7 +396,7 @@ export function parseConfig<Table extends ConfigTable>(
   return { values: values as ConfigOf<Table>, errors, unknown }
 }
 
-/** Returns all defaults; undefined for a key that must be set. */
+/** Returns the default value of each key. The value is undefined for a key that has no default and must be set. */
 export function defaultsOf<Table extends ConfigTable>(table: Table): ConfigOf<Table> {
   return Object.fromEntries(Object.entries(table).map(([name, key]) => [name, key.default])) as ConfigOf<Table>
 }
@@ -425,13 +427,13 @@ export function synonymOf(synonym: Synonym): { key: string; multiply: number } {
   return typeof synonym === 'string' ? { key: synonym, multiply: 1 } : synonym
 }
 
-/** Returns the message for an unknown key, with the nearest known one as a suggestion. */
+/** Returns the message for an unknown key. The message suggests the known key with the most similar name. */
 export function unknownKey(table: ConfigTable, name: string): string {
   const near = nearestKey(table, name)
   return `unknown configuration key ${name}${near === undefined ? '' : `: did you mean ${near}?`}`
 }
 
-/** Returns the known key nearest to `name`. */
+/** Returns the known key whose name is most similar to `name`, or undefined if no name is similar enough. */
 export function nearestKey(table: ConfigTable, name: string, mostEdits?: number): string | undefined {
   const known = Object.keys(table).filter((key) => !table[key]!.internal)
   return nearestName(known, name, mostEdits)

@@ -33,7 +33,7 @@ export interface Disk {
   /** Removes a directory and its content, if it exists. */
   removeTree(path: string): void
   readFile(path: string): Buffer
-  /** Writes `<path>.tmp` and renames it to `path`; with `sync`, file and directory are synced. */
+  /** Writes `<path>.tmp` and renames it to `path`. If `sync` is true, the file and its directory are also synced. */
   replaceFile(path: string, data: Buffer | string, options?: { sync?: boolean }): void
   syncDir(path: string): void
   syncDirAsync(path: string): Promise<void>
@@ -49,16 +49,16 @@ export interface DiskFile {
    */
   readonly underlying: DiskFile
   size(): number
-  /** Writes all buffers in sequence from `position` on, completely or with an error. */
+  /** Writes the buffers one after the other, starting at `position`. It either writes all bytes or throws. */
   write(position: number, buffers: readonly Uint8Array[]): void
   /** Reads up to `into.length` bytes. Returns the number of bytes read, which is lower only at the end of the file. */
   read(position: number, into: Uint8Array): number
   readAsync(position: number, into: Uint8Array): Promise<number>
   /** Returns whether these bytes are known to be in the page cache, so that `read` does not wait for the disk. */
   isCached?(position: number, length: number): boolean
-  /** Truncates the file, or extends it with zeros (sparse if the file system can). */
+  /** Truncates the file, or extends it with zeros. The added range is sparse if the file system supports that. */
   truncate(size: number): void
-  /** Syncs content and size (fdatasync). */
+  /** Flushes the content and the size of the file to the disk (fdatasync). */
   sync(): void
   syncAsync(): Promise<void>
   close(): void
@@ -98,7 +98,7 @@ export function isBusy(error: unknown): error is DiskError {
   return error instanceof DiskError && (error.code === 'EPERM' || error.code === 'EBUSY')
 }
 
-/** Returns whether the disk is full; reads and other operations still work then. */
+/** Returns whether an error means that the disk is full. On a full disk, operations such as reads still work. */
 export function isDiskFull(error: unknown): boolean {
   return error instanceof DiskError && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
 }

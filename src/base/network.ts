@@ -13,7 +13,7 @@ export interface Network {
 }
 
 export interface ListenOptions {
-  /** Limit of connections that the operating system holds before they are accepted. */
+  /** The maximum number of connections that the operating system queues until the listener accepts them. */
   backlog?: number
   /** Called if a connection could not be accepted (EMFILE and others); the listener continues. */
   onError?: (error: NetworkError) => void
@@ -41,7 +41,7 @@ export interface TlsContext {
   /** The trusted CA certificates. If this is undefined, the public CAs that Node knows are trusted. */
   readonly trusted: readonly string[] | undefined
   readonly versions: readonly [oldest: TlsVersion, newest: TlsVersion]
-  /** Cipher suites by OpenSSL's names. If the list is empty, Node's defaults apply. */
+  /** The OpenSSL names of the allowed cipher suites. If the list is empty, Node's defaults apply. */
   readonly ciphers: readonly string[]
   /** Whether certificates may have short keys, or signatures with SHA-1 or MD5. */
   readonly allowsWeakCertificates: boolean
@@ -83,7 +83,7 @@ export interface HostPort {
 
 export interface Listening {
   readonly bound: HostPort
-  /** Stops accepting connections; established ones stay. */
+  /** Stops accepting connections. Established connections stay open. */
   close(): Promise<void>
 }
 
@@ -138,11 +138,11 @@ export interface SocketHandlers {
    */
   space?(): Buffer | undefined
   onDrain(): void
-  /** Called exactly once, whichever side closed; with an error if the connection broke. */
+  /** Called exactly once, no matter which side closed the connection. `error` is set if the connection broke. */
   onClose(error?: Error): void
 }
 
-/** A failed network operation; `code` is the operating system's (ECONNREFUSED, EADDRINUSE, ...). */
+/** A failed network operation. `code` is the error code of the operating system, such as ECONNREFUSED or EADDRINUSE. */
 export class NetworkError extends ExpectedError {
   readonly code: string
   /** The program that uses the port, if the code is EADDRINUSE and the program is known. */

@@ -12,7 +12,8 @@ export function randomUuid(random: Random): string {
     bytes[6] = (bytes[6]! & 0x0f) | 0x40
     bytes[8] = (bytes[8]! & 0x3f) | 0x80
     const text = bytes.toString('base64url')
-    // Kafka's tools would read a leading dash as an option, so Uuid.randomUuid avoids it too.
+    // An id with a leading dash is discarded, because command-line tools would read it as an option. Kafka's
+    // Uuid.randomUuid does the same.
     if (!text.startsWith('-')) return text
   }
 }

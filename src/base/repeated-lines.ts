@@ -13,7 +13,7 @@ export type WriteLine = (level: LogLevel, message: string, fields: LogFields) =>
  * keeps a failure in a retry loop from flooding the log. Debug and trace lines are always written.
  */
 export function withoutRepeats(timers: Timers, write: WriteLine): WriteLine {
-  /** Number of repetitions since each line was written. */
+  /** For each log line, the number of repetitions that were suppressed since the line was last written. */
   const repeats = new Map<string, number>()
   const report = (key: string, level: LogLevel, message: string, fields: LogFields) => {
     const count = repeats.get(key)!

@@ -31,7 +31,7 @@ export interface ClientConnection {
   softwareVersion?: string
   /** Whether the connection is still open. It is undefined for requests without a connection of their own. */
   readonly isOpen?: boolean
-  /** Throttles the connection: none of its further requests is handled for this time (KIP-219). */
+  /** Throttles the connection, so that none of its further requests is handled for `durationMs` (KIP-219). */
   mute?(durationMs: number): void
   /**
    * Returns whether records of this size should be sent directly from their file instead of being read into memory. See

@@ -30,16 +30,16 @@ export interface ChaosOptions {
   readonly patience?: string | number | undefined
 }
 
-/** An input record that the application has processed, named by its position or by its key. */
+/** Identifies an input record that the application has processed, either by its position or by its key. */
 export type ProcessedRecord =
   | { readonly topic: string; readonly partition: number; readonly offset: number }
   | { readonly topic: string; readonly key: string }
 
-/** The outcome of a chaos run. If `verdicts` is empty, nothing was found. */
+/** The outcome of a chaos run. If `verdicts` is empty, the run has found no problem. */
 export interface ChaosReport extends Judgement {
-  /** The seed that repeats the failures. */
+  /** The random seed of the run. Another run with this seed injects the same failures. */
   readonly seed: number
-  /** The report as `odradek chaos` prints it, for the message of a failed assertion. */
+  /** The report as `odradek chaos` prints it. A test can use it as the message of an assertion. */
   readonly text: string
 }
 

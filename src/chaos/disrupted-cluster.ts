@@ -28,7 +28,7 @@ export class ChaosError extends ExpectedError {
   override name = 'ChaosError'
 }
 
-/** The parts of a cluster in this process that a chaos run needs. */
+/** What a chaos run needs from the in-process cluster that it disrupts. */
 export interface ChaosTarget {
   readonly observed: ObservedCluster
   readonly faults: Faults

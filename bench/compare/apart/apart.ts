@@ -67,7 +67,7 @@ export async function apart(settings: Settings): Promise<object> {
 
 function report(name: string, rounds: readonly (readonly Figures[])[]): Summary {
   const { failed, ...others } = summarize(rounds)
-  // The failed requests are shown without a ratio, because both counts are usually zero.
+  // The numbers of failed requests are shown without a ratio, because the number is usually zero for both programs.
   const summary = { ...others, 'failed requests': [...failed!.slice(0, 2), ''] }
   process.stderr.write(`${tableRows(name, summary).join('\n')}\n`)
   const ratio = median(rounds.map(([ours, theirs]) => ours![RATE]! / theirs![RATE]!))

@@ -33,7 +33,7 @@ export class Cluster {
   readonly #connections: Connection[] = []
   static #names = 0
 
-  /** @param bootstrap the addresses of the nodes 1 to 3 */
+  /** @param bootstrap the addresses of nodes 1, 2 and 3 */
   constructor(bootstrap: readonly string[]) {
     this.#bootstrap = bootstrap
   }

@@ -44,7 +44,7 @@ export interface Fault {
  * react.
  */
 export interface Faults {
-  /** Answers requests of an API with an error of Apache Kafka, such as `NOT_ENOUGH_REPLICAS`. */
+  /** Answers the requests of an API with a Kafka error code, such as `NOT_ENOUGH_REPLICAS`. */
   error<Api extends string, Name extends string>(
     api: CheckedName<Api, ApiName>,
     error: CheckedName<Name, ErrorName>,

@@ -29,7 +29,7 @@ export interface FaultPorts {
 export interface FaultListeners {
   /** Called when `clear` removes a fault that no request has hit. */
   onUnused(fault: Fault): void
-  /** Adds a time limit to the wait of `Fault.hit`, and logs a wait that takes long. */
+  /** Limits how long `Fault.hit` waits, and logs a message if the wait is long. */
   readonly wait: Wait
 }
 
@@ -157,7 +157,7 @@ const { NONE: _, ...ERRORS } = ErrorCode
 
 const API_KEYS: Readonly<Record<string, number>> = Object.fromEntries(API_TABLE.map(({ name, key }) => [name, key]))
 
-/** Returns the key of an API. @throws TypeError for an unknown name, which suggests valid names */
+/** Returns the key of an API. For an unknown name, it throws a TypeError whose message suggests valid names. */
 export const apiKeyOf = (api: string): number => known(API_KEYS, api, 'API')
 
 /**

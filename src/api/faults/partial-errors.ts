@@ -147,7 +147,10 @@ const PARTIAL_ERRORS: ReadonlyMap<number, PartialErrors> = new Map([
   ),
 ])
 
-/** Returns whether a Fetch response has this error at each partition, and not at its top level. */
+/**
+ * Returns whether the request is a Fetch and the error belongs in the entry of each partition, rather than in the
+ * top-level error code of the response.
+ */
 export const isFetchPartitionError = ({ key }: Handler, code: ErrorCode): boolean =>
   key === FetchRequest.key && !isSessionError(code)
 

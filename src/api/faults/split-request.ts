@@ -7,7 +7,7 @@ type Fields = { readonly [name: string]: unknown }
 /** Returns whether a fault matches a partition. `partition` is undefined for a request that names only topics. */
 export type IsMeant = (topic: string, partition: number | undefined) => boolean
 
-/** Returns the name of a topic in a request, which newer versions identify by its id. */
+/** Returns the name of a topic in a request. In newer API versions, the request contains only the topic's id. */
 export type NameOf = (topic: Fields) => string
 
 /** Names of the fields that identify a topic in a request. */

@@ -79,7 +79,7 @@ export class EarlyAcks {
     ack.records += records
   }
 
-  /** Returns the client that has last written to a partition with acks=1. */
+  /** Returns the client that has most recently written to a partition with acks=1. */
   lastClientOf({ key }: Partition): string | undefined {
     return this.#byPartition.get(key)?.at(-1)?.clientId
   }

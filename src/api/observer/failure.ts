@@ -11,7 +11,7 @@ export interface Failure {
   readonly groupId?: string | undefined
   readonly transactionalId?: string | undefined
   readonly message?: string | undefined
-  /** Whether a fault that a test has injected may be the cause. */
+  /** True if the failure may have been caused by a fault that a test has injected. */
   readonly isInjected?: boolean
 }
 

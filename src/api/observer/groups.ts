@@ -21,7 +21,7 @@ const LATE = /^members? .* (?:sent no heartbeat for|did not (?:give up|join agai
 interface GroupHistory {
   readonly groupId: string
   activeSinceMs: number
-  /** Time of the last heartbeat, join or leave. */
+  /** The last time at which a member of the group sent a heartbeat, joined or left. */
   activeMs: number
   changedMs: number
   /** The time at which a member last left the group. The next join resets it to undefined. */

@@ -119,7 +119,7 @@ export class ClientTelemetry {
     ]
   }
 
-  /** Returns the state of a client, updated for the current subscriptions. */
+  /** Returns the state of a client, after bringing it up to date with the current metrics subscriptions. */
   #client(id: string, { clientId, connection }: RequestContext): Client {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs - this.#sweptMs > MIN_EXPIRY_MS) this.#sweep()

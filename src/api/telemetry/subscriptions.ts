@@ -21,7 +21,7 @@ const DEFAULTS = defaultsOf(clientMetricsKeys)
 
 type Values = ReadonlyMap<string, string>
 
-/** The parsed client metrics subscriptions among the configs of the cluster. */
+/** An index over the cluster's configs that holds each client metrics subscription in parsed form. */
 class SubscriptionIndex implements MapIndex<Values> {
   readonly byKey = new Map<string, Subscription>()
 

@@ -46,7 +46,7 @@ export function unicodeProperty(name: string): CodePoints | undefined {
   return set
 }
 
-/** Returns a text with all code points in ascending order, except for surrogates. */
+/** Returns a string that contains every code point except the surrogates, in ascending order. */
 function allCharacters(): string {
   const units = Buffer.allocUnsafe(4 * LAST_CODE_POINT)
   let bytes = 0

@@ -101,7 +101,8 @@ class SystemDisk implements Disk {
   }
 
   syncDir(dir: string): void {
-    // Windows cannot open a directory for fsync; NTFS journals the entries itself.
+    // Windows cannot open a directory for fsync. It does not need to, because NTFS journals changes to directory
+    // entries.
     if (process.platform === 'win32' || isTemporary(dir)) return
     attempt('sync directory', dir, () => {
       const fd = fs.openSync(dir, 'r')

@@ -24,7 +24,7 @@ type Argument = number | Buffer
  */
 let binding: Binding | undefined | null
 
-/** Returns whether this process can call the C library. The first call loads the binary. */
+/** Returns whether this process can call the C library. The first call loads the native addon of the ffi-rs package. */
 export function hasLibc(): boolean {
   if (binding === undefined) binding = loadBinding()
   return binding !== null

@@ -5,7 +5,7 @@ import { systemRandom } from './random.ts'
 /** Content of a lock file: the process that wrote it. Odradek 0.1.0 writes only the first four fields. */
 export interface Holder {
   pid: number
-  /** Start of the process in clock ticks since boot; empty if unknown. */
+  /** The start time of the process, in clock ticks since boot. It is empty if the time is unknown. */
   started: string
   /** Boot id of the kernel, shared by all containers of a machine; empty except on Linux. */
   boot: string

@@ -16,7 +16,7 @@ import { descriptorOf, provesHandleAccess, withOnread } from './socket-handle.ts
 
 /** Number of open accepted connections of this process. */
 let connections = 0
-/** When a connection was last refused because descriptors were running out. */
+/** The last time at which a connection was refused because file descriptors were running out. */
 let refusedMs = Number.NEGATIVE_INFINITY
 /**
  * Limits the error reports during a shortage of file descriptors. A refused connection is reported only if no other

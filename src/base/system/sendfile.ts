@@ -12,7 +12,7 @@ const REFUSALS = [1, 22, 38]
 
 let isRefused = false
 
-/** Returns whether this process can call sendfile. The first call loads the binary of ffi-rs. */
+/** Returns whether this process can call sendfile. The first call loads the native addon of the ffi-rs package. */
 export const hasSendfile = (): boolean => !isRefused && hasLibc()
 
 /**

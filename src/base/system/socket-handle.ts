@@ -25,7 +25,8 @@ export function withOnread(accepted: net.Socket, onread: net.OnReadOpts): net.So
   const options = { handle: holder._handle, pauseOnCreate: true, readable: true, writable: true, onread }
   const socket = new net.Socket(options as unknown as net.SocketConstructorOpts)
   if ((socket as HandleHolder)._handle !== holder._handle) throw new Error('net.Socket ignores the option handle')
-  // The old socket has no handle to close; destroying it updates the server's connection count.
+  // The handle is detached from the old socket first. Destroying that socket then updates the server's connection count
+  // without closing the connection.
   holder._handle = null
   accepted.destroy()
   return socket

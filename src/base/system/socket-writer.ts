@@ -37,7 +37,7 @@ export class SocketWriter {
   #backlogBytes = 0
   /** True if `end` was called while a file range was queued. The socket is closed when the backlog is empty. */
   #isEnding = false
-  /** Whether the last write was large. */
+  /** True if the last write had more than WHOLE_BYTES bytes. */
   isBulk = false
   /** Called when the operating system has accepted all queued bytes. */
   onDrain: () => void = () => {}

@@ -77,7 +77,7 @@ export class SystemSocket implements Socket {
     else this.#readTarget.handlers = { onData, space: () => handlers.space?.() }
     this.#writer.onDrain = () => handlers.onDrain()
     socket.on('drain', () => handlers.onDrain())
-    // The peer sends no more data; queued data is still sent to it.
+    // When the peer has finished sending, the socket still sends its queued data before it closes.
     socket.on('end', () => this.end())
     socket.on('close', () => handlers.onClose(this.#error))
     socket.resume()

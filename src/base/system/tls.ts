@@ -321,7 +321,7 @@ export class AcceptedTlsSocket implements Socket {
     })
   }
 
-  /** Writes to the TLS socket. Nothing is written before the handshake is complete. */
+  /** Writes to the TLS socket. If the handshake is not complete yet, the chunks are dropped. */
   write(chunks: readonly Chunk[], onTaken?: () => void): boolean {
     return this.#secure?.write(chunks, onTaken) ?? true
   }

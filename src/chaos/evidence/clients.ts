@@ -43,7 +43,10 @@ const LIBRARIES: readonly (readonly [RegExp, string])[] = [
 
 const libraryNamed = (name: string): string | undefined => LIBRARIES.find(([pattern]) => pattern.test(name))?.[1]
 
-/** Returns the name of a client's library, as far as its connection or its client id tells it. */
+/**
+ * Returns the name of a client's library, derived from the software name that the client has sent or else from its
+ * client id. Returns null if neither reveals the library.
+ */
 export function libraryOf({ softwareName }: ClientConnection, clientId: string): string | null {
   return softwareName ? (libraryNamed(softwareName) ?? softwareName) : (libraryNamed(clientId) ?? null)
 }

@@ -47,7 +47,7 @@ export class SortedNumbers {
     this.#numbers = sorted
   }
 
-  /** Returns how often a whole number occurs. */
+  /** Returns how many times the integer `value` occurs among the stored numbers. */
   count(value: number): number {
     const numbers = this.#numbers
     const from = firstIndex(numbers.length, (index) => numbers[index]! >= value)

@@ -4,7 +4,7 @@ import type { PartitionHistory } from './partition-history.ts'
 export interface FailureNotice {
   readonly kind: string
   readonly text: string
-  /** The partitions that the failure aims at. If there are none, it may affect all partitions. */
+  /** The partitions that the failure targets. If there are none, the failure may affect all partitions. */
   readonly partitions?: readonly { readonly topic: string; readonly partition: number }[] | undefined
   readonly groupId?: string | undefined
 }
@@ -75,7 +75,7 @@ export class Failures {
     )
   }
 
-  /** Returns whether any failure was in effect at a time, or began shortly afterwards. */
+  /** Returns whether any failure was in effect at `atMs`, or shortly before or after that time. */
   isAnyNear(atMs: number): boolean {
     return this.all.some((failure) => isActive(failure, atMs, NEAR_MS) || isActive(failure, atMs + NEAR_MS, NEAR_MS))
   }

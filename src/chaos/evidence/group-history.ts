@@ -19,14 +19,14 @@ export interface Position {
    * skipped records from this offset on.
    */
   base: number
-  /** The offset at which the group began in this recording. */
+  /** The offset at which the group began to read the partition during the recorded run. */
   readonly start: number
   jumps: Jump[]
 }
 
 export interface Commit {
   readonly client: Client
-  /** The member id, which is empty if the client is no member of the group. */
+  /** The member id, which is empty if the client is not a member of the group. */
   readonly memberId: string
   readonly isTransactional: boolean
   readonly offset: number

@@ -1,4 +1,4 @@
-/** Computes a hash of 52 bits, which a number holds exactly, from bytes that arrive in pieces. */
+/** Computes a hash of bytes that arrive in pieces. The hash has 52 bits, so a JavaScript number holds it exactly. */
 export class Hasher {
   #low = 0
   #high = 0

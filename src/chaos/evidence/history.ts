@@ -61,7 +61,7 @@ export class History {
   healedMs: number | undefined
   stoppingMs: number | undefined
   exit: (Exit & { readonly atMs: number }) | undefined
-  /** The time at which the history reached a limit. Nothing after that time is recorded. */
+  /** The time at which the history became full. Nothing after that time is recorded. */
   fullMs: number | undefined
   /** True if consumers had fetched before the recording began, so that earlier deliveries are unknown. */
   hasEarlierDeliveries = false
@@ -126,7 +126,7 @@ export class History {
     return ofTopic[index]
   }
 
-  /** Returns whether the partition's topic has not been deleted. */
+  /** Returns true unless the partition's topic is known to have been deleted. */
   exists({ topicId }: PartitionHistory): boolean {
     return this.view.nodes().length === 0 || this.view.image.topics.byId.has(topicId)
   }

@@ -43,7 +43,7 @@ export class PartitionHistory {
   readonly producers = new Set<Client>()
   /** The offset below which the records were written before the recording began. Undefined until a leader is seen. */
   earlierEnd: number | undefined
-  /** The offset up to which `earlierSends` is filled. */
+  /** The offset up to which the log has been read to fill `earlierSends`. */
   earlierReadTo = 0
   /** True if records were deleted from the log before the recorder could read them. */
   hasUnknownRecords = false

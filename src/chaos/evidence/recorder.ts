@@ -18,11 +18,14 @@ import { ReplicaSamples } from './replica-samples.ts'
 import { RequestWitness } from './request-witness.ts'
 
 export interface RecorderOptions {
-  /** Pairs of topics. Each key of the input topic must reach the output topic. */
+  /**
+   * Pairs of an input topic and an output topic. Each record key in the input topic must also appear in the output
+   * topic.
+   */
   readonly expect?: Rules['expect'] | undefined
   /** If true, an input record may lead to only one output record, and to only one reported effect. */
   readonly exactlyOnce?: boolean | undefined
-  /** The limit for the records in the history. A record that is sent again counts again. */
+  /** The maximum number of records in the history. A record that is sent again counts again. */
   readonly maxRecords?: number | undefined
   /** An application has stalled if it makes no progress for this long after the last failure. */
   readonly stallMs?: number | undefined
@@ -74,7 +77,7 @@ export class Recorder implements Recording {
   readonly #catchUp: CatchUp
   readonly #samples = new OrderedTasks<'sample'>()
   readonly #replicas: ReplicaSamples
-  /** The timeline of the run that the web console shows, saved at the last call of `judge`. */
+  /** The run's timeline as of the last call of `judge`. The web console shows this timeline. */
   #judgedTimeline: ChaosTimeline | undefined
   #timer: Timer | undefined
   #isStopped = false
