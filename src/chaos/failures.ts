@@ -10,14 +10,16 @@ import type { DisruptedCluster } from './disrupted-cluster.ts'
 import type { Recorder } from './evidence/recorder.ts'
 import type { FailureKind, PlannedFailure } from './schedule.ts'
 
-/** How long the injection of a failure waits for a suitable request or group member to appear. */
+/**
+ * Some failures need a request or a group member to act on. A chaos run waits this long for a suitable one to appear.
+ */
 const TARGET_WITHIN_MS = 3000
 /** How long a chaos run waits for traffic from the application after restarting it. */
 const RESTART_WITHIN_MS = 30_000
 /** Lagging followers leave the ISR after this time, instead of after replica.lag.time.max.ms, which is 30 seconds. */
 const MAX_LAG_MS = 500
 
-/** The application under test, if the chaos run may kill it. */
+/** An application under test that the chaos run is allowed to kill and restart. */
 export interface KillableApplication {
   /** Kills all processes of the application as `kill -9` does, and resolves when they are gone. */
   kill(): Promise<void>

@@ -7,7 +7,7 @@ const MAX_SEED = 2 ** 31 - 1
 /** The upper bound for randomly generated seeds. It is small, so that a seed is easy to type when repeating a run. */
 const RANDOM_SEEDS = 1_000_000
 
-/** The options of a chaos run, checked and with their defaults. */
+/** The options of a chaos run, after they have been validated and the defaults have been filled in. */
 export interface ChaosSettings {
   readonly seed: number
   readonly durationMs: number

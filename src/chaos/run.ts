@@ -6,7 +6,9 @@ import { type ChaosSettings, chaosSettings } from './options.ts'
 import { failureLine, verdictText } from './report.ts'
 import { drawSchedule, type PlannedFailure } from './schedule.ts'
 
-/** How often a run asks whether the application has caught up. */
+/**
+ * After the last failure, a chaos run checks at this interval whether the application has finished its pending work.
+ */
 const CATCH_UP_CHECK_MS = 250
 
 export interface RunHooks {
@@ -102,7 +104,7 @@ export class ChaosRun {
     return { ...report, text: report.failures.map(failureLine).join('') + verdictText(report) }
   }
 
-  /** Ends the recording and the failures at once. Nodes that are down stay down. */
+  /** Immediately stops recording requests and injecting failures. Nodes that are down stay down. */
   close(): void {
     this.cancel()
     this.#cluster.close()
@@ -118,7 +120,7 @@ export class ChaosRun {
       if (leftMs <= 0 || this.#isCancelled) break
       if (!hasRested) await this.#cluster.pause(planned.quietMs)
       if (this.#isCancelled) break
-      // If there was nothing for the failure to hit, the pause before the next failure is skipped.
+      // If the application uses nothing that this failure could affect, the pause before the next failure is skipped.
       hasRested = !(await this.#cause(planned))
       if (!hasRested) leftMs -= planned.costMs
     }

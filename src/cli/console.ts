@@ -76,7 +76,7 @@ async function serve(args: ConsoleArguments): Promise<void> {
     controlled: undefined,
   })
   process.stdout.write(`console: ${url}\n`)
-  // This interval keeps the process running, which neither the HTTP server nor its timers do.
+  // The HTTP server and its timers do not keep the process running, so this interval has to.
   const keepAlive = setInterval(() => {}, KEEP_ALIVE_MS)
   // Checks the connection to the cluster. A failure only prints a warning, because under Docker Compose the cluster may
   // start after the console.

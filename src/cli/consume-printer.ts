@@ -17,7 +17,7 @@ interface PrinterOptions {
   onEnd(count: number): void
 }
 
-/** Prints records up to --max-messages, and counts them. */
+/** Prints and counts records until their number reaches --max-messages. */
 export class Printer {
   readonly exit: boolean
   readonly #options: PrinterOptions

@@ -67,7 +67,7 @@ const originOf = (at: string): string =>
     .replace(/^\d+$/, 'localhost:$&')
     .replace(/^(?!https?:\/\/)/, 'http://')
 
-/** Sends the HTTP request for one test control to the broker, and prints the response. */
+/** Sends one request to the broker's HTTP API for controlling tests, and prints the response. */
 async function ask(route: Route, args: ControlArguments): Promise<void> {
   const { method, path } = route
   const { query, body } = fieldsByPlace(route)

@@ -6,7 +6,7 @@ const CR = 0x0d
 const MAX_LINE_BYTES = 100 * 1024 * 1024
 /** If this many bytes of input contain a CR but no LF, the input is taken to end its lines with CR alone. */
 const FIRST_LINE_BYTES = 16 * 1024 * 1024
-/** Bytes at the start of the input by which its encoding is recognized. */
+/** The number of bytes at the start of the input that are examined to detect its encoding. */
 const SAMPLE_BYTES = 4096
 
 type Chunks = AsyncIterable<Buffer>

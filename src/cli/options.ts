@@ -9,7 +9,7 @@ import { parseDuration } from './times.ts'
 /** The longest timeout allowed. Timers and the protocol's int32 fields hold at most 24.8 days in milliseconds. */
 const MAX_TIMEOUT_MS = 24 * 86_400_000
 
-/** Options that all client commands have. */
+/** The options shared by all commands that connect to a cluster. */
 export const bootstrapServer = {
   'bootstrap-server': {
     alias: ['b', 'bootstrap-servers', 'brokers'],
@@ -37,7 +37,7 @@ export const allowInternalOption = {
   },
 } as const
 
-/** Servers, credentials and time limit of a connection. */
+/** The settings for connecting to a cluster: the bootstrap servers, the credentials and the time limit. */
 export interface Bootstrap {
   readonly servers: string
   readonly security: ClientSecurity
@@ -90,7 +90,9 @@ export function table(header: readonly string[], rows: Rows): string {
     .join('')
 }
 
-/** Like `table`, with a tab after every cell, as some of Kafka's own tools print tables. */
+/**
+ * Formats a table as `table` does, but puts a tab after every cell. Some of Kafka's own tools print tables this way.
+ */
 export function tabbedTable(header: readonly string[], rows: Rows): string {
   return padded(header, rows)
     .map((row) => `${row.map((cell) => `${cell}\t`).join('')}\n`)

@@ -57,7 +57,7 @@ export async function startMoves(client: Client, targets: readonly Target[]): Pr
   checkAll(await reassignPartitions(client, assignments))
 }
 
-/** Removes the throttles of these moves from their topics, and from the brokers that are live. */
+/** Removes the replication throttle configs from the topics and the live brokers that these reassignments involve. */
 export async function unthrottle(client: Client, moves: readonly Move[]): Promise<void> {
   await alterThrottles(client, unthrottleOf(brokersOf(moves), [...byTopic(moves).keys()]))
 }

@@ -24,7 +24,7 @@ export interface CurrentCommand {
   /** The command's subcommands, such as `create [topics..]`, with their descriptions. */
   readonly commands: readonly (readonly [command: string, description: string])[]
   readonly options: readonly string[]
-  /** The words of the command line that are neither options nor their values. */
+  /** The positional arguments, which are neither options nor the values of options. */
   readonly words: readonly string[]
 }
 

@@ -30,7 +30,7 @@ export async function describeAcls(sender: Sender, filter: AclFilter = {}): Prom
   return resources.flatMap(({ acls, ...resource }) => acls.map((entry) => ({ ...resource, ...entry })))
 }
 
-/** Creates the ACLs, and returns the success or error of each, in the same order. */
+/** Creates the ACLs. Returns one outcome for each ACL, in the order of `acls`. */
 export async function createAcls(sender: Sender, acls: readonly Acl[]): Promise<Outcome[]> {
   const creations = acls.map(({ patternType, ...acl }) => ({ ...acl, resourcePatternType: patternType }))
   const { results } = await sender.send(API_KEY.CREATE_ACLS, { creations })

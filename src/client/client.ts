@@ -105,7 +105,7 @@ type Settings = Pick<ClientOptions, 'software' | 'timeoutMs' | 'closedHint' | 'i
 
 /** A connection to one broker. */
 export class Connection {
-  /** Time limit for a request, also sent to the broker as its `timeoutMs` field. */
+  /** The time limit for a request. It is also sent to the broker, in the request's `timeoutMs` field. */
   readonly timeoutMs: number
   readonly #peer: Transport
 
@@ -146,7 +146,7 @@ export class Connection {
 /** Client of one cluster. Sends requests to the bootstrap server, to other brokers and to coordinators. */
 export class Client {
   readonly system: System
-  /** Time limit for a request, also sent to the broker as its `timeoutMs` field. */
+  /** The time limit for a request. It is also sent to the broker, in the request's `timeoutMs` field. */
   readonly timeoutMs: number
   readonly software: ClientOptions['software']
   readonly isBesideBroker: boolean
@@ -172,7 +172,10 @@ export class Client {
     return new Client(system, bootstrap, open, options)
   }
 
-  /** Connects to the first of the servers that answers. Throws ClientError. */
+  /**
+   * Tries the servers in order, and connects to the first one that answers. Throws ClientError if no connection
+   * succeeds.
+   */
   static async connect(system: System, servers: readonly HostPort[], options: ClientOptions): Promise<Client> {
     const open: Open = (_, address) => connect(system, address, options)
     const { retry } = options
@@ -257,7 +260,7 @@ export class Client {
     }
   }
 
-  /** Returns whether the bootstrap server has this version of the API. */
+  /** Returns whether the bootstrap server supports this version of the API. */
   serves(key: ApiKey, version = 0): boolean {
     const [oldest, newest] = this.#bootstrap.versions.get(key) ?? [0, -1]
     return version >= oldest && version <= newest
@@ -309,7 +312,10 @@ export class Client {
     return new Map(await Promise.all(responses))
   }
 
-  /** Returns the coordinator of a group, once it has loaded the group. Throws ClientError. */
+  /**
+   * Returns a connection to the group's coordinator, after waiting for the coordinator to load the group. Throws
+   * ClientError if the lookup fails or the coordinator is not ready in time.
+   */
   async coordinator(group: string): Promise<Connection> {
     return (await this.findCoordinator('group', group)).connection
   }

@@ -75,13 +75,13 @@ export async function clusterOperations(client: Client): Promise<number> {
   return response.clusterAuthorizedOperations
 }
 
-/** Removes the registration of a broker for good. @throws ClientError */
+/** Permanently removes the registration of a broker. Throws ClientError if the request fails. */
 export async function unregisterBroker(client: Client, brokerId: number): Promise<void> {
   const { errorCode, errorMessage } = await client.send(API_KEY.UNREGISTER_BROKER, { brokerId })
   check(errorCode, `Broker ${brokerId}`, errorMessage)
 }
 
-/** Removes the registration of a controller for good. @throws ClientError */
+/** Permanently removes the registration of a controller. Throws ClientError if the request fails. */
 export async function unregisterController(client: Client, controllerId: number): Promise<void> {
   const { errorCode, errorMessage } = await client.send(API_KEY.UNREGISTER_CONTROLLER, { controllerId })
   check(errorCode, `Controller ${controllerId}`, errorMessage)

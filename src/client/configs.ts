@@ -9,7 +9,7 @@ import type { Outcome } from './outcomes.ts'
 
 const OPERATION = { SET: 0, DELETE: 1 } as const
 
-/** Where the value of a config comes from, with the names of Kafka's AdminClient. */
+/** The sources from which the value of a config can come. They have the same names as in Kafka's AdminClient. */
 export const CONFIG_SOURCE = {
   UNKNOWN: 0,
   DYNAMIC_TOPIC_CONFIG: 1,
@@ -38,7 +38,7 @@ export interface ConfigChanges extends ConfigResource {
 
 export const topicResource = (name: string): ConfigResource => ({ resourceType: RESOURCE.TOPIC, resourceName: name })
 
-/** Returns all configs of a resource. @throws ClientError */
+/** Returns all configs of a resource. Throws ClientError if the request fails. */
 export async function describeConfigs(
   client: Client,
   resource: ConfigResource,

@@ -11,7 +11,7 @@ export interface Features {
   readonly levels: ReadonlyMap<string, number>
 }
 
-/** Returns the supported and the finalized feature levels. @throws ClientError */
+/** Returns the supported and the finalized feature levels. Throws ClientError if the request fails. */
 export async function describeFeatures(client: Client): Promise<Features> {
   const { name, version } = client.software
   const request = { clientSoftwareName: name, clientSoftwareVersion: version }
@@ -21,7 +21,10 @@ export async function describeFeatures(client: Client): Promise<Features> {
   return { supported: supportedFeatures, levels }
 }
 
-/** Upgrades a feature, or downgrades it if that loses no metadata. @throws ClientError */
+/**
+ * Sets the finalized level of a feature. Throws ClientError if the cluster rejects the change, for example because a
+ * downgrade would lose metadata.
+ */
 export async function setFeatureLevel(client: Client, feature: string, level: number): Promise<void> {
   const current = (await describeFeatures(client)).levels.get(feature) ?? 0
   const upgradeType = level < current ? UPGRADE_TYPE.SAFE_DOWNGRADE : UPGRADE_TYPE.UPGRADE

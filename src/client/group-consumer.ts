@@ -118,7 +118,9 @@ export class GroupConsumer {
     }
   }
 
-  /** Leaves the group, so that the other members get the partitions before the session timeout. */
+  /**
+   * Leaves the group, so that the other members can take over the partitions without waiting for the session timeout.
+   */
   async leave(): Promise<void> {
     this.#heartbeat?.cancel()
     this.#mustRejoin = true
@@ -144,7 +146,10 @@ export class GroupConsumer {
     })
   }
 
-  /** Returns whether the member must join again. Throws ClientError for any other error. */
+  /**
+   * Returns true if the error code means that the member must rejoin the group, and false if there is no error. Throws
+   * ClientError for every other error code.
+   */
   #needsRejoin(errorCode: number): boolean {
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID) this.#memberId = ''
     if (REJOIN.has(errorCode)) return true

@@ -50,7 +50,7 @@ export async function committedOffsets(coordinator: Connection, groupIds: readon
   })
 }
 
-/** Sends OffsetFetch. A broker before Kafka 3.0 takes only one group in a request (KIP-709). */
+/** Sends OffsetFetch. Brokers older than Kafka 3.0 accept only one group per request (KIP-709). */
 async function fetchOffsets(coordinator: Connection, groupIds: readonly string[]) {
   const wanted = groupIds.map((groupId) => ({ groupId, topics: null }))
   const [, newest = FETCH_VERSION] = coordinator.versions.get(API_KEY.OFFSET_FETCH) ?? []
@@ -124,7 +124,10 @@ async function alterShareStartOffsets(
 const partitionOutcomes = (topic: string, results: readonly { partitionIndex: number; errorCode: number }[]) =>
   results.map((result): Outcome => ({ ...result, about: partitionText({ topic, partition: result.partitionIndex }) }))
 
-/** Sets the offsets of a group of any type that has no members. @throws ClientError */
+/**
+ * Sets the offsets of a group, which may be of any type. Throws ClientError if the group has members or an offset is
+ * rejected.
+ */
 export async function alterOffsets(
   coordinator: Connection,
   { groupId, type }: Group,

@@ -98,7 +98,7 @@ export async function describeGroup(coordinator: Connection, groupId: string): P
   return group
 }
 
-/** Deletes groups without members, together with their offsets. */
+/** Deletes the groups and their offsets. A group can be deleted only if it has no members. */
 export async function deleteGroups(
   coordinator: Connection,
   groupIds: readonly string[],
@@ -117,7 +117,7 @@ export async function removeMembers(
   await coordinator.send(API_KEY.LEAVE_GROUP, { groupId, members: memberIds.map((memberId) => ({ memberId, reason })) })
 }
 
-/** Removes a member from a share group, to which LeaveGroup does not apply. Errors are ignored. */
+/** Removes a member from a share group. LeaveGroup cannot be used for share groups. Errors are ignored. */
 export async function removeShareMember(coordinator: Connection, groupId: string, memberId: string): Promise<void> {
   await coordinator.send(API_KEY.SHARE_GROUP_HEARTBEAT, { groupId, memberId, memberEpoch: LEAVE_EPOCH })
 }

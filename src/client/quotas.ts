@@ -30,7 +30,7 @@ export async function describeQuotas(sender: Sender, filter: QuotaEntity = []): 
   return response.entries ?? []
 }
 
-/** Sets quotas of an entity. The value null removes a quota. @throws ClientError */
+/** Sets quotas of an entity. The value null removes a quota. Throws ClientError if the request fails. */
 export async function alterQuotas(
   sender: Sender,
   entity: QuotaEntity,

@@ -66,7 +66,7 @@ export interface CommittedBatches extends TopicPartition {
   readonly batches: readonly BatchView[]
   /** The offset that follows the last fetched batch, aborted or not. It is undefined if no batch was fetched. */
   readonly next: number | undefined
-  /** The size of all fetched records. */
+  /** The total size of the fetched records, in bytes. */
   readonly bytes: number
 }
 

@@ -1,4 +1,4 @@
-// Requests about replicas: reassignments, leader elections, sizes and log end offsets.
+// Sends the requests that reassign replicas, elect leaders, and read the sizes and log end offsets of replicas.
 import { ELECTION_TYPE } from '../../protocol/api/43-elect-leaders.ts'
 import { API_KEY } from '../../protocol/api/index.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -99,7 +99,7 @@ export interface LogDir {
   readonly usableBytes: number
 }
 
-/** Returns the log directories of a broker, without the replicas in them. @throws ClientError */
+/** Returns the log directories of a broker, without listing their replicas. Throws ClientError if the request fails. */
 export async function logDirsOf(client: Client, nodeId: number): Promise<LogDir[]> {
   const { errorCode, results } = await (await client.broker(nodeId)).send(API_KEY.DESCRIBE_LOG_DIRS, { topics: [] })
   check(errorCode, 'Log directories')

@@ -60,7 +60,7 @@ export function byTopicAndPartition(one: TopicPartition, other: TopicPartition):
   return one.partition - other.partition
 }
 
-/** Groups partitions by topic, as most requests need them. */
+/** Groups partitions by topic, which is the layout that most Kafka requests use. */
 export const nestedInTopics = <T extends { readonly topic: string }, P>(
   items: readonly T[],
   partitionOf: (item: T) => P,

@@ -64,7 +64,7 @@ interface ReaderOptions {
    * headers.
    */
   readonly headers?: boolean
-  /** Called with a sentence for the user when records were deleted before they were read. */
+  /** Called with a message for the user if records were deleted before the reader could fetch them. */
   onNote?(text: string): void
 }
 
@@ -75,7 +75,10 @@ export class TopicReader {
   readonly positions: readonly Position[]
   readonly #client: Client
   readonly #options: ReaderOptions
-  /** Set while a partition has no known leader: the cause, and the time after which reading fails. */
+  /**
+   * This field is set while a partition has no known leader. It holds the error that caused this state, and the
+   * deadline after which reading fails.
+   */
   #lost: { readonly error: Error; readonly deadline: number } | undefined
 
   constructor(client: Client, positions: readonly Position[], options: ReaderOptions) {

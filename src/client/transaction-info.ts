@@ -48,7 +48,10 @@ export interface TransactionFilters {
   readonly idPattern?: string | undefined
 }
 
-/** Returns the transactional ids of all coordinators, sorted. Throws ClientError. */
+/**
+ * Lists the transactions that match the filters on all brokers, sorted by transactional id. Throws ClientError if the
+ * request to any broker fails.
+ */
 export async function listTransactions(
   client: Client,
   { producerIds = [], openForMs, idPattern }: TransactionFilters = {},

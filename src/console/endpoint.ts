@@ -21,7 +21,7 @@ export interface Call {
 }
 
 export interface RouteOptions {
-  /** Marks a POST that changes nothing, which a read-only console allows. */
+  /** True for a POST route that changes nothing. Such a route is allowed even if the console is read-only. */
   readonly onlyReads?: boolean
   /**
    * Marks an expensive route: one that reads all topics or all groups, or decodes records. If the console shares a

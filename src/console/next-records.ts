@@ -23,7 +23,10 @@ const MAX_PARTITIONS = 24
  */
 const MAX_BATCHES = 8
 
-/** Returns the first record at or after each offset. `led` has the leaders of the partitions. */
+/**
+ * For each of the offsets, returns the first record at or after that offset. `led` lists the partitions together with
+ * their leaders.
+ */
 export async function nextRecords(
   { client, clock }: Call,
   offsets: readonly CommittedOffset[],

@@ -15,7 +15,7 @@ const TIMELINE = endpointsOf<Controlled, unknown>()({
   run: ({ timeline }) => ({ run: timeline?.() ?? null }),
 })
 
-/** The test controls that a user can operate from the web page. */
+/** The endpoints for controlling tests (for example, by injecting faults) that a user can call from the web page. */
 export const CONTROLS: readonly ControlEndpoint[] = [...ROUTES, TIMELINE]
   .filter(({ path }) => /^\/(faults|clock|reset|nodes|timeline)\b/.test(path))
   .map((route) => ({

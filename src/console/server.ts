@@ -39,7 +39,7 @@ export interface ConsoleOptions extends Pick<HttpServerOptions, 'key' | 'tls'> {
    * broker.
    */
   readonly registry: (() => Registry) | undefined
-  /** The address of the schema registry that the page shows to users. It has no password. */
+  /** The schema registry's URL, without any password. The page shows this URL to users. */
   readonly registryUrl?: string | undefined
   readonly controlled: Controlled | undefined
   /** Returns the metadata of the nodes in this process, which shows whether a user's rights have changed. */

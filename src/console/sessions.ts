@@ -129,7 +129,8 @@ export class Sessions {
     }
     for (const each of login ? logins : [security.login]) {
       let isRefused = false
-      // This callback also gets failed TLS handshakes, which must not count as a wrong login.
+      // This callback is also called when a TLS handshake fails. Such a failure must not be reported as wrong
+      // credentials.
       const onRefused = (reason: string) => {
         isRefused ||= reason.startsWith('cannot authenticate')
       }

@@ -29,7 +29,7 @@ async function newestTimestamps(client: Client, partitions: readonly LedPartitio
   return newest
 }
 
-/** Returns the last write and the retention settings of all topics. */
+/** Returns, for each topic, the time of its most recent write and its retention settings. */
 export async function topicUses(client: Client): Promise<TopicUse[]> {
   const partitions = ledPartitions(await client.topics(null))
   const byTopic = groupBy(partitions, ({ topic }) => topic)

@@ -50,7 +50,9 @@ export function incrementalAlterConfigs(
   })
 }
 
-/** Replaces all overrides of resources: keys that the request does not name are removed. */
+/**
+ * Replaces all config overrides of each resource in the request. An override that the request does not list is removed.
+ */
 export function alterConfigs(
   image: MetadataImage,
   request: AlterConfigsRequest,

@@ -33,7 +33,7 @@ export interface HeartbeatContext {
   readonly shutdownSeenByAll: boolean
 }
 
-/** Decides the next state of a broker from one heartbeat. */
+/** Handles a broker's heartbeat, and decides which state the broker enters next. */
 export function brokerHeartbeat(
   image: MetadataImage,
   request: BrokerHeartbeatRequest,

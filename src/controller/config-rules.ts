@@ -6,7 +6,7 @@ import type { ConfigRules } from './ports.ts'
 /** The maximum length of a config value, in characters. */
 const MAX_VALUE_LENGTH = 32_767
 
-/** Apache Kafka's error message for disabled tiered storage, which tools and tests match on. */
+/** The error message that Apache Kafka returns when tiered storage is disabled. Tools and tests match on this text. */
 const NO_REMOTE_STORAGE =
   'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.'
 

@@ -92,7 +92,7 @@ export interface ControllerOptions {
   readonly upgradeKRaftVersion?: QuorumFeatures['upgradeKRaftVersion']
   /** Returns the ids of the quorum's voters. Default: only this node. */
   readonly voterIds?: () => readonly number[]
-  /** Called if the metadata log fails. No further decision is possible and the node must stop. */
+  /** Called if the metadata log fails. The controller can then no longer change the metadata, so the node must stop. */
   readonly onFault: (cause: unknown) => void
   /**
    * Called if a controller operation throws an unexpected error. The node must then resign, so that another controller
@@ -176,7 +176,7 @@ export class Controller {
     this.#startPeriodicTasks()
   }
 
-  /** Ends the term: pending and later operations fail with NOT_CONTROLLER. */
+  /** Stops acting as the active controller. Pending and later operations fail with NOT_CONTROLLER. */
   deactivate(): void {
     this.#tasks.stop()
     this.#decisions.deactivate()

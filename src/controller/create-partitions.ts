@@ -46,7 +46,7 @@ function addedPartitions(image: MetadataImage, wanted: Wanted, context: Decision
   const { size } = topic.partitions
   const added = wanted.count - size
   if (added <= 0) {
-    // These messages are those of Apache Kafka, because other programs look for them.
+    // These messages have the same wording as in Apache Kafka, because other programs match on the text.
     const problem =
       added === 0
         ? `Topic already has ${size} partition(s).`

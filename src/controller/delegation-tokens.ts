@@ -25,7 +25,7 @@ export interface TokenChange {
   readonly periodMs: number
 }
 
-/** The most expired tokens that one batch of metadata records removes. */
+/** The maximum number of expired tokens that one batch of metadata records removes. */
 const MAX_REMOVALS = 1000
 /** Java's Long.MAX_VALUE. It replaces any timestamp that is too large for a JavaScript number to hold exactly. */
 const NEVER = 2 ** 63

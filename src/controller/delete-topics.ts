@@ -17,7 +17,7 @@ interface Named {
   readonly topicId: string
 }
 
-/** First version in which topics can be named by id; before it, names are in `topicNames`. */
+/** The first DeleteTopics version that can identify topics by id. Earlier versions list the topics in `topicNames`. */
 const IDS_SINCE = 6
 /** The first version of DeleteTopics in which the response may have the error code TOPIC_DELETION_DISABLED. */
 const DELETION_DISABLED_SINCE = 3
@@ -101,7 +101,10 @@ const unauthorized = new Refusal(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'not allo
 const unknownId = new Refusal(ErrorCode.UNKNOWN_TOPIC_ID, 'no topic with this id exists')
 const unknownName = new Refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'the topic does not exist')
 
-/** Adds the name of a topic that was named by id, if the client may describe it. */
+/**
+ * If the request identifies a topic by id, fills in the topic's name, provided that the client is authorized to
+ * describe the topic.
+ */
 function nameShown(image: MetadataImage, { name, topicId }: Named, { access }: DecisionContext): Named {
   const known = image.topics.byId.get(topicId)?.name
   return { name: name ?? (known !== undefined && access.mayDescribe(known) ? known : null), topicId }

@@ -7,11 +7,11 @@ import { effectiveMinIsr, isElrEnabled, isUncleanElectionEnabled } from './topic
 
 /** A change in a broker's state that affects the leaders and ISRs of its partitions. */
 export type BrokerEvent =
-  /** The broker is fenced, shuts down or has stopped: it leaves the ISR and cannot lead. */
+  /** The broker has been fenced, is shutting down or has stopped. It leaves the ISR and cannot be a leader. */
   | 'LEAVES'
   /** The broker stopped uncleanly or was unregistered: its replicas may lack committed records. */
   | 'LOST_DATA'
-  /** The broker is unfenced: it may become leader of partitions without one. */
+  /** The broker has been unfenced. It may become the leader of partitions that have no leader. */
   | 'RETURNS'
 
 /** Returns the leader and ISR changes for all partitions that are affected by a change in a broker's state. */

@@ -7,7 +7,7 @@ export interface ClusterCounts {
   readonly fencedBrokers: number
   readonly topics: number
   readonly partitions: number
-  /** Partitions without a leader. */
+  /** The number of partitions without a leader. */
   readonly offlinePartitions: number
   /** The number of partitions that are not led by their preferred replica. */
   readonly preferredReplicaImbalance: number
@@ -42,7 +42,7 @@ export function clusterCounts({ cluster, topics }: MetadataImage): ClusterCounts
 export class ControllerCounters {
   /** The number of controller operations that have been started, whether by a request or by the controller itself. */
   operationsStarted = 0
-  /** Operations that exceeded the timeout of their request. */
+  /** The number of operations that exceeded the timeout of their request. */
   operationsTimedOut = 0
   /** The number of unclean leader elections, in which the new leader may lack committed records. */
   uncleanElections = 0

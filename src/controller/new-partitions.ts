@@ -32,7 +32,7 @@ export function automaticPartitions(
   const count = numPartitions === -1 ? config['num.partitions'] : numPartitions
   const factor = replicationFactor === -1 ? config['default.replication.factor'] : replicationFactor
   const placements = placeReplicas(image.cluster, count, factor, random)
-  // This message is that of Apache Kafka, because other programs look for it.
+  // This message has the same wording as in Apache Kafka, because other programs match on the text.
   if ('reason' in placements)
     return invalidFactor(`Unable to replicate the partition ${factor} time(s): ${placements.reason}`)
   return placements.map((replicas, index) => newPartition(image, index, replicas))

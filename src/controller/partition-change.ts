@@ -21,9 +21,9 @@ export interface ChangeRequest {
   readonly level: number
   /** True if eligible.leader.replicas.version is 1, in which case the ISR may become empty (KIP-966). */
   readonly elrEnabled: boolean
-  /** min.insync.replicas of the topic, at most its replication factor. */
+  /** The topic's min.insync.replicas, capped at its replication factor. */
   readonly minIsr: number
-  /** Whether a replica's broker is live and its directory online. */
+  /** Returns whether the broker is live and the log directory of its replica is online. */
   readonly isAcceptable: (brokerId: number) => boolean
   readonly election?: Election
   /** The requested new ISR. By default the current ISR is kept. */
@@ -155,7 +155,10 @@ class TargetState {
     return live === undefined ? { leader: NO_LEADER, unclean: false } : { leader: live, unclean: true }
   }
 
-  /** Adjusts ISR, ELR and recovery state to a new leader. */
+  /**
+   * Updates the ISR, the eligible leader replicas (ELR) and the leader recovery state after a new leader has been
+   * elected.
+   */
   applyLeader(leader: number, unclean: boolean): void {
     if (unclean) {
       this.isr = [leader]

@@ -36,7 +36,7 @@ export interface ConfigRules {
   check(resourceType: number, overrides: ReadonlyMap<string, string>): string | undefined
   /** Returns whether a key takes a list, which IncrementalAlterConfigs can append to and subtract from. */
   isList(resourceType: number, key: string): boolean
-  /** Returns the built-in default as text; null for keys without one and for unknown keys. */
+  /** Returns the built-in default of a config as text. Returns null if the key is unknown or has no default. */
   defaultOf(resourceType: number, key: string): string | null
   /** Returns all public configs of a topic, in any order. */
   describeTopic(image: MetadataImage, topic: string): readonly ShownConfig[]

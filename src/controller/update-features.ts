@@ -22,7 +22,10 @@ const TYPES_SINCE = 1
 /** The first version of UpdateFeatures whose response no longer has a separate result for each feature. */
 const NO_RESULTS_SINCE = 2
 
-/** Levels of metadata.version with new records or fields, which a downgrade would lose. */
+/**
+ * The levels of metadata.version that introduced new records or fields. A downgrade from such a level to a lower one
+ * would lose metadata.
+ */
 const CHANGES_METADATA = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33]
 
 /** For each feature that depends on metadata.version, the lowest metadata.version that it requires. */

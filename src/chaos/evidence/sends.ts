@@ -4,7 +4,10 @@ import type { PartitionHistory } from './partition-history.ts'
 
 /** The fields that are equal in all batches which one producer sends to one partition on one connection. */
 export interface Source {
-  /** The connection, which is undefined for batches that no client of the application has sent. */
+  /**
+   * The connection on which the batches arrived. It is undefined if their sender is not a client of the application
+   * under test.
+   */
   readonly link: Link | undefined
   readonly partition: PartitionHistory
   readonly acks: number
@@ -38,7 +41,7 @@ export class Sends {
   readonly sources: Source[] = []
   readonly sentMs = new Column(Float32Array)
   readonly answeredMs = new Column(Float32Array)
-  /** The error code of each send's response, or NO_ANSWER. */
+  /** For each batch that was sent, the error code in the response, or NO_ANSWER if the client received no response. */
   readonly answers = new Column(Int16Array)
   /** The offset that the leader gave the first record of each send, or -1 if the send was not appended. */
   readonly offsets = new Column(Float64Array)

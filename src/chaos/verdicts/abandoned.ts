@@ -12,7 +12,7 @@ import { nameOf, type Report } from './report.ts'
 import type { Attempt } from './retries.ts'
 import type { Rules } from './verdict.ts'
 
-/** A record whose last attempt has failed. */
+/** A record that its producer failed to write in the last attempt. */
 interface Failed {
   readonly first: Attempt
   readonly last: Attempt

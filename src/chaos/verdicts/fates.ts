@@ -24,7 +24,7 @@ export const Fate = {
  * response its producer has received.
  */
 export class Fates {
-  /** The partitions that exist and have a leader. No other partition is judged. */
+  /** The partitions that exist and have a leader. Only the records of these partitions are checked. */
   readonly partitions: readonly PartitionHistory[]
   readonly #history: History
   readonly #fates: Uint8Array

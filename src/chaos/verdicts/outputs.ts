@@ -18,7 +18,7 @@ import type { Rules } from './verdict.ts'
  */
 type OnMissing = (partition: PartitionHistory, record: number, offset: number, send: number, output?: string) => void
 
-/** Compares the records of input topics with their results. */
+/** Compares the records in the application's input topics with the records that it wrote to its output topics. */
 export class Outputs {
   readonly #history: History
   readonly #fates: Fates

@@ -18,11 +18,14 @@ export interface Attempt {
   isDoubtful?: boolean
   /** True if this attempt was identified as a retry by its content alone, and not by a timestamp or sequence number. */
   isInferred?: boolean
-  /** True if another client id has sent an equal record later. */
+  /** True if a client with a different client id sent an identical record after this attempt. */
   isSentByOther?: boolean
 }
 
-/** An acknowledgement may not have reached the client if its connection ended within this time. */
+/**
+ * How long a response may be in transit. If a connection ends within this time after the broker has sent an
+ * acknowledgement, the client may not have received the acknowledgement.
+ */
 const IN_TRANSIT_MS = 250
 /**
  * The maximum number of earlier attempts that are examined when searching for the attempt that a retry repeats. The

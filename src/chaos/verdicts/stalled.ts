@@ -19,11 +19,11 @@ export interface Backlog extends Range {
   readonly groupId: string
   readonly partition: PartitionHistory
   readonly count: number
-  /** The group's client that has fetched the partition last. */
+  /** The client in the group that fetched from the partition most recently. */
   readonly client: Client
   /** The time at which the group last received new records of the partition, or committed a new offset. */
   readonly progressMs: number
-  /** True if the group has received all these records, so that only the offset commit is missing. */
+  /** True if the group has received all records of the backlog, so that only the offset commit is missing. */
   readonly isDelivered: boolean
 }
 
@@ -68,7 +68,8 @@ export function findStalled(history: History, fates: Fates, { stallMs }: Rules, 
   const backlogs = backlogsOf(history, fates)
   for (const backlog of backlogs) {
     const { groupId, partition, client, count } = backlog
-    // A consumer may process one partition after the other, so progress in any partition counts.
+    // A consumer may process one partition after the other, so a group is not stalled while it makes progress in any
+    // partition.
     const { committed } = history.groups.get(groupId)!
     const isBusyElsewhere = backlogs.some((other) => other.groupId === groupId && endMs - other.progressMs < stallMs)
     const isSilent = endMs - Math.max(backlog.progressMs, history.healedMs ?? endMs) >= stallMs && !isBusyElsewhere

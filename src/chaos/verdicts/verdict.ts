@@ -17,7 +17,7 @@ export interface Verdict {
   readonly kind: 'lost' | 'doubled' | 'reordered' | 'skipped' | 'gave up' | 'stalled' | 'exited' | 'missing' | 'twice'
   /** Says which client and which records the verdict is about. */
   readonly text: string
-  /** Says what to change, in the settings of the client's library. */
+  /** Says how to fix the fault. The text names settings as the client's library names them. */
   readonly remedy: string
   readonly clientId: string | null
   /** The client's library, such as `Java`, `librdkafka` or `kafkajs`, or null if it is unknown. */
@@ -25,7 +25,7 @@ export interface Verdict {
   readonly groupId: string | null
   /** The time at which the first of these records was affected, in milliseconds since the run began. */
   readonly atMs: number | null
-  /** The failure that caused the fault, or null if no failure was near that time. */
+  /** The injected failure that caused the fault, or null if no failure was injected around the time of the fault. */
   readonly cause: { readonly kind: string; readonly text: string; readonly atMs: number } | null
   /** The number of records. `records` lists at most 10,000 of them. */
   readonly count: number

@@ -42,7 +42,7 @@ export class Editor {
     this.#errorAt = errorAt
   }
 
-  /** Returns a copy of the content of a node. An empty value is ''. */
+  /** Returns a copy of the content of a YAML node. An empty value is returned as ''. */
   read(node: unknown, depth = 0): Value {
     if (!isNode(node)) return ''
     if (++this.#visited > MAX_VISITED_NODES || depth > MAX_DEPTH)
@@ -61,7 +61,10 @@ export class Editor {
     return { ...inherited, ...Object.fromEntries(entries.filter(([key]) => key !== MERGE_KEY)) }
   }
 
-  /** Returns a node with the wanted content: the given node, changed if necessary, or a new node. */
+  /**
+   * Returns a YAML node that holds `wanted`. If possible, the given node is updated in place and returned. Otherwise, a
+   * new node is created.
+   */
   update(node: unknown, wanted: Value): Node | null {
     if (!isNode(node)) return wanted === '' ? null : this.#create(wanted)
     if (isAlias(node)) return this.#updateAlias(node, wanted)

@@ -27,7 +27,7 @@ export class YamlFile {
     throw this.#errorAt(error.pos[0], `this is not valid YAML: ${reason}`)
   }
 
-  /** Returns the content, with aliases and merge keys resolved. */
+  /** Returns the content of the YAML file, with aliases and merge keys resolved. */
   read(): Value {
     return this.#editor().read(this.#document.contents)
   }

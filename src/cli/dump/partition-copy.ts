@@ -31,7 +31,9 @@ export class PartitionCopy {
     return this.offset >= this.end
   }
 
-  /** Continues at a later offset, because the source has deleted the records before it. */
+  /**
+   * Continues the copy at `offset`. This is needed when the source cluster has deleted the records before that offset.
+   */
   skipTo(offset: number): void {
     this.offset = Math.min(offset, this.end)
     if (this.#written === undefined) this.#start = this.offset

@@ -72,7 +72,7 @@ async function writeDump(source: Source, writer: DumpWriter, options: DumpOption
   return contentText(tally.records, groups.length, schemas.length)
 }
 
-/** Counts the records and bytes that were written, and shows them on a terminal. */
+/** Counts the records and bytes that were written, and shows the progress if the command runs in a terminal. */
 class Tally {
   records = 0
   #bytes = 0

@@ -26,7 +26,7 @@ const OPTION = /^--?([^=]+)(?:=(.*))?$/s
 const ZOOKEEPER = 'There is no ZooKeeper: give --bootstrap-server with the address of a broker, such as localhost:9092.'
 
 export class CommandLine {
-  /** The words that are neither options nor their values. */
+  /** The positional arguments, which are neither options nor the values of options. */
   readonly words: string[] = []
   readonly #given: { name: string; spelling: string; value: string | undefined }[] = []
 

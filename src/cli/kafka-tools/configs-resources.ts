@@ -1,4 +1,4 @@
-// The part of kafka-configs for topics, brokers, groups and client metrics.
+// Implements kafka-configs for four entity types: topics, brokers, groups and client metrics.
 import { javaHash } from '../../base/hash.ts'
 import type { Client } from '../../client/client.ts'
 import { alterConfigs, CONFIG_SOURCE, type Config, configResourceNames, describeConfigs } from '../../client/configs.ts'

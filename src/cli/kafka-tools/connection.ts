@@ -38,7 +38,10 @@ export function integerProperty(properties: Properties, key: string): number | u
 interface ConnectOptions {
   /** The client properties to connect with. By default they are read from the file given with --command-config. */
   readonly properties?: Properties
-  /** How long to try again while no broker answers. Default: `default.api.timeout.ms`. */
+  /**
+   * How long to keep trying to connect while no broker answers. The default is the client property
+   * `default.api.timeout.ms`.
+   */
   readonly patienceMs?: number | undefined
 }
 

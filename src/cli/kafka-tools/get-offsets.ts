@@ -44,7 +44,7 @@ async function printOffsets(client: Client, line: CommandLine, filter: Filter, t
   if (partitions.length === 0) throw new CommandError('Could not match any topic-partitions with the specified filters')
   const { found, failed } = await tryOffsetsAt(client, partitions, timestamp)
   for (const reason of failed) printError(`Skip getting offsets due to error: ${reason}`)
-  // Apache Kafka sorts by text, so partition 10 comes before partition 2.
+  // Apache Kafka sorts the partitions as strings, so partition 10 comes before partition 2.
   for (const one of partitions.sort((one, other) => (partitionKey(one) < partitionKey(other) ? -1 : 1))) {
     const offset = found.get(partitionKey(one))?.offset ?? -1
     if (offset >= 0) print(`${one.topic}:${one.partition}:${offset}`)

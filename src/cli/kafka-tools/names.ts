@@ -1,6 +1,9 @@
 import type { Tool } from './tool.ts'
 
-/** The tools of Apache Kafka, and Confluent's `cub`. A tool is loaded only when it runs. */
+/**
+ * Odradek's implementations of Apache Kafka's command-line tools and of Confluent's `cub`, by name. A tool's module is
+ * loaded only when the tool runs.
+ */
 const TOOLS: Readonly<Record<string, () => Promise<{ tool: Tool }>>> = {
   'kafka-topics': () => import('./topics.ts'),
   'kafka-console-producer': () => import('./console-producer.ts'),

@@ -47,7 +47,7 @@ export async function runTool(name: string, tool: Tool, args: readonly string[])
   }
 }
 
-/** Returns the first word of the command line, which must be one of the commands. */
+/** Returns the first positional argument. Throws UsageError unless it names one of the tool's subcommands. */
 export function commandOf({ words: [word] }: CommandLine, { commands = {} }: Tool): string {
   const names = Object.keys(commands).map((usage) => usage.split(' ')[0]!)
   if (word !== undefined && names.includes(word)) return word

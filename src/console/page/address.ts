@@ -23,7 +23,7 @@ function currentAddress(): Address {
   return { path, query: Object.fromEntries(new URLSearchParams(search)) }
 }
 
-/** Returns the current address with some parameters changed; undefined removes a parameter. */
+/** Returns the page's current URL with the given parameters changed. The value undefined removes a parameter. */
 export function changedLink(changes: Query): string {
   const { path, query } = currentAddress()
   return link(path, { ...query, ...changes })

@@ -11,7 +11,7 @@ export const MAX_HEADERS = 100
 export const MAX_HEADER_BYTES = 1024
 
 export interface View {
-  /** The number of bytes that are shown of a key or value. */
+  /** The maximum number of bytes to show for each key or value. */
   readonly bytes: number
   readonly headerBytes: number
   readonly headers: number

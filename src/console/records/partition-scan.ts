@@ -25,7 +25,7 @@ export interface ScanOptions {
   readonly client: Client
   readonly filter: Filter | undefined
   readonly isBackward: boolean
-  /** The most records that one step returns. */
+  /** The maximum number of records that one step of the scan returns. */
   readonly limit: number
   readonly reader: BatchReader
   readonly fetchBytes: number

@@ -8,7 +8,10 @@ import type { RouteRequest, SchemaQuestion, ThreadData, ToThread } from './messa
 export interface RouteThreadOptions {
   readonly listener: OwnListener
   readonly tls: TlsClient | undefined
-  /** Returns the schemas of a running node, if the nodes have a schema registry. */
+  /**
+   * Returns an object for looking up schemas on one of the running nodes. It is undefined if the nodes have no schema
+   * registry.
+   */
   readonly schemas?: (() => SchemaLookup) | undefined
   metadataVersion(): number
 }

@@ -2,11 +2,14 @@ import { type Layout, lowest, type PlannedBroker, type PlannedPartition } from '
 
 /** The tolerated difference in bytes between two brokers, as a fraction of the average bytes per broker. */
 const TOLERANCE = 0.1
-/** Differences below this many bytes are ignored. */
+/** Two brokers count as balanced if the sizes of their data differ by no more than this many bytes. */
 const SMALL_GAP = 64 * 1024 * 1024
 /** The smallest improvement that is worth copying data for, as a fraction of the average bytes per broker. */
 const MIN_IMPROVEMENT = 0.02
-/** How many of the fuller broker's partitions are considered for an exchange, largest first. */
+/**
+ * When replicas are swapped between two brokers, only this many partitions of the broker with more data are considered.
+ * The largest partitions are considered first.
+ */
 const MAX_CANDIDATES = 200
 const MAX_STEPS = 10_000
 
@@ -64,7 +67,7 @@ function movable(layout: Layout, from: PlannedBroker, to: PlannedBroker, leads: 
     .sort((one, other) => other.bytes - one.bytes)
 }
 
-/** Returns the partition whose size is nearest to `bytes`; `sorted` starts with the largest. */
+/** Returns the partition whose size is nearest to `bytes`. The list `sorted` must be in descending order of size. */
 function nearest(sorted: readonly PlannedPartition[], bytes: number): PlannedPartition | undefined {
   let low = 0
   let high = sorted.length

@@ -102,7 +102,10 @@ export class Layout {
       this.broker(partition.replicas[0]!).leads.add(partition)
   }
 
-  /** Returns by how much moving this replica changes the number of replicas to copy: -1, 0 or 1. */
+  /**
+   * Returns the cost of moving a replica between two brokers: -1, 0 or 1. The cost is the change in the number of
+   * replicas that the plan has to copy.
+   */
   cost(partition: PlannedPartition, from: PlannedBroker, to: PlannedBroker): number {
     const isNew = (id: number) => (partition.original.includes(id) ? 0 : 1)
     return isNew(to.id) - isNew(from.id)

@@ -189,7 +189,10 @@ export class Rebalancer {
     return this.#queue.splice(0, end < 0 ? this.#queue.length : end)
   }
 
-  /** Starts or, if `to` is null, cancels reassignments. Returns those that were refused. */
+  /**
+   * Starts the given reassignments, and returns the ones that the controller refused. An entry whose `to` is null
+   * cancels the partition's reassignment instead.
+   */
   async #alter<M extends Pick<Move, 'topic' | 'index'> & { to: readonly number[] | null }>(
     moves: readonly M[],
   ): Promise<M[]> {

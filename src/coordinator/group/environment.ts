@@ -32,7 +32,10 @@ export interface GroupEnvironment {
   }
   /** Lets only one group on this node at a time match topics against large regular expressions. */
   readonly largeSearches: LargeSearches
-  /** Returns the value of a group config that is set for this group, or else the broker's default. */
+  /**
+   * Returns the value of a config for this group. If the group does not override the config, returns the broker's
+   * default.
+   */
   setting(groupId: string, name: GroupSetting): number
   /** Returns the wall-clock time in milliseconds, for the timestamps in records. */
   nowMs(): number

@@ -41,7 +41,7 @@ export interface GroupCoordinatorOptions {
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
-  /** Returns the number of partitions of `__consumer_offsets`; undefined until it exists. */
+  /** Returns the number of partitions of `__consumer_offsets`, or undefined if that topic does not exist yet. */
   readonly partitionCount?: () => number | undefined
   /**
    * The size limit of a batch in `__consumer_offsets` (max.message.bytes). The default is the same as in Apache Kafka.

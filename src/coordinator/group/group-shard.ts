@@ -186,7 +186,9 @@ export class GroupShard implements CoordinatorState<GroupRecord> {
     return new Set([...this.#live.keys(), ...this.#modern.keys(), ...this.offsets.groupIds()])
   }
 
-  /** Yields the committed groups with their ids. */
+  /**
+   * Yields the id of each group, together with the group as the committed records of `__consumer_offsets` describe it.
+   */
   *committedGroups(): Iterable<readonly [string, Group]> {
     for (const groupId of this.groupIds()) {
       const group = this.committedGroup(groupId)

@@ -12,7 +12,7 @@ export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
  */
 export interface Group {
   readonly type: GroupType
-  /** Whether the group is removed when it has no offsets left. */
+  /** True if the group is no longer in use. Such a group is removed once it has no committed offsets left. */
   readonly isUnused: boolean
   /** Returns the group's protocol type and state, as ListGroups reports them. */
   listed(): { readonly protocolType: string; readonly groupState: string }
@@ -20,7 +20,10 @@ export interface Group {
   checkCommit(command: CommitCommand): ErrorCode
   /** Checks the member id and epoch of an OffsetFetch request. Group types without member epochs do not check them. */
   checkFetch?(command: FetchCommand): ErrorCode
-  /** Checks that the group allows OffsetDelete for topics to which no member subscribes. */
+  /**
+   * Checks that the group accepts OffsetDelete requests at all. The caller must also check that no member subscribes to
+   * the topics in the request.
+   */
   checkOffsetDelete(): ErrorCode
   /** Checks that the group may be deleted, or be replaced by a group of another type. */
   checkDelete(): ErrorCode

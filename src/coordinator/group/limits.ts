@@ -4,5 +4,5 @@
  */
 export const MAX_TOPIC_NAMES = 250_000
 
-/** The part of the heap that the groups and offsets of one broker may take. */
+/** The fraction of the heap that a broker may use for groups and their offsets. */
 export const HEAP_SHARE = 1 / 4

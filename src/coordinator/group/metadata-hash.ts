@@ -17,7 +17,7 @@ function int32(value: number): Buffer {
 
 const text = (value: string): Buffer[] => [Buffer.from(value, 'utf16le'), int32(value.length)]
 
-/** Returns the hash of one topic. @param racks the racks of the replicas of each partition */
+/** Returns the hash of one topic's metadata. For each partition, `racks` lists the racks of its replicas. */
 export function topicHash(topicId: string, name: string, racks: readonly (readonly string[])[]): bigint {
   const partitions = racks.flatMap((ofPartition, index) => [
     int32(index),

@@ -4,7 +4,7 @@ export interface TopicDirectory {
   topicIdOf(name: string): string | undefined
   /** Returns the name of a topic, or undefined for an unknown id. */
   topicNameOf(topicId: string): string | undefined
-  /** Returns the number of a topic's partitions, or 0 if it does not exist. */
+  /** Returns the number of partitions of a topic, or 0 if the topic does not exist. */
   partitionCountOf(name: string): number
   names(): Iterable<string>
   /**

@@ -10,7 +10,7 @@ export interface StoredGroup {
   readonly generation: number
   readonly protocol: string | null
   readonly leader: string | null
-  /** When the group entered its state, in milliseconds since 1970, or -1 if that is unknown. */
+  /** The time at which the group entered its current state, in milliseconds since 1970, or -1 if it is unknown. */
   readonly currentStateTimestamp: number
   readonly members: readonly {
     readonly memberId: string

@@ -22,7 +22,7 @@ export interface MemoryBudgetOptions {
    */
   readonly advice: string
   limitBytes(): number
-  /** Returns the estimated memory of all shards of this broker. */
+  /** Returns the estimated memory that the coordinator's state uses on this broker, summed over all its partitions. */
   heldBytes(): number
   readonly clock: Clock
   readonly logger: Logger

@@ -22,7 +22,9 @@ export interface CoordinatorLog {
    * called before the transaction's records are written.
    */
   verify(partition: number, write: TransactionalWrite): Promise<Verified>
-  /** Reads whole batches from the log start offset to the log end offset, one or more per buffer. */
+  /**
+   * Reads the partition from its log start offset to its log end offset. Each buffer holds one or more whole batches.
+   */
   read(partition: number): AsyncIterable<Buffer>
 }
 
@@ -39,7 +41,7 @@ export interface Leadership {
   onResignation(partition: number, leaderEpoch?: number): void
 }
 
-/** A client's write to the internal topic in a transaction. */
+/** Describes a write to the coordinator's internal topic that is part of a client's transaction. */
 export interface TransactionalWrite {
   readonly transactionalId: string
   readonly producerId: number

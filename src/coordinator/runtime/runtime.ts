@@ -81,12 +81,14 @@ export class CoordinatorRuntime<State extends CoordinatorState<Record>, Record> 
     }
   }
 
-  /** Yields the states of all active shards. */
+  /**
+   * Yields the in-memory state of each partition of the internal topic that this node leads and has finished loading.
+   */
   *states(): Iterable<State> {
     for (const { state } of this.#shards.values()) if (state) yield state
   }
 
-  /** Closes all shards, fails pending requests and cancels all timers. */
+  /** Stops serving all partitions of the internal topic, fails pending requests and cancels all timers. */
   close(): void {
     this.#closed = true
     for (const shard of this.#shards.values()) shard.resign()

@@ -99,7 +99,10 @@ export class Shard<State extends CoordinatorState<Record>, Record> {
     return this.#status === 'loading' ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR
   }
 
-  /** The state of an active shard. */
+  /**
+   * The in-memory state of this partition, or undefined if the partition is still loading or is not served by this
+   * node.
+   */
   get state(): State | undefined {
     return this.#status === 'active' ? this.#life?.state : undefined
   }

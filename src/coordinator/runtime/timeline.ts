@@ -37,7 +37,7 @@ export class Timeline {
     this.#steps.shift()
   }
 
-  /** Undoes the changes of the newest `count` uncommitted batches, by default of all of them. */
+  /** Undoes the changes of the newest `count` uncommitted batches. By default, all uncommitted batches are undone. */
   revert(count = this.#steps.length): void {
     for (const step of this.#steps.splice(this.#steps.length - count).reverse()) {
       for (const [map, before] of step) {
@@ -159,7 +159,7 @@ export class TimelineMaps<Key, K, V extends NonNullable<unknown>> {
     return this.#maps.get(key)
   }
 
-  /** Returns the map of a key, which is created if necessary. */
+  /** Returns the inner map for a key, and creates that map if it does not exist. */
   create(key: Key): TimelineMap<K, V> {
     const map = this.#maps.get(key) ?? new TimelineMap(this.#timeline)
     this.#maps.set(key, map)

@@ -123,7 +123,7 @@ export class WriteQueue {
     this.#plan()
   }
 
-  /** Calls `settle` when all earlier writes are committed, at once if there are none. */
+  /** Calls `settle` when all earlier writes have been committed. If no write is pending, calls it immediately. */
   afterWrites(settle: Settle): void {
     const newest = this.#queued.at(-1) ?? this.#inFlight.at(-1)
     if (!newest) {

@@ -21,7 +21,7 @@ export interface ShareCoordinatorOptions extends Omit<ShareEnvironment, 'nowMs' 
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
-  /** Returns the number of partitions of `__share_group_state`; undefined until it exists. */
+  /** Returns the number of partitions of `__share_group_state`, or undefined if that topic does not exist yet. */
   partitionCount(): number | undefined
 }
 

@@ -12,7 +12,7 @@ export interface ShareEnvironment {
   readonly config: ShareConfig
   /** Returns the wall-clock time, for the timestamps in records. */
   nowMs(): number
-  /** Returns the number of state batches in all shards of this broker. */
+  /** Returns the total number of state batches in all partitions of `__share_group_state` that this broker serves. */
   storedBatches(): number
   hasPartition(key: ShareKey): boolean
   /** Returns the high watermark of a partition of `__share_group_state`. */
@@ -49,7 +49,7 @@ export class ShareShard implements CoordinatorState<ShareRecord> {
   readonly env: ShareEnvironment
   readonly #context: ShardContext<ShareRecord>
   readonly #states: TimelineMap<string, StoredState>
-  /** The number of records in the log since the offset at which it was last pruned. */
+  /** The number of records that have been added to the log since it was last pruned. */
   #records = 0
 
   constructor(context: ShardContext<ShareRecord>, env: ShareEnvironment) {

@@ -6,7 +6,7 @@ import { isPrepared, type Transaction } from './transaction.ts'
 /** The bytes reserved in a transaction's record for all fields other than the partitions and the transactional id. */
 const OTHER_FIELDS_BYTES = 512
 
-/** Adds partitions to the transaction and starts it if necessary. */
+/** Adds partitions to the producer's transaction. If no transaction is open, starts one. */
 export function addPartitions(
   { transaction, isChanging, nowMs }: Situation,
   request: AddPartitionsRequest,

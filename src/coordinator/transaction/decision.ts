@@ -7,7 +7,10 @@ import { MAX_EPOCH, type Transaction } from './transaction.ts'
  * time and the settings.
  */
 export interface Situation {
-  /** The committed state, undefined for an unknown transactional id. */
+  /**
+   * The transaction's state according to the committed records of `__transaction_state`, or undefined if the
+   * transactional id is unknown.
+   */
   readonly transaction: Transaction | undefined
   /** Whether a change of the transaction is written but not committed yet. */
   readonly isChanging: boolean

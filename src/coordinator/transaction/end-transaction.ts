@@ -146,7 +146,10 @@ function retryCode({ state }: Transaction, { isCommit }: EndTransactionRequest):
 
 const preparedState = ({ isCommit }: EndTransactionRequest) => (isCommit ? 'PrepareCommit' : 'PrepareAbort')
 
-/** Whether the transaction is committed or aborted, or is being committed or aborted. */
+/**
+ * Returns whether the outcome of the transaction (commit or abort) has been decided, even if the markers have not been
+ * written yet.
+ */
 const isDecided = ({ state }: Transaction): boolean => state !== 'Ongoing' && state !== 'Empty'
 
 /**

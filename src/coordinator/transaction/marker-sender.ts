@@ -42,7 +42,7 @@ interface Leader {
  * until the leader's followers have replicated its markers.
  */
 const MAX_IN_FLIGHT = 4
-/** The most partitions in one WriteTxnMarkers request. */
+/** The maximum number of partitions in one WriteTxnMarkers request. */
 const MAX_PARTITIONS = 10_000
 const RETRY_MS = 100
 
@@ -60,7 +60,7 @@ const REFUSED: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.TRANSACTION_COORDINATOR_FENCED,
 ])
-/** Errors that are expected while leaders change and replicas are away. */
+/** The errors that are expected while a partition's leader is changing or some of its replicas are offline. */
 const TEMPORARY: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,

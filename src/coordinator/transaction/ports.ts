@@ -71,7 +71,7 @@ export interface MarkerPorts {
   write(brokerId: number, markers: readonly TransactionMarkers[]): Promise<ErrorCode[][]>
 }
 
-/** State of a transaction as users see it (KIP-664). */
+/** The name of a transaction's state, as DescribeTransactions and ListTransactions report it (KIP-664). */
 export type TransactionStateName =
   | 'Empty'
   | 'Ongoing'
@@ -110,9 +110,12 @@ export interface TransactionRequests {
   partitionFor(transactionalId: string): number
   readonly leadership: Leadership
   initProducerId(request: InitProducerIdRequest): Promise<ProducerIdResult>
-  /** Adds partitions to the transaction and starts it if necessary. */
+  /** Adds partitions to the producer's transaction. If no transaction is open, starts one. */
   addPartitions(request: AddPartitionsRequest): Promise<ErrorCode>
-  /** Returns an error code for each partition, in order: NONE if it is in the open transaction. */
+  /**
+   * Returns an error code for each partition, in the order of the request. The code is NONE if the partition is part of
+   * the open transaction.
+   */
   verifyPartitions(request: AddPartitionsRequest): ErrorCode[]
   endTransaction(request: EndTransactionRequest): Promise<ProducerIdResult>
   describe(transactionalId: string): TransactionDescription | ErrorCode

@@ -12,7 +12,7 @@ interface ActionProps {
   readonly title: string
   /** Text of the dialog's button that runs the action. Default: the label. */
   readonly confirm?: string
-  /** Class of the button that opens the dialog: `primary`, `quiet` or `danger`. */
+  /** The CSS class of the button that opens the dialog: `primary`, `quiet` or `danger`. */
   readonly style?: string
   readonly isDestructive?: boolean
   readonly isWide?: boolean

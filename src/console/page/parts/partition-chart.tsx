@@ -54,7 +54,10 @@ export function PartitionChart({ run, timeline }: { run: ChaosTimeline; timeline
     left: `${x(fromMs)}%`,
     width: `${x((toMs ?? run.durationMs) - fromMs)}%`,
   })
-  /** Returns an SVG path through the samples, which has a gap where a sample lacks the offset. */
+  /**
+   * Returns an SVG path that connects the offsets of the samples. The path has a gap wherever `offsetOf` returns no
+   * offset for a sample.
+   */
   const path = (offsetOf: (sample: PartitionSample) => number | null | undefined) =>
     samples
       .map((sample, index) => {

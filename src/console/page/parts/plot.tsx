@@ -57,7 +57,7 @@ interface PlotProps {
   readonly value: number | null | undefined
   /** The values from before the page was opened. */
   readonly past: readonly Sample[]
-  /** The text to show while the value is null, which says what is missing. */
+  /** The text that is shown while the value is null. It tells the user which data is missing. */
   readonly missing: string
   /** If true, the value is a running total, and the plot shows its growth per second. */
   readonly isRate?: boolean

@@ -5,7 +5,7 @@ const RATE_WINDOW_MS = 4000
 
 export interface Sample {
   readonly atMs: number
-  /** The value is null if it was not known at that time. */
+  /** The value, or null if it was unknown when the sample was taken. */
   readonly value: number | null
 }
 

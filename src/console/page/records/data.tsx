@@ -1,4 +1,4 @@
-// Shows keys, values and headers, both as a single line in a list and in full.
+// Shows the keys, values and headers of records. Each has a one-line view for the list of records, and a full view.
 import { Fragment } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Data, Mark } from '../../answers.ts'
@@ -52,7 +52,9 @@ type View = 'Decoded' | 'JSON' | 'Number' | 'Text' | 'Hex'
 interface FullDataProps {
   readonly name: string
   readonly data: Data | null
-  /** Loads more of the record. It is undefined if the console has loaded as much as it can show. */
+  /**
+   * A callback that loads more of the record, or undefined if the console has already loaded as much as it can show.
+   */
   readonly showAll: (() => void) | undefined
 }
 

@@ -5,7 +5,7 @@ import type { Found, ShownRecord } from '../../answers.ts'
 import { type ApiError, call, topicPath } from '../api.ts'
 
 const PAGE_RECORDS = 50
-/** Number of the newest records that the live view keeps. */
+/** The live view keeps this many records, and drops older ones. */
 const LIVE_RECORDS = 200
 const LIVE_POLL_MS = 500
 const RETRY_MS = 1500
@@ -182,7 +182,7 @@ class Search {
   }
 }
 
-/** Runs a search for a component. A change of `round` starts the same search again. */
+/** A Preact hook that runs a search for records. Changing `round` runs the same search again. */
 export function useSearch(topic: string, criteria: Criteria, isLive: boolean, round: number) {
   const [search, setSearch] = useState<Search | undefined>(undefined)
   const [, setChanges] = useState(0)

@@ -1,4 +1,4 @@
-// Chooses the topic to which a record is written again.
+// Lets the user choose the target topic when an existing record is produced again.
 import { useEffect } from 'preact/hooks'
 import type { ShownRecord, TopicSummary } from '../../answers.ts'
 import { useLoad } from '../api.ts'

@@ -8,7 +8,7 @@ import { anyCase } from './compare.ts'
 import { type Content, isBinary, type Steps, shownInteger, textOf } from './contents.ts'
 import type { Hit, Place } from './marks.ts'
 
-/** The longest search text. It bounds the work that matching does for each byte of a record. */
+/** The maximum length of a search text. This limit bounds the work that matching does for each byte of a record. */
 const MAX_TEXT_LENGTH = 200
 
 /** A long value is searched in chunks of this many bytes. */

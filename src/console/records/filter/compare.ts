@@ -16,7 +16,7 @@ const ORDERS = {
 
 export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')
 
-/** Returns a pattern that finds exactly this text, in upper or lower case. */
+/** Returns a regular expression that matches the text literally, ignoring case. */
 export const anyCase = (text: string): RegExp => new RegExp(escaped(text), 'iu')
 
 /**

@@ -45,7 +45,7 @@ const invalid = (problem: string) => new ValueError(`it ${problem}`)
 
 export const isBinary = (bytes: Buffer): boolean => !isUtf8(bytes) || hasControls(bytes.toString('latin1'))
 
-/** Returns the number that the page shows for binary data of 4 or 8 bytes. */
+/** The page shows binary data of 4 or 8 bytes as an integer. Returns that integer, or undefined for any other data. */
 export const shownInteger = (bytes: Buffer): bigint | undefined =>
   (bytes.length === 4 || bytes.length === 8) && isBinary(bytes) ? integerOf(bytes) : undefined
 

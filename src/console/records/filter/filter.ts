@@ -18,7 +18,7 @@ export interface Criteria {
   readonly where?: string | undefined
 }
 
-/** Tests a record of one batch, and adds the places where it matches to `hits`. */
+/** Tests a record against the search criteria, and adds the location of each match to `hits`. */
 export type RecordTest = (record: LazyRecord, hits: Hit[]) => Steps<Verdict>
 
 /** Returns a filter for records, or undefined if no criterion is given. @throws HttpError for an invalid criterion */

@@ -34,7 +34,7 @@ export interface Comparison {
   readonly path: readonly (string | number)[]
   readonly operator: Operator
   readonly value: string
-  /** A quoted value is always text, also if it looks like a number or like `null`. */
+  /** A quoted value is always text, even if it looks like a number or like `null`. */
   readonly isQuoted: boolean
 }
 

@@ -128,7 +128,10 @@ export class ClassicGroup implements Group {
     return this.#instances.get(instanceId)
   }
 
-  /** Returns NONE if the group has the member and the instance id, if given, belongs to it. */
+  /**
+   * Checks that the member is in the group. If an instance id is given, also checks that the id belongs to this member.
+   * Returns NONE if the checks pass.
+   */
   checkMember(memberId: string, instanceId: string | null): ErrorCode {
     if (instanceId !== null) {
       const owner = this.#instances.get(instanceId)
@@ -334,7 +337,7 @@ export class ClassicGroup implements Group {
     return [{ type: 'group', groupId: this.groupId, value: null }]
   }
 
-  /** Returns the members for the JoinGroup response of the leader. */
+  /** Returns the list of members that the group's leader receives in its JoinGroup response. */
   describeForLeader(): JoinAnswer['members'] {
     return [...this.members.values()].map((member) => ({
       memberId: member.memberId,

@@ -32,7 +32,7 @@ export interface JoinCommand {
   readonly requireKnownMemberId: boolean
   /** Whether the client understands the response field skipAssignment. True from JoinGroup v9 on (KIP-814). */
   readonly canSkipAssignment: boolean
-  /** The reason for joining that the client gives, which JoinGroup carries from v8 on (KIP-800). */
+  /** The client's reason for joining the group. JoinGroup carries it from version 8 on (KIP-800). */
   readonly reason: string | null
 }
 

@@ -8,7 +8,7 @@ import { afterRemoval, forget } from './rebalance.ts'
 export interface LeavingMember {
   readonly memberId: string
   readonly groupInstanceId: string | null
-  /** The reason for leaving that the client gives, from version 5 on (KIP-800). */
+  /** The client's reason for leaving the group. LeaveGroup carries it from version 5 on (KIP-800). */
   readonly reason?: string | null
 }
 

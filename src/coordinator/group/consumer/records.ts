@@ -29,7 +29,7 @@ export const consumerRecord = (groupId: string, part: ConsumerPart): ConsumerRec
   ...part,
 })
 
-/** Returns the tombstones of a whole group. */
+/** Returns the tombstone records that delete a consumer group and all its members. */
 export function groupTombstones(
   groupId: string,
   memberIds: readonly string[],

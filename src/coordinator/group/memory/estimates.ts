@@ -10,12 +10,12 @@ const BYTES = {
    */
   string: 64,
   character: 2,
-  /** The bytes of an object, array or Buffer besides its contents. */
+  /** The memory, in bytes, that an object, array or Buffer uses in addition to its contents. */
   object: 100,
   field: 8,
-  /** The bytes of a group without members, including its maps. */
+  /** The memory, in bytes, that an empty group and its maps use. */
   group: 3000,
-  /** The bytes of a member besides its metadata, including its timers. */
+  /** The memory, in bytes, that a member and its timers use. The member's metadata is not included. */
   member: 1500,
   /**
    * The memory, in bytes, that one topic and one partition take in a target assignment. Both figures include the copy

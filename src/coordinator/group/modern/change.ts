@@ -64,7 +64,10 @@ export abstract class ModernChange<T extends GroupTypes, G extends ModernGroup<T
     this.#header = { ...this.#header, ...fields }
   }
 
-  /** Returns the member with this id, or a new member that has no records yet. */
+  /**
+   * Returns the member with this id. If there is none, returns a member in its initial state without adding it to the
+   * group.
+   */
   member(memberId: string): MemberOf<T> {
     return this.members.get(memberId) ?? { ...this.group.newMember, memberId }
   }

@@ -50,7 +50,7 @@ export const FIRST_EPOCHS: GroupEpoch & TargetEpoch = {
 export interface GroupTypes {
   /** The group epoch and the assignment epoch, which are stored in one record each. */
   readonly header: GroupEpoch & TargetEpoch
-  /** The client and subscription of a member, as its heartbeats report them. */
+  /** The details that a member reports in its heartbeats about its client and its subscription. */
   readonly metadata: object
   /** The current assignment of a member. */
   readonly current: Progress

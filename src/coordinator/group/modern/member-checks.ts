@@ -13,7 +13,7 @@ export interface Identity {
 
 const isBlank = (text: string | null): boolean => text?.trim() === ''
 
-/** Returns an error message if the group, member, instance or rack id of a request is blank. */
+/** Returns an error message if the request's group id, member id, instance id or rack id is blank. */
 export function problemOfIds(
   request: Identity & { readonly groupId: string; readonly rackId: string | null },
   needsMemberId = true,

@@ -11,7 +11,7 @@ import { type CommonPart, type GroupTypes, isReconciled, type MemberOf } from '.
  */
 export abstract class ModernGroup<T extends GroupTypes> {
   abstract readonly type: Exclude<GroupType, 'classic'>
-  /** The initial state of a member that has no records yet. */
+  /** The state of a new member, before any record about it has been written to `__consumer_offsets`. */
   abstract readonly newMember: Omit<MemberOf<T>, 'memberId'>
   readonly groupId: string
   readonly header: TimelineValue<T['header']>

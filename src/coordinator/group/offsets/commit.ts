@@ -15,7 +15,9 @@ export interface CommitCommand {
    * assignment or an admin client.
    */
   readonly generationId: number
-  /** How long to keep the offsets (versions 2 to 4 only), or -1 for the broker's retention. */
+  /**
+   * How long to keep the offsets, or -1 to use the broker's retention time. Only OffsetCommit versions 2 to 4 carry it.
+   */
   readonly retentionTimeMs: number
   /** True if the client understands STALE_MEMBER_EPOCH and GROUP_ID_NOT_FOUND. */
   readonly knowsMemberEpochs: boolean

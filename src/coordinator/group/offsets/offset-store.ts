@@ -150,7 +150,7 @@ export class OffsetStore {
     return this.#byTopic.groupIds(topic)
   }
 
-  /** Removes groups without offsets. */
+  /** Frees the map entries of groups that no longer have any offsets. */
   prune(): void {
     this.pending.prune()
     this.#byTopic.prune()

@@ -52,7 +52,7 @@ export class PendingOffsets {
     return offsets
   }
 
-  /** Removes the offsets of all transactions for a partition. */
+  /** Removes the group's pending offsets for one partition from all open transactions. */
   remove(groupId: string, topic: string, partition: number): void {
     const producerIds = this.#producerIds.get(groupId)?.get(keyOf(topic, partition)) ?? []
     for (const producerId of producerIds) this.#remove(groupId, topic, partition, producerId)

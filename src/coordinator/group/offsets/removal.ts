@@ -18,7 +18,7 @@ const offsetTombstone = (
   value: null,
 })
 
-/** Returns the committed offsets of a group, and those that open transactions have committed. */
+/** Returns a group's committed offsets, and also its offsets that are still pending in open transactions. */
 const offsetsOf = ({ offsets }: GroupShard, groupId: string): CommittedOffset[] => [
   ...offsets.of(groupId),
   ...offsets.pending.of(groupId),

@@ -43,7 +43,7 @@ export class AdminRequests {
   /** Lists the groups of all partitions that this node leads. Fails while one of them is loading. */
   async listGroups(request: ListGroupsRequest): Promise<typeof ListGroupsResponse.Input> {
     const { runtime } = this.#deps
-    // In this filter, Apache Kafka expects the state NotReady to be spelled not_ready.
+    // In the states filter of ListGroups, Apache Kafka expects the state NotReady to be spelled not_ready.
     const states = new Set(request.statesFilter.map((state) => state.toLowerCase().replace('not_ready', 'notready')))
     const types = new Set(request.typesFilter.map((type) => type.toLowerCase()))
     const groups: ListedGroup[] = []

@@ -22,7 +22,7 @@ import type { RequestDeps } from './deps.ts'
 
 type HeartbeatResponse = typeof ConsumerGroupHeartbeatResponse.Input
 
-/** Handles the requests of consumer groups (KIP-848). Error messages are those of Apache Kafka. */
+/** Handles the requests of consumer groups (KIP-848). The error messages have the same wording as in Apache Kafka. */
 export class ConsumerRequests {
   readonly #deps: RequestDeps
 

@@ -189,7 +189,7 @@ function joinOrCreateGroup(
   // A group that consists only of committed offsets is already stored. The join therefore need not wait for a record
   // that creates the group.
   if (other?.type === 'classic') return joinClassicGroup(shard.env, group, command, reply)
-  // The response must wait until the new group is committed.
+  // The JoinGroup response is held back until the record that creates the group has been committed.
   let early: JoinAnswer | undefined
   let isCommitted = false
   joinClassicGroup(shard.env, group, command, (answer) => {

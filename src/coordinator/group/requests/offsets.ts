@@ -44,7 +44,7 @@ export class OffsetRequests {
         if (apiVersion < FIRST_VERSION) return { code: ErrorCode.UNSUPPORTED_VERSION }
         const code = refusalOf(this.#deps.topics, named?.name, partition.partitionIndex)
         if (code !== ErrorCode.NONE) return { code }
-        // Offsets are stored with the topic id, also if they are committed by name.
+        // Offsets are stored with the topic id, even if the request identifies the topic by name.
         const topicId = this.#deps.topics.topicIdOf(named!.name)!
         return { place: accepted.push(offsetToCommit({ ...named!, topicId }, partition)) - 1 }
       })

@@ -14,7 +14,7 @@ import { removeMembers } from '../streams/sessions.ts'
 import { problemOfTopology } from '../streams/subtopology.ts'
 import type { RequestDeps } from './deps.ts'
 
-/** Handles the requests of streams groups (KIP-1071). Error messages are those of Apache Kafka. */
+/** Handles the requests of streams groups (KIP-1071). The error messages have the same wording as in Apache Kafka. */
 export class StreamsRequests {
   readonly #deps: RequestDeps
 

@@ -48,7 +48,7 @@ export class TransactionRequests {
     const offsets: OffsetToCommit[] = []
     for (const { name, topicId: givenId, partitions } of request.topics) {
       const topic = byId ? topics.topicNameOf(givenId) : name
-      // Offsets are stored with the topic id, also if they are committed by name.
+      // Offsets are stored with the topic id, even if the request identifies the topic by name.
       const topicId = byId ? givenId : (topics.topicIdOf(name) ?? ZERO_UUID)
       for (const partition of partitions) {
         const { partitionIndex } = partition

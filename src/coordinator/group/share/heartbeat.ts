@@ -48,7 +48,7 @@ export interface ShareHeartbeatOutcome extends Outcome<GroupRecord, Answer | Ref
 
 const refused = (response: Refusal): ShareHeartbeatOutcome => ({ records: [], response })
 
-/** Handles a heartbeat of a member that joins or stays. */
+/** Handles a heartbeat with which a member joins the share group or stays in it. */
 export function heartbeatShareGroup(shard: GroupShard, command: ShareHeartbeatCommand): ShareHeartbeatOutcome {
   const { env } = shard
   const { groupId, memberId } = command

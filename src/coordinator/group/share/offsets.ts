@@ -114,7 +114,10 @@ export class ShareOffsetRequests {
     })
   }
 
-  /** Deletes the group's state for topics. Returns an error code for each topic that had state. */
+  /**
+   * Deletes the state that a share group has for the given topics. Returns an error code for each topic that had state.
+   * The code is NONE if the deletion succeeded.
+   */
   delete(groupId: string, topicIds: readonly string[]): Promise<Map<string, ErrorCode> | Refusal> {
     return this.#changes.inTurn(groupId, async () => {
       const begun = await this.#beginDeleting(groupId, (known) => topicIds.filter((topicId) => known.has(topicId)))

@@ -23,7 +23,7 @@ import { keysOf, StateChanges } from './state-changes.ts'
 
 type DescribedGroup = (typeof ShareGroupDescribeResponse.Input)['groups'][number]
 
-/** Handles the requests of share groups (KIP-932). Error messages are those of Apache Kafka. */
+/** Handles the requests of share groups (KIP-932). The error messages have the same wording as in Apache Kafka. */
 export class ShareRequests {
   readonly offsets: ShareOffsetRequests
   readonly #deps: RequestDeps

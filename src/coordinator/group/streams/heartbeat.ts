@@ -44,7 +44,7 @@ export type HeartbeatCommand = StreamsGroupHeartbeatRequest & GroupRequestContex
 
 export interface HeartbeatResult {
   readonly response: typeof StreamsGroupHeartbeatResponse.Input
-  /** Internal topics that the broker is to create for the client. */
+  /** The internal topics that do not exist yet. The broker must create them for the client. */
   readonly missingTopics: readonly InternalTopic[]
 }
 
@@ -106,7 +106,7 @@ export function heartbeatStreamsGroup(shard: GroupShard, command: HeartbeatComma
     acceptableRecoveryLag: lag < INT64_MAX ? lag : INT64_MAX,
     status: status.filter((one) => one !== undefined),
     ...((hasNewTasks || mayLackAssignment(command, member)) && assignedTasks(member)),
-    // A group that this heartbeat creates starts with the endpoint epoch 0.
+    // If this heartbeat creates the group, the endpoint information epoch starts at 0.
     endpointInformationEpoch: shard.streams(groupId) ? group.endpointEpoch : 0,
     partitionsByUserEndpoint: knowsEndpoints ? null : partitionsByEndpoint(change, topology),
   }

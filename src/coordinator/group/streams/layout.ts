@@ -26,7 +26,7 @@ export interface Status {
   readonly statusDetail: string
 }
 
-/** The tasks and internal topics that follow from a topology and the topics of the cluster. */
+/** The tasks and internal topics that a topology needs, given the topics that currently exist in the cluster. */
 export interface Layout {
   /** Why no tasks can be assigned; undefined if the topology is ready. */
   readonly status: Status | undefined
