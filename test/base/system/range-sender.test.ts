@@ -12,7 +12,7 @@ import { createSystemDisk, type SystemFile } from '../../../src/base/system/disk
 import { hasSendfile, sendfile } from '../../../src/base/system/sendfile.ts'
 import { descriptorOf } from '../../../src/base/system/socket-handle.ts'
 import { SocketWriter } from '../../../src/base/system/socket-writer.ts'
-import { MIN_STEP_BYTES } from '../../../src/base/system/steps.ts'
+import { MIN_STEP_BYTES, noteReceived } from '../../../src/base/system/steps.ts'
 import { loopTurn } from '../../../src/base/system/time.ts'
 
 const CONTENT = randomBytes(1 << 20)
@@ -80,11 +80,11 @@ t.test(
   async (t) => {
     const { writer, peer } = await connected()
     let copiedBytes = 0
-    const readAsync = (position: number, into: Uint8Array) => {
+    const read = (position: number, into: Uint8Array) => {
       copiedBytes += into.length
-      return file.readAsync(position, into)
+      return file.read(position, into)
     }
-    const counting = { path, underlying: file, readAsync } as DiskFile
+    const counting = { path, underlying: file, read, readAsync: async (at, into) => read(at, into) } as DiskFile
     writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: counting })))
     writer.end()
     while (copiedBytes === 0) await loopTurn()
@@ -127,5 +127,26 @@ t.test(
     socket.destroy()
     t.equal(await sent, 1000)
     t.same(await buffer(peer), CONTENT.subarray(0, 1000))
+  },
+)
+
+t.test(
+  'urgent file ranges in the page cache are sent without a pause, even while other clients are active',
+  async (t) => {
+    if (!hasSendfile()) return t.pass('sendfile is not available', { skip: true })
+    const fresh = join(t.testdir(), 'fresh')
+    writeFileSync(fresh, CONTENT)
+    const cached = createSystemDisk().open(fresh)
+    t.teardown(() => cached.close())
+    const { writer, peer } = await connected()
+    const timers = t.capture(globalThis, 'setTimeout', setTimeout)
+    for (const connection of [-1, -2]) noteReceived(connection, false)
+    writer.write(Array(12).fill(rangeOf(0, CONTENT.length, { file: cached, isUrgent: true })))
+    writer.end()
+    t.equal((await buffer(peer)).length, 12 * CONTENT.length)
+    t.same(
+      timers().filter(({ args: [, delayMs] }) => delayMs === 1),
+      [],
+    )
   },
 )
