@@ -23,7 +23,7 @@ export async function startProgram(...args) {
     bootstrap: printed('bootstrap'),
     controlsUrl: printed('controls')?.split(',')[0],
     registryUrl: printed('schema registry')?.split(',')[0],
-    stop: (signal) => child.kill(signal) && once(child, 'exit'),
+    stop: () => child.kill() && once(child, 'exit'),
   }
 }
 

@@ -237,7 +237,11 @@ chaos(tab)
 outage({ tab, ...cluster })
 
 scenario('a broker that goes away is said, and the page recovers', async () => {
-  await cluster.stop('SIGKILL')
+  assert.deepEqual(
+    await cluster.stop(),
+    [0, null],
+    'the cluster stops cleanly after the failures of the other scenarios',
+  )
   const start = (port) => startProgram('start', '--port', port, '--console', '0', '--topic', `after-${port}:1`)
   const broker = await start('0')
   const own = await startProgram('console', '--bootstrap-server', broker.bootstrap, '--port', '0', '--read-only')
