@@ -59,7 +59,10 @@ export interface NetServerOptions {
   principal: Readonly<DefaultPrincipalData>
   dispatch: Dispatch
   onRequest?: ConnectionOptions['onRequest']
-  /** Called when a connection is closed for a failed TLS handshake or login, or for an invalid first request. */
+  /**
+   * Called when the server closes a connection because the TLS handshake or the login failed, or because the first
+   * request was invalid.
+   */
   onRefused?(connection: Connection, reason: string): void
   /** Creates the authenticator for a new connection. Returns undefined if the listener does not use SASL. */
   authenticator?(listener: string): Authenticator | undefined

@@ -80,8 +80,8 @@ export class ClusterEvents {
     this.#controllerId = id
     this.#noController?.cancel()
     this.#noController = undefined
-    // A change of the leader is not logged until this node has caught up with the metadata. Before that, the former
-    // leader may only be what the quorum-state file remembers from an earlier run.
+    // A change of the quorum's leader is not logged until this node has caught up with the metadata. Until then,
+    // `former` may be a stale leader that the quorum-state file recorded before this node restarted.
     if (former === undefined || this.#image === undefined || (former === id && afterMs < NO_CONTROLLER_MS)) return
     if (epoch <= (writtenEpochs.get(logger) ?? -1)) return
     writtenEpochs.set(logger, epoch)

@@ -7,7 +7,7 @@ import type { RouteTable } from '../http/routes.ts'
 import type { AppendListener } from '../replica/types.ts'
 import type { AdminOptions, openAdmin } from './metrics/admin-server.ts'
 
-/** The interface of a node's HTTP server for metrics, health and test controls. */
+/** The interface of the node's HTTP server that serves metrics, the health check and the endpoints for tests. */
 export type OpenAdmin = { readonly [Key in keyof Admin]: Admin[Key] }
 type Admin = NonNullable<Awaited<ReturnType<typeof openAdmin>>>
 
@@ -15,11 +15,14 @@ type Admin = NonNullable<Awaited<ReturnType<typeof openAdmin>>>
 export interface NodeHooks {
   readonly faults: InjectedFaults
   readonly requests: RequestLog
-  /** The clock and timers for records, transactions, record locks, retention and compaction. */
+  /**
+   * The clock and timers for record timestamps, transactions, the record locks of share groups, retention and
+   * compaction.
+   */
   readonly time: AdjustableTime
   /**
-   * The clock and timers of the group coordinator. They are separate from `time`, so that a test can advance the time
-   * of records without expiring the sessions of group members.
+   * The clock and timers of the group coordinator. They are separate from `time`, so that a test can advance the clock
+   * for record timestamps and retention without expiring the sessions of group members.
    */
   readonly groupTime: AdjustableTime
   /**

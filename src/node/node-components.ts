@@ -18,10 +18,15 @@ import { ImageWatch } from './image-watch.ts'
 import { Measurements } from './metrics/measurements.ts'
 import type { NodeResources } from './node-resources.ts'
 
-/** How long a client's request waits for the creation of its topic. Later requests of the connection wait behind it. */
+/**
+ * How long a client's request waits for a missing topic to be created automatically. Later requests on the same
+ * connection wait behind it.
+ */
 const TOPIC_ON_DEMAND_MS = 5000
 
-/** The components of a running node: the components that every node has, and its broker and controller roles. */
+/**
+ * The parts of a running node: its broker and controller roles, and what both roles share, such as the metadata quorum.
+ */
 export interface NodeComponents {
   readonly logs: NodeResources['logs']
   readonly registry: NodeResources['registry']

@@ -65,7 +65,7 @@ export class Node {
   #connectors: NodeConnectors | undefined
   #saslServer: SaslServer | undefined
   #logs: LogManager | undefined
-  /** The directory of the metadata log if it is separate, or undefined if the log is in one of log.dirs. */
+  /** The directory of the metadata log. It is undefined if that log is in one of the directories in log.dirs. */
   #separateDir: SeparateMetadataDir | undefined
   #controllerServer: NetServer | undefined
   /**
@@ -140,7 +140,8 @@ export class Node {
   }
 
   /**
-   * The TLS settings and SASL mechanisms with which the console connects to this node. They stay valid after a stop.
+   * The TLS settings and SASL mechanisms with which the web console connects to this node. They stay valid after the
+   * node has stopped.
    */
   get security(): { readonly tls: NodeTls | undefined; mechanismsOf(listener: string): readonly string[] } {
     return { tls: this.#tls, mechanismsOf: (listener) => this.#sasl?.listeners.get(listener)?.mechanisms ?? [] }
@@ -251,8 +252,8 @@ export class Node {
       if (!hasOtherNodes) await this.#registry?.prepare(schemas, true)
       await this.#setup.beforeServing?.(components)
     })
-    // In a cluster, the start-up schemas are registered only after this node serves requests, because the followers of
-    // `_schemas` must be able to fetch from it.
+    // In a cluster, the schemas from the start options are registered only after this node has begun to serve requests,
+    // because the followers of `_schemas` must be able to fetch from it.
     if (hasOtherNodes) await this.#registry?.prepare(schemas, false)
     this.#registry?.load()
     this.#serves = true
@@ -282,7 +283,7 @@ export class Node {
     waiting.cancel()
   }
 
-  /** Creates the topics that do not exist yet. @throws ConfigError */
+  /** Creates those of `topics` that do not exist yet. Throws a ConfigError if a topic cannot be created. */
   async createTopics(topics: readonly TopicToCreate[]): Promise<void> {
     await this.#components!.broker!.createTopics(topics)
   }
@@ -323,8 +324,8 @@ export class Node {
     await this.#controllerServer?.close()
     await this.#quorum?.close()
     // The log directories are closed last, because closing them releases the locks that keep other processes away from
-    // them and from the metadata log. The broker epoch is stored in the clean shutdown marker. If the broker never
-    // registered in this run, the epoch of the previous run is stored again.
+    // them and from the metadata log. The broker epoch is stored in the clean shutdown marker. If the broker has not
+    // registered since it started, the epoch that the marker held before is stored again.
     const epoch = components?.broker?.lifecycle.epoch ?? -1n
     await this.#logs?.shutdown(epoch < 0n ? this.#logs.lastBrokerEpoch : epoch)
     this.#separateDir?.release()

@@ -287,7 +287,7 @@ function withStoresOf(wanted: TlsConfig, running: TlsConfig): TlsConfig {
   return { ...running, ...Object.fromEntries(ofStores) }
 }
 
-/** Returns the principal of a client, or a message that says why its certificate gives none. */
+/** Returns the principal of a client, or a message that says why no principal can be derived from its certificate. */
 function principalOf({ rules }: Loaded, certificate: Buffer | undefined): Principal | string {
   if (certificate === undefined) return ANONYMOUS
   let subject: string

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs'
 import { isAlive } from '../base/system/lock-holder.ts'
 
 const CHECK_INTERVAL_MS = 1000
-/** Matches scripts that run the broker in the background or in its own session, so that it outlives npm. */
+/**
+ * Matches npm scripts that run the broker in the background or in a session of its own, so that the broker outlives
+ * npm.
+ */
 const DETACHES = /(?:^|[^&>])&(?:[^&>]|$)|\b(?:nohup|setsid)\b/
 
 /**

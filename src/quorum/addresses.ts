@@ -9,7 +9,10 @@ import { QuorumError } from './quorum-error.ts'
 const STATIC_KRAFT_VERSIONS = { minSupportedVersion: 0, maxSupportedVersion: 0 }
 const PORTS = 65535
 
-/** Parses controller.quorum.voters: id@host:port. @throws QuorumError */
+/**
+ * Parses controller.quorum.voters, whose entries have the form id@host:port. Throws a QuorumError if an entry is
+ * invalid.
+ */
 export const parseStaticVoters = (voters: readonly string[], listenerName: string): VoterSet =>
   voters.map((text): Voter => {
     const [, id, address] = /^(\d+)@(.+)$/.exec(text) ?? []
@@ -18,7 +21,10 @@ export const parseStaticVoters = (voters: readonly string[], listenerName: strin
     return { id: Number(id), directoryId: ZERO_UUID, endpoints: [endpoint], kRaftVersionFeature: STATIC_KRAFT_VERSIONS }
   })
 
-/** Parses controller.quorum.bootstrap.servers: host:port. @throws QuorumError */
+/**
+ * Parses controller.quorum.bootstrap.servers, whose entries have the form host:port. Throws a QuorumError if an entry
+ * is invalid.
+ */
 export const parseBootstrapServers = (servers: readonly string[]): HostPort[] =>
   servers.map((server) => parseAddress(server, 'controller.quorum.bootstrap.servers'))
 

@@ -34,7 +34,7 @@ export class CommittedBatches {
     return this.#nextOffset
   }
 
-  /** Timestamp of the last batch of metadata records, in ms. */
+  /** The timestamp of the most recently delivered batch of metadata records, in ms. */
   get lastTimestamp(): number {
     return this.#lastTimestamp
   }

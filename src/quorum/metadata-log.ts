@@ -84,7 +84,8 @@ export class MetadataLog implements LogView {
     if (latest && (latest.offset > this.log.logEndOffset || latest.epoch > this.log.latestEpoch)) {
       this.log.truncateFullyAndStartAt(latest.offset)
     } else if (latest && this.log.holeOffset !== undefined) {
-      // The log still has gaps in its offsets, but they all lie before the end of the snapshot. Start the log there.
+      // The remaining gaps in the log's offsets all lie before the end of the latest snapshot. Move the log start
+      // offset to the end of that snapshot.
       this.startAt(latest.offset)
     }
     if (this.startOffset > (latest?.offset ?? 0)) {
@@ -102,8 +103,8 @@ export class MetadataLog implements LogView {
   }
 
   /**
-   * Loads the initial voters from the snapshot file that formatting wrote. It must be called after an empty directory
-   * has been formatted.
+   * Loads the initial voters from the snapshot file that was written when the directory was formatted. Call this method
+   * after formatting an empty directory.
    */
   formatted(): void {
     this.snapshots.refresh()

@@ -76,7 +76,7 @@ export class RaftDriver {
   readonly #waiting = new Map<number, Waiting>()
   #nextToken = 1
   readonly #shutdowns: (() => void)[] = []
-  /** Functions that settle pending `run` calls when the driver halts. */
+  /** The functions that settle the promises of pending `run` calls when `halt` is called. */
   readonly #runs = new Set<() => void>()
   /** The addresses of the nodes that have rejected this node's requests. */
   readonly #rejectedBy = new Set<string>()
@@ -363,8 +363,8 @@ export class RaftDriver {
     const files = this.#unsynced
     this.#unsynced = []
     try {
-      // The files from formatting are synced first, then their directories, and the log last, because an existing log
-      // is taken as proof that formatting is complete.
+      // The files that were written when the directory was formatted are synced first, then their directories, and the
+      // log last. The order matters because an existing log is taken as proof that formatting is complete.
       await Promise.all([stateStore.settle(), ...files.map((file) => syncFile(environment.disk, file))])
       await Promise.all(dirsOf(files).map((dir) => environment.disk.syncDirAsync(dir)))
       await log.log.flush()

@@ -35,8 +35,8 @@ export class SnapshotGenerator {
   }
 
   /**
-   * Resets the counts of bytes and time after which the next snapshot is due. It is called after a snapshot from the
-   * leader was installed.
+   * Resets the byte count and the elapsed time that determine when the next snapshot is due. It is called after a
+   * snapshot from the leader was installed.
    */
   restart(): void {
     this.#bytesBefore = this.#options.committed.bytes

@@ -58,7 +58,10 @@ export class SnapshotStore {
     this.#ids = listSnapshots(disk, dir)
   }
 
-  /** Reloads the list of snapshots. This is needed after formatting the storage has added a snapshot file. */
+  /**
+   * Reloads the list of snapshots. Call it after the directory has been formatted, because formatting can add a
+   * snapshot file.
+   */
   refresh(): void {
     this.#ids = listSnapshots(this.#disk, this.#dir)
   }

@@ -56,7 +56,7 @@ export interface SnapshotContent {
   readonly lastTimestamp: number
   /** The current time, in ms. */
   readonly nowMs: number
-  /** The leader epoch of the batches. It is 0 for a snapshot that formatting writes. */
+  /** The leader epoch of the batches. It is 0 for a snapshot that is written when a directory is formatted. */
   readonly epoch: number
 }
 

@@ -5,8 +5,9 @@ import { problemOfLevel } from '../metadata/features.ts'
 import { QuorumError } from './quorum-error.ts'
 
 /**
- * Checks that this release supports the feature levels that these metadata batches set. With an unsupported level, it
- * could not read or preserve all of the metadata. Call it with complete batches, before they are written or replayed.
+ * Checks that this release supports the feature levels that these metadata batches set. With an unsupported level, the
+ * node could not read or preserve all of the metadata. Call this function with complete batches, before they are
+ * written or replayed.
  *
  * @throws QuorumError if a level is not supported. The message names the feature and the level.
  * @throws ProtocolError CORRUPT_MESSAGE if a batch is damaged

@@ -13,8 +13,8 @@ export interface ClientQuotasOptions {
 }
 
 /**
- * A cache entry with the quota limits that applied to a connection's last request, and the inputs from which they were
- * computed.
+ * A cache entry. It holds the quota limits that applied to a connection's most recent request, and the inputs from
+ * which those limits were computed.
  */
 interface Resolved {
   readonly quotas: SecurityImage['quotas']
@@ -24,7 +24,8 @@ interface Resolved {
 }
 
 /**
- * Tracks how much each user and client id uses on this node, and compares that with the quotas in the metadata image.
+ * Tracks the resource usage of each user and client id on this node, and compares it with the quotas in the metadata
+ * image.
  */
 export class ClientQuotas {
   readonly meters: ClientMeters

@@ -18,7 +18,7 @@ import type { LogRead, RaftReply, ReplicaKey } from './types.ts'
 type FetchPartition = FetchRequest['topics'][number]['partitions'][number]
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
 
-/** First version whose response has the leader's endpoints. */
+/** The first Fetch version whose response has the leader's endpoints. */
 const ENDPOINTS_VERSION = 17
 /**
  * The maximum number of bytes in one Fetch response, even if the request allows more. Apache Kafka has the same limit.

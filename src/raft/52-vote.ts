@@ -126,9 +126,9 @@ export function handleVoteResponse(
 }
 
 /**
- * Schedules the next election earlier than usual, when a vote was rejected although the leader is unreachable. The
- * rejecting voter has probably not noticed the failure yet, or is a candidate itself. Either state lasts much less than
- * an election timeout, so an early retry can succeed (ADR 10).
+ * Schedules the next election earlier than usual. This is done if this node cannot reach the leader, and another voter
+ * has nevertheless refused its vote. That voter has probably not noticed the leader's failure yet, or is a candidate
+ * itself. Both conditions last much less than an election timeout, so an early retry can succeed (ADR 10).
  */
 function retryEarly(quorum: QuorumState, role: Prospective | Candidate): void {
   if (role.attempts > 0) role.electionAtMs = Math.min(role.electionAtMs, quorum.drawAttemptAtMs(role.attempts))

@@ -18,7 +18,10 @@ import type { EpochEnd, Peer, SnapshotId } from './types.ts'
 
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
 
-/** Longest time that the leader may wait for records; the same as in Apache Kafka. */
+/**
+ * The longest time for which the leader may hold a Fetch request while it waits for new records. Apache Kafka uses the
+ * same time.
+ */
 const MAX_WAIT_MS = 500
 const FIRST_BOOTSTRAP_ID = -2
 

@@ -22,7 +22,10 @@ export class Follower implements RoleState {
   hasFetched = false
   /** The time at which this node next checks whether its entry in the voter set must be added or updated. */
   reportAtMs: number
-  /** True if a connection to the leader was refused since the leader's last response, so its process has ended. */
+  /**
+   * True if a connection to the leader has been refused since the leader's latest response. A refusal is taken to mean
+   * that the leader's process has ended.
+   */
   isLeaderUnreachable = false
   /**
    * Number of elections that this voter has started because the leader was unreachable, since the leader's last

@@ -58,8 +58,9 @@ export function observeLeader(quorum: QuorumState, info: LeaderInfo): void {
 }
 
 /**
- * Handles the leader and error of a response, before its content. Returns `moved` if this node has changed its role,
- * `failed` if the request has to be repeated later, and `current` if the content can be used.
+ * Handles the leader information and the error code of a response. Call it before using the rest of the response.
+ * Returns `moved` if this node has changed its role, `failed` if the request has to be repeated later, and `current` if
+ * the rest of the response can be used.
  */
 export function observeResponse(
   quorum: QuorumState,

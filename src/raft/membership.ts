@@ -63,8 +63,9 @@ function join(quorum: QuorumState, leader: Peer): boolean {
 }
 
 /**
- * Handles an AddRaftVoter response. Returns true if the request succeeded, timed out or found the voter already added.
- * If the request must be repeated in those cases, that happens at the usual interval, without a backoff.
+ * Handles an AddRaftVoter response. Returns true, which means that no backoff is needed, if the request succeeded,
+ * timed out or found the voter already added. If this node is still not a voter afterwards, it repeats the request at
+ * the usual interval.
  */
 export const handleAddRaftVoterResponse = (_: QuorumState, { errorCode }: AddRaftVoterResponse): boolean =>
   isTemporary(errorCode) || errorCode === ErrorCode.DUPLICATE_VOTER

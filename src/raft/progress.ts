@@ -17,7 +17,7 @@ export interface Progress {
   endOffset: Offset
   lastFetchMs: number
   lastCaughtUpMs: number
-  /** End of the leader's log at the last fetch. */
+  /** The leader's log end offset at the time of this replica's most recent fetch. */
   leaderEndOffset: Offset
 }
 

@@ -200,7 +200,10 @@ export class Raft {
     return this.#quorum.effects.take(this.#quorum.leadership)
   }
 
-  /** Runs the timed work of the current role. If the role changes as a result, also runs the new role's timed work. */
+  /**
+   * Lets the current role act on its expired timeouts and send the requests that are due. If the role changes as a
+   * result, the new role does the same.
+   */
   #poll(): void {
     const quorum = this.#quorum
     if (quorum.mayHaveLostLog && this.hasAllCommitted) quorum.mayHaveLostLog = false

@@ -99,7 +99,10 @@ export interface LogView {
    * `Ready.beginEpoch` has started counts even before it has a record.
    */
   endOfEpoch(epoch: number): EpochEnd
-  /** The newest snapshot. The bootstrap checkpoint (offset 0, epoch 0), which formatting writes, does not count. */
+  /**
+   * The newest snapshot. The bootstrap checkpoint (offset 0, epoch 0), which is written when the directory is
+   * formatted, does not count.
+   */
   readonly latestSnapshot: SnapshotId | undefined
   readonly oldestSnapshot: SnapshotId | undefined
   /** Returns the size in bytes of a complete snapshot; undefined if it is missing or is the bootstrap checkpoint. */

@@ -38,7 +38,7 @@ export class Unattached implements RoleState {
     return isUpToDate
   }
 
-  /** Fetches from other nodes to find the leader until the election timeout ends. */
+  /** Until the election timeout expires, fetches from other nodes in order to find the leader. */
   poll(quorum: QuorumState): number {
     if (quorum.mayStartElection && this.electionAtMs <= quorum.nowMs) {
       quorum.becomeProspective()

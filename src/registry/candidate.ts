@@ -21,8 +21,8 @@ export interface SchemaRequest extends Contract, Omit<SchemaSource, 'schema'> {
 }
 
 /**
- * Caches the results of parsing and comparing for one request, so that a retried registration need not repeat that
- * work.
+ * Caches the results of parsing and comparing schemas during one request, so that a retried registration need not
+ * repeat that work.
  */
 export class JobResults {
   /** The keys of the compatibility checks that have already passed for this request. A retry skips these checks. */
@@ -60,7 +60,7 @@ interface CandidateOptions {
 
 /** A request's validated schema, with methods that compare it with the existing versions of one subject. */
 export class Candidate {
-  /** The content that a new version would have. */
+  /** What a new version would store for this request: the schema with its type, references, metadata and rules. */
   readonly content: Content
   readonly #options: CandidateOptions
 

@@ -31,8 +31,8 @@ export const CODE = {
 } as const
 
 /**
- * An error of the registry's REST API. Some messages must keep their beginning, such as "Subject … not found" and
- * "Invalid schema", because the test suites of clients match it.
+ * An error of the registry's REST API. The first words of some messages, such as "Subject … not found" and "Invalid
+ * schema", must not be changed, because the test suites of clients check for those words.
  */
 export class RegistryError extends ExpectedError {
   override name = 'RegistryError'

@@ -1,5 +1,6 @@
-// A Protobuf record names its message type by indexes, and clients differ in whether those count the hidden entry types
-// of maps. This file remembers how each schema's clients count, because a record does not say so.
+// A Protobuf record identifies its message type by indexes into the schema. Some clients count the hidden entry types
+// of map fields in these indexes, and others do not. A record does not say which way was used, so this file stores that
+// for each schema.
 import { isSerialized } from './formats/protobuf/files.ts'
 import type { IndexCounting } from './formats/schema.ts'
 import type { RegistryState, Version } from './state.ts'

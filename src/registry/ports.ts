@@ -53,7 +53,7 @@ export interface SchemasTopic {
   append(at: Position, batch: Buffer): Promise<boolean>
 }
 
-/** A worker thread that runs jobs. `src/node` implements it. */
+/** A worker thread that runs the jobs which parse and compare schemas. `src/node` implements this interface. */
 export interface JobThread {
   run(job: Job): Promise<Outcome>
 }

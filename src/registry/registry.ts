@@ -29,7 +29,8 @@ export interface RegistryOptions {
 export class Registry {
   readonly table: RouteTable
   /**
-   * Finds schemas for code that runs in this node. Its methods reject with a RegistryError if the topic cannot be read.
+   * Finds schemas for code that runs in this node. Its methods reject with a RegistryError if the `_schemas` topic
+   * cannot be read.
    */
   readonly lookup: SchemaLookup
   readonly #store: Store
@@ -93,9 +94,9 @@ export class Registry {
 }
 
 function lookupIn(store: Store): SchemaLookup {
-  // Looks a schema up in the store, and resolves with undefined if it does not exist. Internally a missing schema is
-  // thrown as a 404 error. That lets the store report a different error if its copy of the `_schemas` topic is
-  // outdated.
+  // Looks a schema up in the store, and resolves with undefined if it does not exist. Internally, a missing schema
+  // causes a 404 error, which is caught here. The store can replace that error with a different one if its copy of the
+  // `_schemas` topic is outdated.
   const read = <T>(find: (state: RegistryState) => T | undefined): Promise<T | undefined> =>
     store
       .read((state) => find(state) ?? Promise.reject(schemaNotFound('')))

@@ -5,7 +5,7 @@ import { parseAvroJson, typeNamesIn } from './formats/avro/declarations.ts'
 import { isObject, type Json, type JsonObject } from './formats/json.ts'
 import type { SchemaReference, SchemaType } from './formats/schema.ts'
 
-/** A schema that is registered when the broker starts, and again after each reset of the broker. */
+/** A schema that is registered when the broker starts, and again whenever a test resets the broker. */
 export interface StartSchema {
   readonly subject: string
   readonly text: string

@@ -9,7 +9,10 @@ import type { RegistryState } from './state.ts'
 import { TopicCopy, type TopicCopyOptions } from './topic-copy.ts'
 import { encodeRecords, type TopicRecord } from './topic-records.ts'
 
-/** How long a change is retried. It is longer than the controller takes to replace a broker that no longer answers. */
+/**
+ * How long a change to the registry is retried. This is longer than the controller takes to replace a broker that no
+ * longer answers.
+ */
 const GIVE_UP_MS = 15_000
 /**
  * How long a read waits for the leader of `_schemas` before it falls back on this node's copy, which may be outdated.
@@ -18,7 +21,7 @@ const STALE_AFTER_MS = 2000
 const RETRY_MS = 20
 /** A node pauses after this many writes to `_schemas`, so that other nodes get to write too. */
 const WRITES_BETWEEN_PAUSES = 16
-/** How long a node pauses to let other nodes write, as a multiple of the duration of its last write. */
+/** How long a node pauses to let other nodes write, as a multiple of the duration of its most recent write. */
 const PAUSE_IN_WRITES = 3
 
 export interface Decision<T> {
@@ -68,7 +71,10 @@ export class Store {
     this.#copy = new TopicCopy(options)
   }
 
-  /** The state as this node has last read it. It is undefined if the topic has been replaced since then. */
+  /**
+   * The registry state as this node most recently read it. It is undefined if the `_schemas` topic has been deleted or
+   * created again since then.
+   */
   get known(): RegistryState | undefined {
     return this.#copy.isLoaded ? this.#copy.last.state : undefined
   }
@@ -205,8 +211,8 @@ export class Store {
   }
 
   /**
-   * Runs a step that needs the leader of `_schemas`. After a failure that may be temporary, it pauses and returns
-   * undefined.
+   * Calls `step`, an operation that needs the leader of `_schemas`. If the operation fails with an error that may be
+   * temporary, this method pauses and returns undefined.
    */
   async #orPause<T>(write: Write<unknown>, step: () => Promise<T>): Promise<T | undefined> {
     try {

@@ -46,7 +46,8 @@ export class BrokerClient {
 
   /**
    * Like `send`, but for a request that may wait for replicas. A broker answers the requests of a connection in order,
-   * so this request gets a connection to itself and delays no other request. The caller limits the requests in flight.
+   * so this request gets a connection to itself and delays no other request. The caller must limit how many such
+   * requests are in flight.
    */
   async sendAlone<Key extends ApiKey>(
     brokerId: number,

@@ -19,8 +19,8 @@ const LAST_REGISTRATION_RETRY_MS = 1000
 const NO_CONTROLLER_MS = 3000
 /**
  * The initial and the maximum heartbeat interval during a controlled shutdown. A short interval lets the broker stop
- * soon after the controller allows it. The interval doubles each time, because every such heartbeat makes the
- * controller scan all partitions. Apache Kafka returns to broker.heartbeat.interval.ms after the first 50 ms.
+ * soon after the controller allows it. The interval doubles after each heartbeat, because every such heartbeat makes
+ * the controller scan all partitions. Apache Kafka waits 50 ms once, and then uses broker.heartbeat.interval.ms again.
  */
 const FIRST_SHUTDOWN_INTERVAL_MS = 50
 const LAST_SHUTDOWN_INTERVAL_MS = 500
@@ -96,7 +96,8 @@ export class BrokerLifecycle {
    */
   #isAnswered = false
   /**
-   * Whether the broker may be unfenced: it has applied the metadata log, and is not stopping as the last live broker.
+   * Whether the broker may be unfenced. This becomes true once the broker has applied the metadata log. It becomes
+   * false again if the broker shuts down while no other broker can take over.
    */
   #isReady = false
   #onCaughtUp: (() => void) | undefined
@@ -306,9 +307,9 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Returns the delay until the next heartbeat. A session is renewed when a heartbeat arrives, but the response waits
-   * until the quorum has committed earlier records. That wait counts towards the interval, because otherwise a pause of
-   * the quorum would get healthy brokers fenced.
+   * Returns the delay until the next heartbeat. The controller renews the broker's session when a heartbeat arrives,
+   * but responds only when the quorum has committed earlier records. The time spent waiting for the response (`tookMs`)
+   * is subtracted from the interval. Otherwise a pause of the quorum would get healthy brokers fenced.
    */
   #nextIntervalMs(tookMs: number): number {
     const normalMs = this.#options.config['broker.heartbeat.interval.ms']

@@ -4,7 +4,10 @@ import type { MetadataDelta } from '../../metadata/delta.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { type LocalChanges, NO_CHANGES } from '../../metadata/topics-delta.ts'
 
-/** A large metadata change is applied in steps of this many partitions. Creating 16 logs takes about 10 ms. */
+/**
+ * A large metadata change is split into slices of this many partitions, which are applied one after another. Creating
+ * 16 logs takes about 10 ms.
+ */
 const SLICE_PARTITIONS = 16
 /** After applying metadata for this long, the broker yields to the event loop, so that requests are served. */
 const TURN_MS = 10
@@ -22,11 +25,11 @@ export interface BrokerMetadataPublisherOptions {
    */
   applyToReplicas(changes: LocalChanges, configs: ReadonlySet<string>, image: MetadataImage): void
   /**
-   * Returns a promise while directories of deleted replicas wait to be renamed. New replicas are created only after it
-   * has settled.
+   * If directories of deleted replicas are still waiting to be renamed, returns a promise for the renaming. New
+   * replicas are created only after that promise has settled.
    */
   renaming?(): Promise<unknown> | undefined
-  /** Called when all changes of a delta have been applied. */
+  /** Called when all changes of a metadata delta have been applied. */
   applied(delta: MetadataDelta, changes: LocalChanges): void
   onFatal(cause: unknown): void
 }
@@ -121,7 +124,8 @@ export class BrokerMetadataPublisher {
   #applySlice({ delta, image, changes, slices, onApplied }: Publication): void {
     const slice = slices.shift()!
     const isLast = slices.length === 0
-    // Config changes are applied in the last step of a metadata change, when all its replicas exist.
+    // A metadata change is applied in slices of a few partitions. Its config changes are applied with the last slice,
+    // when all new replicas exist.
     this.#options.applyToReplicas(slice, isLast ? delta.configs : NO_CONFIGS, image)
     if (!isLast) return
     this.#waiting.shift()
@@ -138,8 +142,8 @@ function settle(onApplied: readonly (() => void)[]): void {
 }
 
 /**
- * Splits the changes into steps of limited size. Deletions come first, since a metadata delta may delete a topic and
- * create another topic of the same name.
+ * Splits the changes into slices that each contain a limited number of partitions. Deletions come first, since a
+ * metadata delta may delete a topic and create another topic of the same name.
  */
 function slicesOf(changes: LocalChanges): LocalChanges[] {
   const { deletes, leaders, followers } = changes

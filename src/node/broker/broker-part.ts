@@ -48,7 +48,10 @@ import { markerPorts } from './transaction-markers.ts'
  * brokers are live.
  */
 const CONTROLLED_SHUTDOWN_MS = { alone: 1000, inCluster: 30_000 }
-/** How long the creation of the initial topics waits for the other brokers of a cluster to register. */
+/**
+ * How long this broker waits for the other brokers to register before it creates the topics that it was asked to create
+ * at startup.
+ */
 const OTHER_BROKERS_MS = 60_000
 
 export interface BrokerPartOptions {
@@ -302,7 +305,7 @@ export class BrokerPart {
     return image?.replicas.includes(live.values['node.id']) ? image : undefined
   }
 
-  /** Returns whether the cluster has assigned the replica to this log directory. */
+  /** Returns whether the cluster metadata assigns the replica that `log` stores to the log directory `dirId`. */
   #isAssignedDirectory(log: Log, dirId: string | undefined): boolean {
     const { logs, live, setup } = this.#resources
     const image = this.#placed(log)
@@ -491,8 +494,8 @@ export class BrokerPart {
 }
 
 /**
- * Wraps `configOf` so that it caches its last result. This helps because the partitions of a topic are created one
- * after the other, with the same configs.
+ * Wraps `configOf` so that it caches its most recent result. This helps because the partitions of a topic are created
+ * one after the other, with the same configs.
  */
 function cacheLast(configOf: (image: MetadataImage, topic: string) => TopicConfig): typeof configOf {
   let latest: { readonly image: MetadataImage; readonly topic: string; readonly config: TopicConfig } | undefined

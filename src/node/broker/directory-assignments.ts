@@ -67,7 +67,10 @@ export class DirectoryAssignments {
     this.#options.timers.soon(() => void this.#send())
   }
 
-  /** Reports the directory to which a replica is about to move, or its former directory if the move was cancelled. */
+  /**
+   * Tells the controller to which log directory a replica is about to move. If a move was cancelled, it reports the
+   * replica's former directory instead.
+   */
   assign({ topicId, index, directory }: Assignment): void {
     this.#queued.set(`${topicId} ${index}`, { topicId, index, directory })
     this.#options.timers.soon(() => void this.#send())

@@ -45,7 +45,7 @@ export class LiveConfig {
     this.#resources = ['', String(nodeId)].map((name) => resourceKey(RESOURCE.BROKER, name))
   }
 
-  /** Applies the broker configs of a new image. Returns whether a value changed. */
+  /** Applies the dynamic broker configs of a new metadata image. Returns whether a value changed. */
   apply(delta: MetadataDelta, image: MetadataImage): boolean {
     this.#warnOfOverrides(delta, image)
     const touched = this.#resources.filter((resource) => delta.configs.has(resource))
@@ -75,7 +75,9 @@ export class LiveConfig {
     }
   }
 
-  /** Logs the warnings about settings that are new or changed. */
+  /**
+   * Checks the dynamic configs that are new or changed, and logs a warning for each problem, such as an unknown key.
+   */
   #warn(resource: string, settings: ReadonlyMap<string, string>): void {
     const before = this.#warned.get(resource)
     this.#warned.set(resource, settings)

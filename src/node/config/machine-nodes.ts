@@ -18,10 +18,11 @@ const PORT_STEP = 100
 export interface MachineNodes {
   /** The node that the user has configured. It runs in the process that the user has started. */
   readonly first: NodeSetup
-  /** Brokers without the controller role. */
+  /** The start options of the other nodes on this machine. They are brokers without the controller role. */
   readonly others: readonly StartOptions[]
   /**
-   * The names of the data directories that no node uses. They are left over from an earlier run with more processes.
+   * The names of the data directories that no node uses. They are left over from a time when the user started more
+   * processes on this machine.
    */
   readonly unused: readonly string[]
 }

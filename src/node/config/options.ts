@@ -37,7 +37,9 @@ export interface StartOptions {
    * The passwords of additional SCRAM users, keyed by user name. These users are not stored in the cluster metadata.
    */
   scramUsers?: Readonly<Record<string, string>> | undefined
-  /** Warnings to log before the warnings about the configuration. */
+  /**
+   * Warnings that the caller has already collected. The node logs them before its own warnings about the configuration.
+   */
   warnings?: readonly string[]
   logLevel?: LogLevel
   logFormat?: 'text' | 'json'
@@ -70,8 +72,8 @@ export interface NodeSetup {
    */
   readonly features?: ReadonlyMap<string, VersionRange>
   /**
-   * The hooks through which a test injects faults and sets the clock. Undefined unless the node was started with these
-   * testing features.
+   * The hooks through which a test injects faults and sets the clock. Undefined unless fault injection and clock
+   * control were enabled when the node was started.
    */
   readonly hooks?: NodeHooks
   /**

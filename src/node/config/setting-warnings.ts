@@ -8,8 +8,8 @@ import { isProviderSetting } from './providers.ts'
 type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * The largest edit distance from a known key at which an unknown key is reported as a typo. This limit applies to keys
- * that might be meant for a plug-in or another program.
+ * Some unknown keys might be meant for a plug-in or another program. Such a key is reported as a typo only if it is at
+ * most this many edits away from a known key.
  */
 const MAX_TYPO_EDITS = 2
 
@@ -105,8 +105,8 @@ function unknownKey(
 }
 
 /**
- * Warns about per-IP overrides that have a host name in place of an IP address. An IPv6 address is recognized by its
- * colon, and an IPv4 address by having only digits and dots.
+ * Returns warnings for the entries of a setting such as max.connections.per.ip.overrides that have a host name in place
+ * of an IP address. An IPv6 address is recognized by its colon, and an IPv4 address by having only digits and dots.
  */
 function hostNameWarnings(key: string, overrides: string): string[] {
   const names = [...(parseOverrides(overrides)?.keys() ?? [])].filter((host) => !/:|^[\d.]+$/.test(host))

@@ -1,10 +1,10 @@
 import type { BrokerConfig, ResolvedConfig } from './config.ts'
 
 /**
- * The shorter group intervals that are the default when a test controls the node. They speed up rebalances, which a
- * member of a consumer or streams group notices only at its next heartbeat (up to 5 seconds in Apache Kafka). Each
- * array element holds related keys, such as an interval and its minimum. An element applies only if the user has set
- * none of its keys, so that the values stay consistent.
+ * Shorter intervals for groups, which are the defaults on a node that is started for tests. They speed up rebalances. A
+ * member of a consumer or streams group notices a rebalance only at its next heartbeat, which takes up to 5 seconds
+ * with Apache Kafka's defaults. Each array element holds related keys, such as an interval and its minimum. An element
+ * applies only if the user has set none of its keys, so that the values stay consistent.
  */
 const TEST_DEFAULTS: readonly Partial<BrokerConfig>[] = [
   { 'group.consumer.heartbeat.interval.ms': 200, 'group.consumer.min.heartbeat.interval.ms': 200 },

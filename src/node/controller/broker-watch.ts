@@ -5,8 +5,8 @@ import type { BrokerImage, MetadataImage } from '../../metadata/image.ts'
 
 const CONNECT_MS = 2000
 /**
- * The delay before the first reconnect. It is short, since a process that is being killed may still accept a
- * connection, and then reset it.
+ * The delay before the first attempt to reconnect to a broker. It is short, since a process that is being killed may
+ * still accept a connection, and then reset it.
  */
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 30_000
@@ -33,8 +33,8 @@ export interface BrokerWatchOptions {
 
 /**
  * Detects that a broker's process has ended (ADR 11). It keeps an idle connection to each unfenced broker, and
- * reconnects when that connection closes. If the reconnect is refused, the process is taken to have ended. Standby
- * controllers watch too, because the active controller may have been running in that same process.
+ * reconnects when that connection closes. If the new connection is refused, the process is taken to have ended. Standby
+ * controllers watch the brokers too, because the active controller may have been running in the process that ended.
  */
 export class BrokerWatch {
   readonly #options: BrokerWatchOptions

@@ -13,7 +13,9 @@ export interface RenderedMetrics {
  */
 const SAMPLES_PER_STEP = 2000
 
-/** Metrics of the Node.js process, shared by all nodes in it. Created at the first request. */
+/**
+ * The metrics of the Node.js process, which all nodes in it share. They are created when metrics are first requested.
+ */
 let ofProcess: Registry | undefined
 
 /** Returns the metrics in Prometheus' text format, followed by those of the process. */

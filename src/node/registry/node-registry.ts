@@ -39,7 +39,10 @@ export interface NodeRegistry {
    * @throws ConfigError if the registry refuses a schema
    */
   prepare(schemas: readonly StartSchema[], isComplete: boolean): Promise<void>
-  /** Adds the schemas of a dump with their ids. Rejects with a RegistryError if an id or a version is taken. */
+  /**
+   * Imports schemas that `odradek dump` has exported, and keeps their ids. Rejects with a RegistryError if an id or a
+   * version is already in use.
+   */
   readonly importVersions: Registry['importVersions']
   /** Begins to read the `_schemas` topic in the background, so that the first request does not have to wait for it. */
   load(): void

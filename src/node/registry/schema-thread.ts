@@ -3,13 +3,16 @@ import { Thread } from '../../base/system/thread.ts'
 import type { Job, Outcome } from '../../registry/jobs/jobs.ts'
 import type { JobThread } from '../../registry/ports.ts'
 
-/** A worker thread that runs schema jobs one at a time. It starts on demand, and ends when it is idle or has failed. */
+/**
+ * A worker thread that parses and compares schemas, one job at a time. It starts on demand, and ends when it is idle or
+ * has failed.
+ */
 class SchemaThread implements JobThread {
   readonly #thread = new Thread<Job, Outcome>({ name: 'schema', unbundled: 'node/registry/schema-thread-main.js' })
   readonly #jobs = new OrderedTasks<'all'>()
 
   /**
-   * Queues a job. It is copied to the thread only when it starts, so that waiting jobs hold no copies of stored
+   * Queues a job. A job is copied to the thread only when its turn comes, so that waiting jobs hold no copies of stored
    * schemas.
    */
   run(job: Job): Promise<Outcome> {

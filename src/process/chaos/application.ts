@@ -12,7 +12,10 @@ const LOOK_AGAIN_MS = 50
  * another user, such as root, cannot be killed.
  */
 const KILLED_WITHIN_MS = 5000
-/** How many characters of the newest output of the command are kept for the report. */
+/**
+ * The report of `odradek chaos` includes the most recent output of the user's command. This many characters are kept
+ * for it.
+ */
 const KEPT_OUTPUT = 10_000
 
 /** Describes how the user's command ended, when it exited without having been sent a signal. */

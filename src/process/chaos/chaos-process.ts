@@ -17,8 +17,8 @@ const GRACE_MS = 10_000
 const EXIT_CODE = { nothingFound: 0, noVerdict: 1, verdict: 2 } as const
 
 /**
- * The default broker settings of a chaos run. They make the cluster recover faster from each injected failure: a dead
- * broker is noticed sooner, and a restart loads fewer partitions.
+ * The default broker settings of `odradek chaos`. They make the cluster recover faster from each injected failure: a
+ * dead broker is noticed sooner, and a restart loads fewer partitions.
  */
 const DEFAULTS = {
   ...TEST_TIMES,
@@ -31,10 +31,13 @@ export interface ChaosCommand {
   /** The program to run, and its arguments. */
   readonly command: readonly string[]
   readonly cluster: ProcessOptions & { readonly brokers: number }
-  /** The options of the first chaos run. Each further run uses the same options with the next random seed. */
+  /**
+   * The options with which the user's command is first tested. Each repetition of the test uses the same options with
+   * the next random seed.
+   */
   readonly options: ChaosOptions & { readonly seed: number }
   /**
-   * The number of random seeds to try, with one run for each. No further seed is tried once a run has found a problem
+   * The number of random seeds to try. The user's command is tested once with each seed, until a test finds a problem
    * in the application.
    */
   readonly seeds: number
@@ -82,8 +85,8 @@ class Trial {
   #exit: Exit | undefined
   #isJudged = false
   /**
-   * A promise that the run awaits before it goes on. It is normally resolved. Ctrl+C replaces it with a promise that
-   * never settles, so that the run prints nothing more while the process ends.
+   * A promise that is awaited before the test of the user's command goes on. It is normally resolved. Ctrl+C replaces
+   * it with a promise that never settles, so that nothing more is printed while the process ends.
    */
   #unlessInterrupted: Promise<void> = Promise.resolve()
 
@@ -100,7 +103,10 @@ class Trial {
     }
   }
 
-  /** In a terminal, keeps the cluster and its console running until Ctrl+C, so that the user can look at the run. */
+  /**
+   * In a terminal, keeps the cluster and its web console running until Ctrl+C, so that the user can inspect what
+   * happened during the test.
+   */
   async keepConsoleOpen(): Promise<void> {
     const { consoleUrl } = this.#prepared.cluster
     if (consoleUrl === undefined || !process.stdout.isTTY) return

@@ -21,7 +21,7 @@ export interface HealthTarget extends HostPort {
   readonly clientProperties: string | undefined
 }
 
-/** Once the node is ready, writes the address of its listener for the health check of the image. */
+/** Once the node is ready, writes the address of its listener to a file that the Docker image's health check reads. */
 export function noteListener(
   { listeners, controllerEndpoint }: Node,
   logger: Logger,

@@ -40,7 +40,9 @@ function cleanValue(key: string | undefined, value: string): string | undefined 
   return value
 }
 
-/** Returns a warning for each variable that asks for something that this image does not do. */
+/**
+ * Returns a warning for each environment variable that asks for a feature that Odradek's Docker image does not have.
+ */
 export function variableWarnings(environment: Environment, setting: Setting): string[] {
   const warnings: string[] = []
   const zooKeeper = setting('zookeeper.connect')

@@ -13,9 +13,15 @@ export const MAX_DEPTH = 200
  * Avro and Protobuf, and subschemas count in JSON Schema.
  */
 export const MAX_DECLARATIONS = 10_000
-/** The maximum number of steps that a comparison of two schemas may take. */
+/**
+ * The maximum amount of work for one comparison of two schemas, in the small units of work (steps) that `Budget`
+ * counts.
+ */
 export const MAX_COMPARISON_STEPS = 200_000
-/** The maximum number of steps that decoding, encoding or validating one value may take. */
+/**
+ * The maximum amount of work for decoding, encoding or validating one value, in the small units of work (steps) that
+ * `Budget` counts.
+ */
 export const MAX_VALUE_STEPS = 1_000_000
 /**
  * The maximum number of characters in the JSON text of a value. Without this limit, long field names in a schema could
@@ -59,7 +65,7 @@ export class Budget {
     if (this.isSpent) throw this.#error(`takes more than ${this.#limit} steps`)
   }
 
-  /** Counts one step, and enters one more level of recursion. */
+  /** Counts one unit of work against the limit, and increases the recursion depth by one. */
   enter(): void {
     this.spend()
     if (++this.#depth > MAX_RECURSION) throw this.#error(`leads more than ${MAX_RECURSION} levels deep`)

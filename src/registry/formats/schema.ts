@@ -21,8 +21,9 @@ export interface SchemaSource {
 }
 
 /**
- * How a Protobuf serializer counts nested messages when it writes the indexes of a record's message. Each `map` field
- * declares a hidden entry type among the nested messages, which only some serializers count.
+ * A Protobuf serializer identifies the message type of a record by the type's indexes in the `.proto` file. These are
+ * the two ways of counting nested messages for those indexes. Each `map` field declares a hidden entry type among the
+ * nested messages, which only some serializers count.
  */
 export const INDEX_COUNTINGS = ['withMapEntries', 'withoutMapEntries'] as const
 export type IndexCounting = (typeof INDEX_COUNTINGS)[number]
@@ -97,7 +98,7 @@ export interface Schema {
    * schema.
    */
   messageOf?(payload: Buffer, options?: PayloadOptions): string | undefined
-  /** Encodes a JSON value as a payload of this schema. @throws ValueError */
+  /** Encodes a JSON value as a payload of this schema. Throws a ValueError if the value does not fit the schema. */
   encode(value: Json, options?: EncodeOptions): Buffer
   /**
    * Returns an example value for a user to edit. For a JSON Schema, the example may break rules such as `pattern`.

@@ -13,8 +13,8 @@ export const valueBudget = (): Budget =>
   new Budget(MAX_VALUE_STEPS, (excess) => new ValueError(`the value ${excess} with this schema`))
 
 /**
- * The limit on the number of parts in an example value that is generated from a schema. A larger example would be too
- * long for a user to edit.
+ * Limits the size of an example value that is generated from a schema. One step is roughly one field or value in the
+ * example. A larger example would be too long for a user to edit.
  */
 const MAX_SAMPLE_STEPS = 20_000
 

@@ -20,8 +20,8 @@ export interface Printed {
 }
 
 /**
- * Caches the parsed form of the schema that was last checked for compatibility. A transitive compatibility level
- * compares that same schema with many older versions.
+ * Caches the parsed form of the schema that was most recently checked for compatibility. A transitive compatibility
+ * level compares that same schema with many older versions.
  */
 let lastCompared: { readonly texts: SchemaTexts; readonly schema: Schema } | undefined
 

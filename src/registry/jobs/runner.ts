@@ -38,7 +38,8 @@ function isSmall({ input }: Job): boolean {
 }
 
 /**
- * Returns the text of a schema together with the texts of the stored schemas that it refers to. @throws RegistryError
+ * Returns the text of a schema together with the texts of the stored schemas that it refers to. Throws a RegistryError
+ * if a reference cannot be resolved, or if the texts together exceed the size limit for a schema.
  */
 export function textsIn(state: RegistryState, source: SchemaSource): SchemaTexts {
   try {

@@ -2,8 +2,8 @@ import type { IndexCounting, SchemaSource } from '../formats/schema.ts'
 
 export interface StoredSchema extends SchemaSource {
   /**
-   * How the clients of this Protobuf schema number its nested messages. It is set only if the schema can be numbered in
-   * more than one way, and all its clients use the same way.
+   * How the clients that use this Protobuf schema number its nested messages. It is set only if the messages can be
+   * numbered in more than one way, and all of those clients use the same way.
    */
   readonly messageIndexes?: IndexCounting | undefined
 }

@@ -53,7 +53,8 @@ function schemaIn(state: RegistryState, { path: { id, guid }, query }: Call): Ve
 async function formatted(state: RegistryState, version: Version, { query, jobs, descriptors }: Call): Promise<Version> {
   if (version.schemaType !== 'PROTOBUF' || query.get('format')?.toLowerCase() !== 'serialized') return version
   const schema = descriptors.get(version) ?? (await jobs.run('serialize', { schema: textsIn(state, version) }))
-  // The size includes the cache key, since the key can keep a deleted version in memory.
+  // The size of the cache entry includes its key, which is the schema version, since the key can keep a deleted version
+  // in memory.
   descriptors.set(version, schema, schema.length + memoryOfVersion(version.stored))
   return { ...version, schema }
 }
@@ -119,8 +120,8 @@ async function lookUp(state: RegistryState, call: Call): Promise<JsonObject> {
     records: now.find(subject, found.version) === found ? countingRecords(now, found, candidate.counting) : [],
     result: undefined,
   })
-  // Some producers only look their schema up and never register it. So a lookup, too, stores how the client numbers
-  // nested Protobuf messages. The response does not wait for this write.
+  // Some producers only look their schema up and never register it. The registry therefore also stores during a lookup
+  // how the client numbers nested Protobuf messages. The response does not wait for this write.
   if (note(state).records.length > 0) call.store.write(note).catch(() => {})
   return versionJson(await formatted(state, found, call))
 }

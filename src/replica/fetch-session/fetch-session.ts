@@ -18,7 +18,10 @@ import { SessionShard } from './session-shard.ts'
 
 export type { FetchContext, SessionPartition, SessionRequest, SessionResult } from './session.ts'
 
-/** The cache is split into this many shards, each with its own limit (KAFKA-9401). */
+/**
+ * The fetch session cache is split into this many shards, each with its own limit on the number of sessions
+ * (KAFKA-9401).
+ */
 const SHARDS = 8
 /**
  * The maximum number of partitions that all fetch sessions together may hold. A limit on the number of sessions is not

@@ -13,7 +13,7 @@ import {
   sentHighWatermark,
 } from './session.ts'
 
-/** A session that has been unused for longer than this may be evicted for any new session. */
+/** A session that has been unused for longer than this may be evicted to make room for any new session. */
 export const SESSION_IDLE_MS = 120_000
 
 /** One shard of the fetch session cache. Each shard has its own range of session ids and its own capacity. */

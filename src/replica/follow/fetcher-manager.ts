@@ -25,7 +25,10 @@ export class FetcherManager {
     return this.#sum((fetcher) => fetcher.size)
   }
 
-  /** Largest lag of a partition behind its leader's high watermark, in records (MaxLag). */
+  /**
+   * The largest number of records by which any partition lags behind its leader's high watermark (Kafka's metric
+   * MaxLag).
+   */
   get maxLag(): number {
     let max = 0
     for (const fetcher of this.#fetchers.values()) max = Math.max(max, fetcher.maxLag)
@@ -112,8 +115,8 @@ export class FetcherManager {
 }
 
 /**
- * Returns whether a replica may fetch from its leader. A replica whose log has lost records in the middle may not, so
- * that it cannot join the ISR.
+ * Returns whether a replica may fetch from its leader. A replica that has lost records from the middle of its log must
+ * not fetch, because fetching would let it join the ISR.
  */
 const canFetch = ({ state, leader, log }: Partition): boolean =>
   state === 'follower' && leader !== NO_LEADER && log.holeOffset === undefined

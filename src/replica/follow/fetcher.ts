@@ -48,8 +48,9 @@ interface Answered {
 }
 
 /**
- * Replicates partitions from one leader. Only one Fetch request is in flight at a time, and the next is sent after all
- * records of the last response are written. `replica.fetch.response.max.bytes` limits the memory for a response.
+ * Replicates partitions from one leader. Only one Fetch request is in flight at a time. The next request is sent after
+ * all records of the previous response have been written. `replica.fetch.response.max.bytes` limits the memory for a
+ * response.
  */
 export class Fetcher {
   readonly leaderId: number
@@ -154,7 +155,7 @@ export class Fetcher {
     }
   }
 
-  /** Returns the partitions that can be fetched now, by key. */
+  /** Returns the partitions that can be fetched now, under the same keys as in `#states`. */
   #readyPartitions(nowMs: number): Map<string, AskedPartition> {
     const { traffic } = this.#context
     const maxBytes = this.#context.config['replica.fetch.max.bytes']

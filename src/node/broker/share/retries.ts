@@ -1,8 +1,8 @@
 import type { Timers } from '../../../base/time.ts'
 
 /**
- * The pauses between attempts. They add up to about 16 s, which is long enough for the session of a failed broker to
- * expire and for a new leader to be elected.
+ * The pauses between the attempts to send a request to another broker. They add up to about 16 s, which is long enough
+ * for the session of a failed broker to expire and for a new leader to be elected.
  */
 const PAUSES_MS = [10, 30, 100, 200, 300, 500, 1000, 1000, 1000, 2000, 2000, 2000, 3000, 3000]
 

@@ -103,8 +103,8 @@ export class ShareStateClient implements ShareStates {
     // retry, it would undo what the group's members have done in between.
     if (result === NO_RESPONSE) return name !== 'initialize' && name !== 'delete'
     if (result.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return NOT_READY.has(result.errorCode)
-    // Retry if this broker knows the topic, because the coordinator may get the metadata of a new partition later than
-    // this broker.
+    // The coordinator does not know the partition. Retry if this broker knows the topic, because the coordinator may
+    // get the metadata of a new partition later than this broker.
     return this.#options.image().topics.byId.has(topicId)
   }
 
@@ -178,7 +178,10 @@ function nextBatch(waiting: readonly Waiting[]): [batch: Waiting[], rest: Waitin
   return [[...batch.values()], rest]
 }
 
-/** Merges two waiting writes if possible, so that the members of a share partition do not wait one round trip each. */
+/**
+ * Merges two queued writes of the same share partition if possible, so that the group members that caused them do not
+ * wait for one round trip each.
+ */
 function mergeWrites(earlier: Waiting, later: Waiting): Waiting | undefined {
   if (later.name !== 'write') return undefined
   const [one, other] = [earlier.request, later.request] as [StateRequests['write'], StateRequests['write']]

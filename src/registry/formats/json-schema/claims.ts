@@ -2,9 +2,9 @@ import type { Budget } from '../limits.ts'
 import type { Node } from './node.ts'
 
 /**
- * Caches the results of checks on recursive schemas. If a check meets the same check again while it runs, the inner
- * check is assumed to pass, which ends the recursion. If the outer check then fails, the results obtained meanwhile are
- * dropped, since they may rest on that assumption.
+ * Caches the results of checks on recursive schemas. A check may recursively require its own result. In that case the
+ * inner check is assumed to pass, which ends the recursion. If the outer check then fails, the results that were cached
+ * while it ran are dropped, since they may rest on that assumption.
  */
 export class Claims<Failure> {
   readonly #ids = new Map<Node, number>()

@@ -28,7 +28,7 @@ interface Reference extends Resource {
   readonly url: string
 }
 
-/** Parses a schema and its references into nodes that point to each other. */
+/** Parses a schema and the schemas that it references into a graph, which has one `Node` for each subschema. */
 export function loadDocuments(text: string, dependencies: readonly Dependency[]): { json: Json; root: Node } {
   const documents = new Documents()
   for (const each of dependencies) inReference(each, () => documents.add(each.text, each.name))

@@ -19,7 +19,8 @@ const MAX_PATTERN_LENGTH = 10_000
 const COUNTS = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minProperties', 'maxProperties'] as const
 
 /**
- * Returns a string that is the same for equal JSON values, provided that their numbers have passed through `canonical`.
+ * Returns a string that is the same for equal JSON values, provided that their numbers have been normalized with
+ * `canonical`.
  */
 export const keyOf = (value: Json): string => printJson(withSortedKeys(value))
 

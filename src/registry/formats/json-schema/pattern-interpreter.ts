@@ -99,8 +99,8 @@ class PatternParser {
     const group = this.#take(GROUP)?.[0]
     if (group === undefined) {
       const source = this.#take(ATOM)![0]
-      // Each Unicode property escape is charged heavily to the work budget, because compiling one takes about a
-      // millisecond.
+      // Each Unicode property escape counts heavily against the limit on work (`#budget`), because compiling one takes
+      // about a millisecond.
       this.#budget.spend(50 + 5000 * (source.split(/\\p\{/i).length - 1))
       return atomOf(new RegExp(source, `${this.#flags}y`))
     }

@@ -16,8 +16,8 @@ const MAX_COMPILED_SIZE = 100_000
  */
 const SIZE_PER_PATTERN = 500
 /**
- * Converts the cost of a regular expression match to steps of the work budget. Running this many instructions of the
- * RE2 engine on one character counts as one step.
+ * The work of validating a value is limited, and is counted in units called steps. Running this many instructions of
+ * the regular expression engine RE2 on one character counts as one step.
  */
 const INSTRUCTIONS_PER_STEP = 8
 const COMPILE_STEPS_PER_INSTRUCTION = 20
@@ -37,7 +37,8 @@ type Matcher = (text: string, budget: Budget) => boolean
 const matchers = new SizedCache<string, Matcher>(MAX_COMPILED_SIZE)
 
 /**
- * Tells whether a pattern matches anywhere in a text. The work counts against the budget.
+ * Returns whether a pattern matches anywhere in a text. The work of matching counts against the limit in `budget`.
+ *
  * @throws ValueError for a pattern with a backreference
  */
 export const matches = (pattern: string, text: string, budget: Budget): boolean =>

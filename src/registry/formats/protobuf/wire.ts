@@ -31,9 +31,9 @@ interface Layout {
 const layouts = new WeakMap<DescMessage, Layout>()
 
 /**
- * Checks that the bytes are a valid encoding of this message type, and limits the work by a budget. The decoder of
- * Protobuf-ES cannot do this: it has no such limit, and accepts a field with the wrong wire type. Unknown fields are
- * allowed, as everywhere in Protobuf.
+ * Checks that the bytes are a valid encoding of this message type, with no more work than `budget` allows. The decoder
+ * of Protobuf-ES cannot be used for this check: it does not limit its work, and it accepts a field with the wrong wire
+ * type. Unknown fields are allowed, as everywhere in Protobuf.
  *
  * @param registry the types that an `Any` may name
  * @returns whether the bytes fit this type exactly, which means that no field is unknown and no bool is above 1
@@ -109,8 +109,8 @@ class Walk {
    */
   message(layout: Layout, end: number, group?: number): void {
     if (this.#path.length > MAX_NESTING) throw this.#error(`messages nest more than ${MAX_NESTING} levels deep`)
-    // Every declared field is charged to the work budget, since decoding creates even the fields that are absent from
-    // the bytes.
+    // Every declared field counts against the limit on work, since decoding creates even the fields that are absent
+    // from the bytes.
     this.#budget.spend(4 + layout.slots.size)
     const starts = new Map<number, number>()
     while (this.#at < end || group !== undefined) {
