@@ -20,7 +20,10 @@ export interface Target {
 }
 
 export interface StartedBroker extends Target {
-  /** Time from the start of the process until it printed 'bootstrap:' and 'ready in'. */
+  /**
+   * The time from the start of the process until the broker printed its bootstrap address and reported that it is
+   * ready.
+   */
   readonly readyMs: number
   readonly spawnedAt: number
   /** The text that the broker printed from its start until it was ready. */

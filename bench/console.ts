@@ -37,7 +37,7 @@ const ORDER = {
   ],
 }
 
-/** Searches that match no record, and so read the whole topic. */
+/** The search queries that are measured. They match no record, so the console has to read the whole topic for each. */
 const SEARCHES = {
   key: [BIG, { key: 'absent' }],
   text: [BIG, { text: 'absent' }],
@@ -177,8 +177,9 @@ async function timeOf(work: () => Promise<unknown>): Promise<number> {
 }
 
 /**
- * Imitates an open console page by polling each route, with the same pause between loads as in a browser. After
- * `endMs`, each route still finishes its pause, so that the ratio of loading to pausing stays realistic.
+ * Imitates an open page of the web console by polling each route, with the same pause between requests as in a browser.
+ * After `endMs`, the current pause of each route is still completed, so that the ratio of request time to pause time
+ * stays realistic.
  */
 async function keepOpen(routes: readonly string[], load: (route: string) => Promise<unknown>, endMs: number) {
   const unfinished = new Set(routes)
@@ -313,7 +314,7 @@ async function fillWithGroups(address: string): Promise<void> {
       topics: [{ name: names[at]!, partitions }],
     }
     const { topics } = await connection.call(API_KEY.OFFSET_COMMIT, 5, commit)
-    // The commit is repeated after an error, because the coordinator may still be loading.
+    // The offset commit is repeated after an error, because the group coordinator may still be loading its state.
     if (topics[0]!.partitions[0]!.errorCode === 0) at++
     else await sleep(50)
   }

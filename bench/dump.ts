@@ -14,16 +14,17 @@ const TOPIC = 'orders'
 const PARTITIONS = 4
 const BATCH_BYTES = 64 * 1024
 /**
- * The benchmark fails if a result exceeds one of these limits. `growth` is the factor by which the time may grow for
- * ten times the data. `megabytes` is the peak memory of a dump. `perKcat` is the time of a dump divided by the time
- * that kcat needs to read the same topic.
+ * The benchmark of `odradek dump`, which copies topics into files, fails if a result exceeds one of these limits.
+ * `growth` is the factor by which the time may grow for ten times the data. `megabytes` is the command's peak memory.
+ * `perKcat` is the command's running time divided by the time that kcat needs to read the same topic.
  */
 const MAX = { growth: 15, megabytes: 200, perKcat: 1 }
 const LOOK_AT_MEMORY_MS = 10
 
 /**
- * Dumps two topics, one of `megabytes` MB and one a tenth as large. Also reads both topics into a file with `kcat -C`,
- * and loads each dump into a new broker. Exits with 1 if a limit in `MAX` is exceeded.
+ * Copies two topics into files with `odradek dump`. One topic has `megabytes` MB, and the other is a tenth as large.
+ * Also reads both topics into a file with `kcat -C`, and starts a new broker from the files of each topic. Exits with 1
+ * if a limit in `MAX` is exceeded.
  */
 export async function dump({ megabytes, rounds }: Settings): Promise<object> {
   const small = await measure(megabytes / 10, rounds)

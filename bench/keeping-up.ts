@@ -23,8 +23,8 @@ const CONFIG = {
 }
 
 /**
- * Measures how large a compacted log grows while a producer writes to it heavily, first on Odradek and then on Apache
- * Kafka.
+ * Measures how large a compacted log grows while a producer writes to it at a high rate. Odradek is measured first, and
+ * then Apache Kafka.
  */
 export function keepingUp(): Promise<object> {
   return withBoth({ count: 1, config: CONFIG }, async ([ours, theirs]) => {

@@ -1,4 +1,4 @@
-/** Statistics and formatting of results. */
+/** This module computes statistics of benchmark results, and formats the results. */
 
 export function median(values: readonly number[]): number {
   return percentile(values, 50)

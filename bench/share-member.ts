@@ -17,7 +17,10 @@ export class ShareMember {
     this.connection = connection
   }
 
-  /** Writes one batch of empty records, joins the group, and fetches the batch. */
+  /**
+   * Writes one batch of `count` empty records. Returns a member that has joined the share group and fetched this batch,
+   * so that it holds the locks on the records.
+   */
   static async holding(address: string, count: number): Promise<ShareMember> {
     const member = new ShareMember(await Connection.open(address))
     await member.#write(count)

@@ -34,13 +34,16 @@ export interface Row {
 
 type Measured = Pick<Target, 'address' | 'pid'>
 
-/** Runs the load once against one target. `bytesPerRequest` is the amount of data that each request transfers. */
+/**
+ * Runs the load generator once against a broker or a baseline server. `bytesPerRequest` is the amount of data that each
+ * request transfers.
+ */
 async function run(target: Measured, load: Omit<LoadOptions, 'address'>, bytesPerRequest: number): Promise<Row> {
   const before = cpuSeconds(target.pid)
   const result = await runLoad<LoadResult>({ ...load, address: target.address })
   const after = cpuSeconds(target.pid)
   const bytes = result.answers * bytesPerRequest
-  // The server's CPU time includes the warm-up requests, so their bytes are included in the total, too.
+  // The server's CPU time includes the warm-up requests, so the total of transferred bytes must include them too.
   const allGb = (bytes + load.warmUpRequests * bytesPerRequest) / 1e9
   return {
     mbPerSecond: bytes / 1e6 / result.seconds,

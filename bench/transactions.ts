@@ -10,7 +10,7 @@ const TRANSACTIONS = 300
 const RECORDS = 30
 const SOURCE = fileURLToPath(new URL('../../bench/Transactions.java', import.meta.url))
 
-/** Measures small transactions of Apache Kafka's Java client, on this broker and on Apache Kafka in turn. */
+/** Measures small transactions of Apache Kafka's Java client, alternately on Odradek and on Apache Kafka. */
 export function transactions({ rounds }: Settings): Promise<object> {
   return withBoth({ count: 1 }, async (started) => {
     const times = await measure(

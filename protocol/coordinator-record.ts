@@ -26,7 +26,7 @@ export type CoordinatorRecordOf<Types extends CoordinatorRecordTypes> = {
   }
 }[keyof Types]
 
-/** The type of a record that is passed to `encode`. */
+/** The TypeScript type of the records that `encode` accepts. */
 export type CoordinatorRecordInputOf<Types extends CoordinatorRecordTypes> = {
   [Type in keyof Types]: {
     readonly type: Type

@@ -45,9 +45,10 @@ export class Crc32cFolder {
   }
 
   /**
-   * Returns a short buffer that stands in for `bytes` in a CRC-32C. `sofar` is the checksum of the data before `bytes`,
-   * and is merged into the result. The caller must therefore checksum the result with 0xffffffff as the previous
-   * checksum. The next call overwrites the result. `bytes` must be at least 4 bytes longer than the result.
+   * Returns a short buffer that can replace `bytes` as the input of a CRC-32C. `sofar` is the checksum of the data
+   * before `bytes`. It is already merged into the short buffer, so the caller must pass 0xffffffff as the previous
+   * checksum when it checksums that buffer. The next call overwrites the short buffer. `bytes` must be at least 4 bytes
+   * longer than the short buffer.
    */
   shorten(bytes: Buffer, sofar: number): Buffer {
     const memory = this.#memory

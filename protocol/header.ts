@@ -2,7 +2,7 @@ import { apiByKey } from './api/index.ts'
 import { message } from './schema/message.ts'
 import { int16, int32, string } from './schema/types.ts'
 
-/** Headers of requests and responses (protocol guide, "Headers"; KIP-482). */
+/** This file defines the headers of requests and responses (protocol guide, "Headers"; KIP-482). */
 
 /**
  * The header of a request. v0 was only used by ControlledShutdown, and v2 adds tagged fields. The client id keeps its

@@ -8,7 +8,7 @@ export interface ObservedClient {
   readonly clientId: string
   readonly host: string
   readonly listener: string
-  /** Principal of the last request, such as `User:alice`. */
+  /** The principal of the client's most recent request, such as `User:alice`. */
   readonly user: string
   /** Name and version of the client library, if the client has sent them (KIP-511). */
   readonly software: string | null
@@ -19,7 +19,10 @@ export interface ObservedClient {
   readonly requests: number
   /** The number of failed requests and logins. Normal steps of the protocol, such as MEMBER_ID_REQUIRED, do not count. */
   readonly errors: number
-  /** The topics that the client has written, and the topics that it has fetched, each sorted by name. */
+  /**
+   * `writes` lists the topics that the client has produced to, and `reads` lists those that it has fetched from. Both
+   * lists are sorted by name.
+   */
   readonly writes: readonly string[]
   readonly reads: readonly string[]
 }
@@ -29,14 +32,14 @@ export interface ObservedRequests {
   readonly host: string
   readonly apis: readonly {
     readonly api: string
-    /** The API version of the last request. */
+    /** The version of the client's most recent request to this API. */
     readonly version: number
     readonly count: number
     readonly errors: number
     readonly bytes: number
     readonly lastMs: number
   }[]
-  /** The last failed requests, oldest first, each with the first error of its response. */
+  /** The client's most recent failed requests, oldest first. Each entry has the first error in the response. */
   readonly failures: readonly {
     readonly atMs: number
     readonly api: string
@@ -106,7 +109,9 @@ export interface ClientEvidence {
   readonly writes: readonly TopicUse[]
   readonly reads: readonly TopicUse[]
   readonly refusals: readonly Refusal[]
-  /** The time of the client's last Metadata request, which shows that the client had logged in. */
+  /**
+   * The time of the client's most recent Metadata request. Such a request proves that the client had logged in by then.
+   */
   readonly metadataMs?: number | undefined
   /**
    * Describes a client that seems to open a new connection for every write. It is set after a recent series of Produce
@@ -126,9 +131,7 @@ export interface ClientEvidence {
 
 export interface GroupEvidence {
   readonly groupId: string
-  /**
-   * The start of the current period in which the group has had members. A short time without members does not end it.
-   */
+  /** The time since which the group has had members. A short gap without members does not reset this time. */
   readonly activeSinceMs: number
   /** The last time at which a member of the group sent a heartbeat, joined or left. */
   readonly activeMs: number
@@ -139,7 +142,10 @@ export interface GroupEvidence {
    * on the same connection.
    */
   readonly dropouts: readonly { readonly atMs: number; readonly reason: string }[]
-  /** The number of minutes during which the group has rebalanced at least once. */
+  /**
+   * The number of one-minute intervals within the last RECENT_MS milliseconds in which the group has rebalanced at
+   * least once.
+   */
   readonly rebalanceMinutes: number
   readonly lastReason: string | null
   /** The group's committed offsets that have not changed for at least ten minutes (`STALL_MS`). */
@@ -243,11 +249,14 @@ export interface OffsetTrend {
 }
 
 /**
- * Offsets that the broker has sampled over the last minutes. Samples are identified by number: the wall-clock time of
- * the sample divided by TREND_STEP_MS.
+ * The offsets that the broker has sampled over the past five minutes. Each sample has a number, which is its wall-clock
+ * time divided by TREND_STEP_MS.
  */
 export interface Trends {
-  /** The sequence numbers of the oldest and the newest sample, or null if the broker has no samples. */
+  /**
+   * The numbers of the oldest and the newest sample, or null if the broker has no samples. A sample's number is its
+   * wall-clock time divided by TREND_STEP_MS.
+   */
   readonly samples: { readonly first: number; readonly last: number } | null
   readonly offsets: readonly OffsetTrend[]
 }

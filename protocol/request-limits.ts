@@ -17,7 +17,10 @@ export const REQUEST_LIMITS = {
    * memory that is needed when a topic's name is copied once for each partition.
    */
   elementTextBytes: 1024 * MIB,
-  /** The maximum size of a response that is built incrementally because its request has many array elements. */
+  /**
+   * The broker builds a response incrementally if its request has many array elements. This is the maximum size of such
+   * a response.
+   */
   responseBytes: 128 * MIB,
   /** The maximum total size of the batches of one Produce request after decompression. */
   decompressedBytes: 4096 * MIB,
@@ -42,8 +45,14 @@ export const BROKER_LIMITS = {
   elements: 2_000_000,
   /** The maximum total size of the responses that are being built incrementally. */
   responseBytes: 256 * MIB,
-  /** Once this many bytes of batches have been validated in one turn of the event loop, further batches wait. */
+  /**
+   * Once this many bytes of batches have been validated in one iteration of the event loop, further batches wait for a
+   * later iteration.
+   */
   turnBytes: 16 * MIB,
-  /** Once batch validation has taken this long in one turn of the event loop, further batches wait. */
+  /**
+   * Once batch validation has taken this long in one iteration of the event loop, further batches wait for a later
+   * iteration.
+   */
   turnMs: 25,
 } as const

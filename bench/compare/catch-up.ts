@@ -33,7 +33,10 @@ export const catchUp: Workload = {
   },
 }
 
-/** Reassigns all partitions of the run's topic, and returns the time until exactly these replicas are in sync. */
+/**
+ * Reassigns every partition of `topic` to the nodes in `replicas`. Returns the time until exactly those nodes are the
+ * in-sync replicas.
+ */
 async function reassign({ contender, topic }: Run, replicas: number[]): Promise<{ seconds: number }> {
   const connection = await Connection.open(contender.bootstrap[0]!)
   try {

@@ -5,11 +5,11 @@ import { cpuSeconds, jitSeconds, residentMiB } from '../child.ts'
 export interface Contender {
   readonly bootstrap: readonly string[]
   readonly tlsBootstrap?: string | undefined
-  /** The processes of all nodes. */
+  /** The process ids of all nodes of this broker or cluster. */
   readonly all: readonly { readonly pid: number }[]
 }
 
-/** The values that one run has measured, keyed by their unit. */
+/** The results of one measurement, keyed by their unit, such as "MB/s". */
 export type Figures = Readonly<Record<string, number>>
 
 const QUIET_MS = 100

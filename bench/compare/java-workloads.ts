@@ -108,8 +108,8 @@ export async function startFromEarliest(address: string, groupId: string): Promi
 export const javaLatency = (...config: string[]): Workload => ({
   partitions: 1,
   share: 0.01,
-  // If a workload defines `prepare`, all its rounds share one topic. This empty function exists only for that effect:
-  // the rounds write too little to need a topic each.
+  // This function is empty, but its presence makes all rounds of the workload share one topic. The rounds write too
+  // little to need a topic each.
   prepare: async () => {},
   async measure({ contender, java, files, settings, topic }) {
     const perSecond = 1000

@@ -18,7 +18,7 @@ export async function rebalanceMs(address: string, groupId: string, count: numbe
   const [first, ...others] = members
   await until(TIMEOUT_MS, 'the group had no coordinator', () => first!.askForId(), Boolean)
   // One member creates the group before the measurement starts. A group's very first rebalance cannot be measured,
-  // because it does not wait for members that have an id but have not joined yet.
+  // because in that rebalance the coordinator does not wait for members that have an id but have not joined yet.
   await first!.rebalance(REBALANCES)
   for (const member of others) await member.askForId()
   const times: number[] = []

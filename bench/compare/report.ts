@@ -36,7 +36,9 @@ export function summarize(rounds: readonly (readonly Figures[])[]): Summary {
 export const tableRows = (name: string, summary: Summary): string[] =>
   Object.entries(summary).map(([unit, cells], at) => `| ${[at === 0 ? name : '', unit, ...cells].join(' | ')} |`)
 
-/** Returns the lines above the rows of the table, which say how and where the rows were measured. */
+/**
+ * Returns the Markdown that precedes the rows in the table of results. It says how and where the results were measured.
+ */
 function headOf({ rounds, megabytes, seconds }: Settings): string {
   const machine = `${availableParallelism()} CPUs (${cpus()[0]?.model}), ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}`
   return [
@@ -75,7 +77,7 @@ export class ResultTable {
     return this.#rows.has(name)
   }
 
-  /** Adds or replaces a row, and writes the page. */
+  /** Adds or replaces a row, and writes the updated table to docs/performance.md. */
   write(name: string, summary: Summary): void {
     this.#rows.set(name, tableRows(name, summary).join('\n'))
     const text = [this.#head, ...this.#names.flatMap((each) => this.#rows.get(each) ?? [])].join('\n')

@@ -1,4 +1,4 @@
-// The rows of the comparison table.
+// Lists the measurements that compare Odradek with other brokers. Each is one row of the table in docs/performance.md.
 
 import { Connection } from '../connection.ts'
 import { BATCH_BYTES, fillForFetch, PARTITIONS, type Row as Rates, runFetch, runProduce } from '../throughput.ts'

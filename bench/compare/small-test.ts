@@ -19,8 +19,8 @@ async function start(): Promise<{ address: string; stop(): Promise<unknown> }> {
 }
 
 async function consume(kafka: kafkajs.Kafka): Promise<number> {
-  // The Fetch wait is short, because a consumer disconnects only after its last Fetch has returned. The default wait of
-  // 5 s would dominate the result.
+  // `maxWaitTimeInMs` is small, because a consumer disconnects only after its pending Fetch has returned. The default
+  // of 5 s would dominate the result.
   const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 10 })
   await consumer.connect()
   await consumer.subscribe({ topic: TOPIC, fromBeginning: true })

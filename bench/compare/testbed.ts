@@ -30,7 +30,10 @@ const PAIRS = {
 export type PairName = keyof typeof PAIRS
 type ContendersOf<Name extends PairName> = Awaited<ReturnType<(typeof PAIRS)[Name]>>['contenders']
 
-/** The loads that a pair of brokers gets before its first measurement, so that the JVM and V8 compile their hot code. */
+/**
+ * The workloads that run on a pair of brokers before its first measurement, so that the JVM and V8 compile the brokers'
+ * hot code.
+ */
 const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
   'one node': [manySmallRequests, manyOldFetches],
   'three nodes': [manySmallRequests],
@@ -41,7 +44,7 @@ const WARM_UPS: Partial<Record<PairName, readonly Workload[]>> = {
  */
 const MAX_FAILED_STARTS = 2
 
-/** A row of the comparison table. */
+/** One measurement of Odradek and another broker. Its results form one row of the comparison table. */
 export interface Row {
   readonly name: string
   /**

@@ -18,7 +18,7 @@ const JAVA_BATCH_BYTES = 16 * 1024
  * partition only after its pending Fetch has returned, which takes up to 500 ms.
  */
 const FOLLOWER_START_MS = 1500
-/** The time after the deletion of a topic at which Odradek and Apache Kafka begin to remove the topic's files. */
+/** How long after a topic is deleted Odradek and Apache Kafka begin to remove its files. */
 const DELETION_MS = 150
 const SERVED_WITHIN_MS = 300_000
 
@@ -149,7 +149,7 @@ export const filledRecords = ({ bytes }: Run, partitions: number): number =>
   Math.ceil(bytes / RECORD_BYTES / requestRecords(partitions)) * requestRecords(partitions)
 
 /**
- * Writes at least `bytes` bytes to the run's topic, in batches like those of a Java producer. Returns the number of
+ * Writes at least `run.bytes` bytes to `run.topic`, in batches like those of a Java producer. Returns the number of
  * records written.
  */
 export async function fill(run: Run, partitions: number): Promise<number> {

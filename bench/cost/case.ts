@@ -18,8 +18,8 @@ export interface CostCase {
   prepare?(broker: StartedBroker): Promise<unknown>
   readonly load: Load
   /**
-   * If true, the broker is restarted after the load, and its stalls in the first two seconds after the restart are also
-   * measured.
+   * If true, the broker is restarted after it has handled the expensive input. The benchmark then also measures how
+   * long the broker keeps a client waiting in the first two seconds after the restart.
    */
   readonly restarts?: boolean
 }

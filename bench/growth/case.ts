@@ -9,8 +9,8 @@ export interface GrowthCase {
    */
   readonly limit: { ratio: number } | { stallMs: number }
   /**
-   * If true, the case first runs unmeasured at the larger size. Otherwise V8's compile time would be added to the cost
-   * at the smaller size, and the cost would seem to grow more slowly than it does.
+   * If true, the case first runs at the larger of its two sizes without being measured. Otherwise V8's compile time
+   * would be added to the cost at the smaller size, and the cost would seem to grow more slowly than it does.
    */
   readonly warmsUp?: boolean
   /** Runs the measured operation on an input of size `n`, and returns its cost in milliseconds. */

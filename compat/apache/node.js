@@ -17,8 +17,8 @@ const STOP_DEADLINE_MS = 30_000
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required;'
 
 /**
- * For each program: the command that formats its storage, the command that starts it, and the output that it prints
- * when it is ready.
+ * Describes how to run Odradek and Apache Kafka. Each entry has the command that formats the storage, the command that
+ * starts the node, and the output that the node prints when it is ready.
  */
 export const PROGRAMS = {
   apache: {
@@ -112,7 +112,7 @@ export class SharedNode {
     })
   }
 
-  /** Stops the program with SIGTERM, and throws if it does not shut down cleanly. */
+  /** Stops the running broker with SIGTERM, and throws if it does not shut down cleanly. */
   async stop() {
     const child = this.#child
     if (!child || child.exitCode !== null) return

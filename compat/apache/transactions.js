@@ -14,7 +14,10 @@ const CONFIG = {
   'transaction.state.log.replication.factor': '2',
 }
 const APACHE = 2
-/** The roles of the two nodes, keyed by the program that runs the controller. */
+/**
+ * The process roles of the cluster's Odradek node and its Apache Kafka node. The key says which of the two is the
+ * controller.
+ */
 const ROLES = {
   Odradek: [['broker', 'controller'], ['broker']],
   'Apache Kafka': [['broker'], ['broker', 'controller']],

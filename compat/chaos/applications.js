@@ -28,8 +28,9 @@ const EXPECT = ['--kill-app', '--expect', 'orders:invoices']
 const EXACTLY_ONCE = [...EXPECT, '--exactly-once']
 
 /**
- * The deliberate bugs of the sample applications. Each entry has the argument that turns the bug on, the verdict that
- * `odradek chaos` must give for it, and the client libraries whose application has the bug.
+ * The deliberate bugs of the sample applications. Each entry has the argument that turns the bug on, the kind of
+ * problem that `odradek chaos` must report for it (the verdict), and the client libraries whose application has the
+ * bug.
  */
 export const BUGS = [
   { bug: 'acks-1', title: 'acks=1', verdict: 'lost', clients: ['kafkajs', 'Java', 'librdkafka'], flags: [] },

@@ -46,8 +46,8 @@ function chaos(args, { env = {} } = {}) {
 }
 
 /**
- * Runs a sample application under `odradek chaos` with one seed. Asserts that the verdicts agree with the application's
- * own event log, and resolves with the report.
+ * Runs a sample application under `odradek chaos` with one seed. Asserts that the problems that the command reports
+ * agree with the application's own event log, and resolves with the report.
  */
 async function runShop(command, flags, seed, kinds) {
   const dir = mkdtempSync(join(tmpdir(), 'odradek-chaos-'))

@@ -1,4 +1,4 @@
-// Scenarios that need only the protocol, and so also pass against Apache Kafka.
+// These scenarios for the web console use only the Kafka protocol, so they also pass against Apache Kafka.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -9,7 +9,10 @@ import { startProgram } from './program.js'
 const LOOKS = { light: ['light', DESKTOP], dark: ['dark', DESKTOP], phone: ['light', PHONE] }
 const SEND_MS = 50
 
-/** Produces with acks=1 until the signal is aborted, so that a leader that is cut off loses records. */
+/**
+ * Produces with acks=1 until `signal` is aborted. With acks=1, acknowledged records are lost when their leader is cut
+ * off from the other nodes.
+ */
 async function produceCarelessly(bootstrap, signal) {
   const kafka = new kafkajs.Kafka({
     clientId: 'shop',

@@ -6,7 +6,7 @@ import { PAGES } from './pages.js'
 /** The time within which a page must show what has happened to the cluster. */
 const SHOWN_WITHIN_MS = 10_000
 
-/** Declares the scenario, given a browser tab and the URL of the cluster's console. */
+/** Declares the outage scenario. It uses the given browser tab and the URL of the cluster's web console. */
 export function outage({ tab, url }) {
   const { page, button, rows, sees } = tab
   const stateLine = page.locator('.state-line')

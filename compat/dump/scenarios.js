@@ -1,5 +1,5 @@
-// Tests that a cluster that has loaded a dump looks the same to clients as the cluster that was dumped. Incident.java
-// writes the test data to the cluster that is dumped.
+// Tests `odradek dump`, which copies the data of a cluster into files. A new cluster that has loaded these files must
+// look the same to clients as the source cluster. Incident.java writes the test data to the source cluster.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
@@ -103,7 +103,8 @@ scenario(
       await java('Incident', 'fill', source.bootstrapServers, String(ORDER_ID))
       const expected = await recordsAt(source.bootstrapServers)
       const resumed = await java('Incident', 'resume', source.bootstrapServers)
-      // Make the dump depend on node 2: it becomes the leader of the largest topic, and is the only bootstrap server.
+      // Make `odradek dump` depend on node 2. That node becomes the leader of the largest topic, and it is the only
+      // bootstrap server.
       for (const partition of PARTITIONS) await source.moveLeader('truncated', partition, 2)
       const args = ['--rate', '100K', '--schema-registry', source.schemaRegistryUrl]
       const dumping = dump(source.node(2).bootstrapServers, 'odradek', ...args)

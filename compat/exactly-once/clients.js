@@ -37,7 +37,7 @@ export class Transformer {
     this.#options = { command: COMMANDS[client], args: ['transform', bootstrap.join()] }
   }
 
-  /** Number of committed transactions. */
+  /** The number of transactions that the client has reported as committed. */
   get committed() {
     return this.#committedBefore + (this.#program?.stdout.match(LINES)?.length ?? 0)
   }

@@ -114,7 +114,9 @@ async function killAround(transformer, nodes, random) {
   return `killed the client ${clients} times and brokers ${killed.length - clients} times in ${seconds.toFixed(1)} s`
 }
 
-/** Returns the records of each partition. Fails if an acknowledged record is missing or duplicated. */
+/**
+ * Returns the records of each partition of the input topic. Fails if an acknowledged record is missing or duplicated.
+ */
 async function readInput(cluster, ledger) {
   const input = []
   for (let partition = 0; partition < PARTITIONS; partition++) {
@@ -141,8 +143,8 @@ async function commitsReach(brokers, input) {
 }
 
 /**
- * Appends the value `end` to each partition. Returns the number of earlier records, including the records of aborted
- * transactions.
+ * Appends a record with the value `end` to each partition of the output topic. Returns the number of records that the
+ * topic had before, including the records of aborted transactions.
  */
 async function endOutput(cluster) {
   let written = 0
@@ -154,7 +156,7 @@ async function endOutput(cluster) {
   return written
 }
 
-/** Fails unless the output has each record of the input once, in the same order. */
+/** Fails unless the output partition has each record of the input partition exactly once, and in the same order. */
 function compare(partition, input, output) {
   const wrong = input.findIndex(({ offset, value }, i) => {
     return output[i]?.offset !== offset || output[i].value !== value.toUpperCase()

@@ -75,7 +75,7 @@ class Queue {
     await eventually(what, () => seen().every((found) => found.join() === counts.join()), STEP_MS)
   }
 
-  /** Writes records until each running worker has received at least one record. */
+  /** Writes records until each running share consumer has received at least one record. */
   async untilAllWork() {
     const from = this.#written
     const works = (workers, worker) =>
@@ -106,7 +106,7 @@ class Queue {
     await eventually(() => `the groups have a lag: ${JSON.stringify(seen)}`, hasNoLag, STEP_MS)
   }
 
-  /** Returns the epochs and members of the groups. */
+  /** Returns the epoch and the members of each share group. */
   describe() {
     const request = { groupIds: this.groups.map(({ groupId }) => groupId), includeAuthorizedOperations: false }
     const describe = async () => {

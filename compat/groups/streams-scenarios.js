@@ -203,7 +203,8 @@ if (process.argv.includes('Streams moves'))
     MIXED,
     async (application) => {
       const { cluster, nodes } = application
-      // Task offsets are not compared: the coordinator keeps them only in memory, so a move loses them.
+      // Task offsets are not compared. The coordinator keeps them only in memory, so they are lost when another node
+      // becomes the coordinator.
       const stateOf = ({ members, ...group }) => ({
         ...group,
         members: new Map(members.map(({ taskOffsets: _, taskEndOffsets: __, ...member }) => [member.memberId, member])),
@@ -212,7 +213,8 @@ if (process.argv.includes('Streams moves'))
         const before = await application.settle(...instances)
         await moveLeader(cluster, nodes, OFFSETS, nodeId)
         await application.settle(...instances)
-        // If the new coordinator had misread the stored state, it would start a rebalance at one of these heartbeats.
+        // Wait for three heartbeats. If the new coordinator had misread the stored state, it would start a rebalance at
+        // one of them.
         await sleep(3 * HEARTBEAT_MS)
         assert.deepEqual(stateOf(await application.settle(...instances)), stateOf(before))
       }

@@ -14,7 +14,7 @@ const actionOf = ({ value, count }) =>
     .slice(0, count + 1)
     .at(-1)
 
-/** The workers of one share group. The group is named after the client library that they use. */
+/** The consumer processes ("workers") of one share group. The group is named after the client library that they use. */
 export class Workers {
   all = []
   #resumed = new Map()
@@ -28,7 +28,10 @@ export class Workers {
     this.all.push(new Program({ command: this.command }))
   }
 
-  /** Returns the deliveries of a value, or of all values, as `{ worker, value, count, offset }` by ascending count. */
+  /**
+   * Returns the deliveries of the record whose value is `wanted`, or of all records if `wanted` is omitted. Each
+   * delivery is `{ worker, value, count, offset }`, and the list is sorted by delivery count.
+   */
   deliveries(wanted) {
     const all = this.all.flatMap((worker) =>
       worker.stdout
@@ -40,7 +43,7 @@ export class Workers {
     return all.filter(({ value }) => value === (wanted ?? value)).sort((one, other) => one.count - other.count)
   }
 
-  /** Lets each worker that is holding a record accept it and continue. */
+  /** Tells each share consumer that is holding an unacknowledged record to accept the record and continue. */
   resume() {
     for (const worker of this.all.filter(({ child }) => !child.killed)) {
       const holds = this.deliveries().filter((one) => one.worker === worker && actionOf(one) === 'hold').length

@@ -60,7 +60,7 @@ for (const client of Object.keys(CLIENTS)) {
   })
 }
 
-// These tests use fixed ports, so they run in their own network namespace.
+// The tests of Confluent's package use fixed ports, so they run in their own network namespace.
 slowScenario('the tests that ship in @confluentinc/schemaregistry pass', async ({ note }) => {
   await exec('unshare', ['-rn', 'ip', 'link', 'set', 'lo', 'up']).catch(() => {
     throw new Skip('needs unshare and ip, and the right to create a network namespace')

@@ -73,8 +73,8 @@ for (const [name, program] of Object.entries(PROGRAMS)) {
       valueEncoding ? value : Buffer.from(value).toString('base64'),
     )
     assert.deepEqual(await ask(cases.map((each, index) => ({ ...each, bytes: written[index] }))), values)
-    // Protobuf cases are also compared by their bytes. Python decodes with the class that it is given, so it would not
-    // notice a wrong message index.
+    // Protobuf cases are also compared by their bytes. The Python client decodes a value as the message type that its
+    // caller names, so it would not notice if the value's prefix (the message index) named a different type.
     const protobuf = (all) => all.filter((_, index) => cases[index].type === 'PROTOBUF')
     assert.deepEqual(
       protobuf(written),

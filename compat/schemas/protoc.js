@@ -36,7 +36,8 @@ export function checkFile(name, text, imports = {}) {
       schema: imports[subject],
     }))
   const { file, registry } = compile(name, text, imports)
-  // protoc gives a method with empty braces an empty `options` object, which the comparison ignores.
+  // If an RPC method is declared with empty braces, protoc gives it an empty `options` object. The comparison ignores
+  // that object.
   const jsonOf = (descriptor) =>
     JSON.parse(
       JSON.stringify({ ...toJson(FileDescriptorProtoSchema, descriptor, { registry }), name }).replaceAll(

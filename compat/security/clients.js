@@ -25,7 +25,7 @@ const keysUrl = pathToFileURL(ca.write('jwks.json', JSON.stringify({ keys }))).h
 const CLAIMS = { sub: 'alice', iss: 'issuer', aud: 'kafka', scope: 'all' }
 const withTimes = (token) => token.setIssuedAt().setExpirationTime('1h')
 
-/** Returns a signed token, and the URL of a file from which the Java client reads it. */
+/** Returns a signed JWT, and the URL of a file from which the Java client reads it. */
 async function signed(name, { privateKey }) {
   const jwt = await withTimes(new SignJWT(CLAIMS)).setProtectedHeader({ alg: 'ES256', kid: 'key' }).sign(privateKey)
   return { jwt, tokenUrl: pathToFileURL(ca.write(name, jwt)).href }
@@ -112,8 +112,8 @@ function javaProperties({ server, ca: trusted, identity, user, password, jwt, to
 const withJava = async (clients) => (await java('Login', ...clients.map(javaProperties))).trim().split('\n')
 
 /**
- * Returns the client configurations by name. `outcome` is the result that the Java client must get. For the other
- * clients any error counts as `refused`.
+ * Returns the client configurations by name. `outcome` is what the Java client must report: `read`, or the name of an
+ * exception. Where it names an exception, the other clients may fail with any error.
  */
 function clientsOf({ bootstrap, saslBootstrap }) {
   const ssl = { server: bootstrap, ca: ca.trustStore, outcome: 'read' }

@@ -154,8 +154,8 @@ function logsIn(broker, username) {
 }
 
 /**
- * Starts one node with a listener for each store and each client. Returns the certificates that the listeners present,
- * and the clients that they accept.
+ * Starts one node, with a listener for each key store and a listener for each client certificate. Returns the
+ * certificates that the listeners present, and the clients that they accept.
  */
 async function observe(program, stores, clients, common) {
   const all = [...Object.values(stores), ...Object.values(clients).map(({ settings }) => settings)]

@@ -5,8 +5,8 @@
 const STACK_TRACE = /^.*\n(?:\t(?:at |\.\.\. ).*\n|Caused by: .*\n)+\n?/gm
 const HELP_TEXT = /^(?:Option +Description|Usage of )[\s\S]*/m
 /**
- * Matches the lines that Odradek's tools print where Apache Kafka's tools write to their log. That log is switched off
- * in these tests, so the lines are left out of the comparison.
+ * Matches messages that Odradek's tools print but Apache Kafka's tools only write to their log. That log is switched
+ * off in these tests, so the messages are left out of the comparison.
  */
 const LOG_LINE = /^(?:ERROR |Waiting up to |Topic \S+, partition \d+: ).*\n/gm
 const ADVERTISEMENT = /^The consumer rebalance protocol \(KIP-848\) is production-ready.*\n/m

@@ -1,7 +1,7 @@
 import { message } from '../schema/message.ts'
 import { int16, int32, string, uuid } from '../schema/types.ts'
 
-/** RemoveRaftVoter removes a voter from the quorum (KIP-853). */
+/** RemoveRaftVoter removes a voter from the metadata quorum (KIP-853). */
 
 export const RemoveRaftVoterRequest = message(
   'RemoveRaftVoterRequest',

@@ -9,8 +9,8 @@ export type Magic = 0 | 1 | 2
 export interface Decoding {
   readonly magic: Magic
   /**
-   * If true, data that the Java client cannot read is refused, even if our decoders can read it. Records from a
-   * producer are read strictly. Stored records are not, since earlier releases have accepted such data.
+   * If true, data that the Java client cannot read is refused, even if Odradek's decoders can read it. Records from a
+   * producer are read strictly. Stored records are not, because earlier releases of Odradek accepted such data.
    */
   readonly strict: boolean
 }

@@ -66,7 +66,8 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
   // Strict mode must count the empty members (concatenated gzip streams), but Node's zlib does not report where a
   // member ends. So zlib is not used for data that may contain an empty member.
   if (strict && data.includes(AFTER_EMPTY_MEMBER)) return yield* inflateInPieces(data, strict)
-  // The buffer is taken out while the caller uses it, because other data may be decompressed in the meantime.
+  // The reusable buffer is removed from `idleOutput` while the caller reads from it, because other data may be
+  // decompressed in the meantime.
   const output = idleOutput ?? Buffer.allocUnsafeSlow(PIECE_BYTES)
   idleOutput = undefined
   try {
@@ -78,7 +79,10 @@ export function* gzipPieces(data: Buffer, strict: boolean): Generator<Buffer, vo
   }
 }
 
-/** Returns the decompressed size of the last member, which the last 4 bytes of gzip data declare. */
+/**
+ * Returns the decompressed size that the last 4 bytes of gzip data declare. If the data consists of several
+ * concatenated streams, this size covers only the final stream.
+ */
 function declaredBytes(data: Buffer): number {
   if (data.length < HEADER.length + TRAILER_BYTES) throw undecodable('gzip', 'truncated member')
   return data.readUInt32LE(data.length - 4)
@@ -95,7 +99,8 @@ function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
   const stream = reusedStream
   if (typeof stream._handle?.writeSync !== 'function' || stream._writeState === undefined) return undefined
   stream.reset()
-  // With room for one byte more than declared, zlib reaches the end of the data, and checks the checksum there.
+  // The output has room for one byte more than the size in the gzip trailer. zlib therefore reads to the end of the
+  // data, where it verifies the checksum.
   stream._handle.writeSync(constants.Z_FINISH, data, 0, data.length, output, 0, declared + 1)
   const [unusedOutput, unusedInput] = stream._writeState
   return !stream.destroyed && unusedOutput === 1 && unusedInput === 0 ? output.subarray(0, declared) : undefined
@@ -106,7 +111,8 @@ function inflateInto(output: Buffer, data: Buffer): Buffer | undefined {
  * MAX_BYTES_AT_ONCE, or if the output does not fit in the buffer that was allocated for the declared size.
  */
 function inflateAtOnce(data: Buffer): Buffer | undefined {
-  // The declared size is only a hint, but it usually lets zlib allocate a single buffer of the right size.
+  // The size that the gzip trailer declares may be wrong, but it usually lets zlib allocate a single buffer of the
+  // right size.
   const declared = Math.min(declaredBytes(data), data.length * MAX_EXPANSION)
   if (declared > MAX_BYTES_AT_ONCE) return undefined
   const chunkSize = Math.max(declared + 1, MIN_CHUNK_BYTES)

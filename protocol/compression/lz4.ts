@@ -16,7 +16,7 @@ interface Lz4Package {
 const FRAME_MAGIC = 0x184d2204
 const SIZE_PREFIX_BYTES = 4
 const BLOCK_BYTES = 64 * 1024
-/** The flags of the frames that we write: version 1, independent blocks, no checksums and no content size. */
+/** The flags of the LZ4 frames that Odradek writes: version 1, independent blocks, no checksums and no content size. */
 const FLAGS = 0x60
 /** Declares in the frame header that a block has at most 64 KiB. */
 const BLOCK_DESCRIPTOR = 0x40
@@ -24,8 +24,9 @@ const STORED_BLOCK = 0x80000000
 /** A block decompresses to at most 255 times its size, as each byte of a match length stands for up to 255 bytes. */
 const MAX_EXPANSION = 255
 /**
- * A margin that is added to the upper bound for a block's decompressed size. It is needed because LZ4 stores the first
- * part of each length in a separate token byte, which the ratio of 255 to 1 does not account for.
+ * The upper bound for a block's decompressed size is 255 times its compressed size, plus this margin. The margin is
+ * needed because LZ4 stores the first part of each length in a separate token byte, which the factor does not account
+ * for.
  */
 const EXPANSION_SLACK = 64
 const MATCH_OFFSET_BYTES = 2
@@ -96,9 +97,9 @@ function measure(block: Buffer): BlockLayout {
 }
 
 /**
- * Throws if an LZ4 block has a match (a copy of earlier output) too close to its end. The reference library liblz4
- * relies on the format's rules for this, but the npm packages accept such blocks. As in liblz4, the start of the last
- * match is compared with the maximum block size, not with the block's actual size.
+ * Throws if an LZ4 block has a match (a copy of earlier output) too close to its end. The format forbids such blocks,
+ * and the reference library liblz4 relies on that rule, but the npm packages accept them. As in liblz4, the start of
+ * the last match is compared with the maximum block size, not with the block's actual size.
  */
 function checkBlockEnd(block: Buffer, maxBytes: number): void {
   const { size, lastMatch } = measure(block)
@@ -225,7 +226,8 @@ function readFrameHeader(data: Buffer, magic: Magic): FrameHeader {
   if (sizeId < 4) throw undecodable('lz4', `unknown block size id ${sizeId}`)
   const descriptorEnd = (flags & FLAG_CONTENT_SIZE) === 0 ? 6 : 14
   if (data.length <= descriptorEnd) throw undecodable('lz4', 'truncated frame header')
-  // The header checksum is not verified for magic 0, where some clients write a wrong checksum: see Lz4Encoder.
+  // The header checksum is not verified for record format 0, because some clients compute it wrongly in that format.
+  // The constructor of Lz4Encoder explains why.
   if (magic !== 0 && data[descriptorEnd] !== headerChecksum(data, 4, descriptorEnd)) {
     throw undecodable('lz4', 'wrong header checksum')
   }

@@ -62,7 +62,10 @@ export function loadPackage<T>(codec: string, packageName: string, fallback?: Fa
   return found
 }
 
-/** Adds the package to `missingPackages`, and returns the error for the client. */
+/**
+ * Records in `missingPackages` that a codec's npm package could not be loaded, and returns the error to send to the
+ * client.
+ */
 export function failedToLoad(codec: string, packageName: string, cause: unknown): Error {
   if (!missing.some((one) => one.packageName === packageName)) missing.push({ codec, packageName, fallback: undefined })
   return unavailable(codec, packageName, cause)

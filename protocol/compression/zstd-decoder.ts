@@ -133,8 +133,8 @@ class Decoder {
 export function* zstdPieces(data: Buffer, strict: boolean): Generator<Buffer, void, void> {
   let skipped = canDecodeNatively(data) ? yield* nativePieces(data, strict) : 0
   if (skipped === undefined) return
-  // The WebAssembly decoder also retries data that the native decoder has refused, so that all versions of Node accept
-  // the same data. Output that the native decoder has already yielded is skipped.
+  // If the native decoder has refused the data, the WebAssembly decoder tries it again, so that all versions of Node
+  // accept the same data. Output that the native decoder has already yielded is skipped.
   for (const piece of wasmPieces(data, strict)) {
     yield piece.subarray(skipped)
     skipped = Math.max(0, skipped - piece.length)

@@ -1,4 +1,5 @@
-// The layout of a zstd frame (RFC 8878), and the limits that the native and the WebAssembly zstd decoder share.
+// This file describes the layout of a zstd frame (RFC 8878). It also defines the limits that apply to both the native
+// zstd decoder and the WebAssembly one.
 
 /** The maximum number of decompressed bytes that one call into libzstd returns. */
 export const PIECE_BYTES = 1024 * 1024
@@ -7,9 +8,9 @@ export const PIECE_BYTES = 1024 * 1024
  * output buffers, libzstd needs no extra buffer for earlier output (the window).
  */
 export const INPUT_BYTES = 1024 * 1024
-/** A decoder is discarded instead of reused if a frame has made its memory grow beyond this size. */
+/** A decoder is discarded instead of reused if its memory has grown beyond this size while it decoded a frame. */
 export const KEEP_MEMORY_BYTES = 32 * 1024 * 1024
-/** The Java client decompresses into a buffer of this size. */
+/** Apache Kafka's Java client decompresses zstd data into a buffer of this size. */
 const JAVA_BUFFER_BYTES = 16 * 1024
 
 const FRAME_MAGIC = 0xfd2fb528

@@ -59,8 +59,8 @@ export function decodeControlRecord(type: number, value: Buffer): ControlRecord 
   const version = reader.int16()
   if (version < 0) throw new DecodeError(`control record: invalid version ${version}`)
   // Only a transaction marker has its version before the message. In all other control records the version is the first
-  // field of the message, so it is read again. An unknown newer version is decoded as the newest known one, because new
-  // versions may only append fields.
+  // field of the message, so the reader goes back to the start. A version that is newer than any known version is
+  // decoded as the newest known one, because new versions may only append fields.
   if (!isMarker(type)) reader.position = 0
   return {
     type: type as ControlType,

@@ -28,9 +28,8 @@ export const ConsumerGroupMemberMetadataValue = message(
     subscribedTopicRegex: string.nullable(),
     rebalanceTimeoutMs: int32.default(-1),
     serverAssignor: string.nullable(),
-    // A null in this field must be written explicitly, because Apache Kafka treats the member as a classic member if
-    // the tag is absent. A tagged field that equals its default is not written, so null must not be this field's
-    // default.
+    // This field's default must not be null. The encoder omits a tagged field that equals its default, and Apache Kafka
+    // treats the member as a classic member if this field is omitted. A null must therefore be written explicitly.
     classicMemberMetadata: struct({
       sessionTimeoutMs: int32,
       supportedProtocols: array({ name: string, metadata: bytes }),

@@ -1,7 +1,10 @@
 import { message } from '../schema/message.ts'
 import { int32, int64 } from '../schema/types.ts'
 
-/** This record fences a broker. Only old metadata versions write it, but it is still applied when a log contains it. */
+/**
+ * This record fences a broker. Controllers write it only at old levels of metadata.version, but it is still applied
+ * when a log contains it.
+ */
 
 export const FenceBrokerRecord = message(
   'FenceBrokerRecord',

@@ -1,7 +1,10 @@
 import { message } from '../schema/message.ts'
 import { string } from '../schema/types.ts'
 
-/** Begins a transaction: the following records take effect together (KIP-868). */
+/**
+ * Begins a transaction in the metadata log. The records between this one and EndTransactionRecord take effect together
+ * (KIP-868).
+ */
 
 export const BeginTransactionRecord = message(
   'BeginTransactionRecord',

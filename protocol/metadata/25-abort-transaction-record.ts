@@ -1,7 +1,9 @@
 import { message } from '../schema/message.ts'
 import { string } from '../schema/types.ts'
 
-/** Discards the records since BeginTransactionRecord (KIP-868). */
+/**
+ * Aborts a transaction in the metadata log, so that the records since BeginTransactionRecord are discarded (KIP-868).
+ */
 
 export const AbortTransactionRecord = message(
   'AbortTransactionRecord',

@@ -80,7 +80,7 @@ export type MetadataRecord = {
   }
 }[MetadataRecordType]
 
-/** The type of a record that is passed to `encodeMetadataRecord`. */
+/** The TypeScript type of the records that `encodeMetadataRecord` accepts. */
 export type MetadataRecordInput = {
   [Type in MetadataRecordType]: {
     readonly type: Type

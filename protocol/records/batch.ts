@@ -67,9 +67,9 @@ export function addToSequence(sequence: number, increment: number): number {
  */
 export class BatchView {
   readonly buffer: Buffer
-  /** Position of the entry in the buffer. */
+  /** The position in `buffer` at which the batch or legacy message begins. */
   readonly start: number
-  /** Size of the entry, including its offset and size fields. */
+  /** The size of the batch or legacy message, including its offset and size fields. */
   readonly sizeInBytes: number
 
   constructor(buffer: Buffer, start: number, sizeInBytes: number) {
@@ -92,7 +92,7 @@ export class BatchView {
     return this.start + this.sizeInBytes
   }
 
-  /** The whole entry; shares memory with `buffer`. */
+  /** All bytes of the batch or legacy message. The result shares memory with `buffer`. */
   get bytes(): Buffer {
     const isAll = this.start === 0 && this.sizeInBytes === this.buffer.length
     return isAll ? this.buffer : this.buffer.subarray(this.start, this.end)

@@ -13,7 +13,10 @@ const RECORD_COST_BYTES = 256
  */
 const MAX_BATCH_COST_BYTES = 64 * 1024 * 1024
 
-/** The number of bytes that a Fetch may still convert. The conversion ends after the batch that uses them up. */
+/**
+ * The number of bytes of records that may still be converted to a legacy format for one Fetch request. The batch that
+ * exhausts this budget is still converted, but no later batch is.
+ */
 export interface ConversionBudget {
   bytes: number
 }

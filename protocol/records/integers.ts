@@ -45,8 +45,8 @@ export function writeInt64(buffer: Buffer, value: Int64, at: number): void {
     writeInt32(buffer, value, at + 4)
     return
   }
-  // The value is capped at the largest int64, because readInt64 rounds values close to it up to 2^63, which does not
-  // fit.
+  // The value is capped at the largest int64. `readInt64` rounds the very largest int64 values up to 2^63, and that
+  // number does not fit in an int64.
   const exact = BigInt(value)
   buffer.writeBigInt64BE(exact > MAX_INT64 ? MAX_INT64 : exact, at)
 }

@@ -3,8 +3,8 @@ import { invalidRecord } from './failures.ts'
 import { Cursor } from './varint.ts'
 
 /**
- * At most this many decompressed bytes are read before the generator yields to its caller. A larger buffer from the
- * codec is read in several steps.
+ * The reading methods are generators, and they yield to their caller after at most this many decompressed bytes. If the
+ * codec returns a larger buffer, they yield several times while they read it.
  */
 const MAX_STEP_BYTES = 256 * 1024
 /**
@@ -24,7 +24,10 @@ export interface ByteSink {
  * which may end in the middle of a record. The reading methods yield between pieces.
  */
 export class PieceInput {
-  /** The cursor through which callers read the decompressed bytes. Its buffer is valid only until the next yield. */
+  /**
+   * Callers read the decompressed bytes through this `Cursor`, which holds a buffer and a position in it. That buffer
+   * is valid only until a method of this class next yields.
+   */
   readonly cursor = new Cursor(EMPTY, 0, 0)
   readonly #pieces: Iterator<Buffer>
   /** The most recent buffer of decompressed bytes that the codec has returned. */
@@ -32,11 +35,12 @@ export class PieceInput {
   /** The position in the most recently decompressed buffer up to which bytes are read before the next yield. */
   #stepEnd = 0
   /**
-   * The position in the most recently decompressed buffer up to which bytes have been handed to the cursor. It normally
-   * equals `#stepEnd`. It is lower while the cursor reads from a temporary copy of bytes that span two buffers.
+   * The position in the most recently decompressed buffer up to which bytes have been made available through `cursor`.
+   * It normally equals `#stepEnd`. It is lower while `cursor` reads from a temporary copy of bytes that span two
+   * buffers.
    */
   #taken = 0
-  /** The total size of the buffers that the codec has returned before its last buffer. */
+  /** The total size of all buffers that the codec has returned, except the most recent one. */
   #earlierBytes = 0
   #isDone = false
 
@@ -44,7 +48,7 @@ export class PieceInput {
     this.#pieces = pieces
   }
 
-  /** Number of bytes that the cursor can read without another `fill`. */
+  /** The number of bytes that can be read from `cursor` without another call of `fill`. */
   get available(): number {
     return this.cursor.end - this.cursor.at
   }
@@ -59,7 +63,7 @@ export class PieceInput {
     this.#pieces.return?.()
   }
 
-  /** Makes at least `bytes` bytes available to the cursor, or all remaining bytes if there are fewer. */
+  /** Makes at least `bytes` decompressed bytes readable through `cursor`, or all remaining bytes if there are fewer. */
   *fill(bytes: number): Steps<void> {
     if (this.available >= bytes || this.#isDone || this.#readInPlace(bytes)) return
     const { cursor } = this
@@ -96,8 +100,8 @@ export class PieceInput {
   }
 
   /**
-   * Lets the cursor read directly from the codec's last buffer, without a copy. Returns false if the next `bytes` bytes
-   * are not all in that buffer.
+   * Points `cursor` at the buffer that the codec returned most recently, so that no bytes need to be copied. Returns
+   * false if the next `bytes` bytes are not all in that buffer.
    */
   #readInPlace(bytes: number): boolean {
     const start = this.#taken - this.available

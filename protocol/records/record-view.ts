@@ -36,8 +36,8 @@ export class RecordView {
   /** Size of the value and the headers together, in the encoding of a v2 record. */
   restBytes = 0
   /**
-   * The callback that visits a record can set this field to get the record's value and headers. They are written to the
-   * sink after the callback returns.
+   * The callback that visits a record can set this field to receive the record's value and headers. After the callback
+   * returns, their bytes are passed to `sink.write`.
    */
   sink: ByteSink | undefined = undefined
 
@@ -66,15 +66,16 @@ export class RecordView {
   }
 }
 
-/** Called for each record. It returns false to stop before the next record. */
+/** A callback that is called for each record of a batch. If it returns false, no further records are visited. */
 // biome-ignore lint/suspicious/noConfusingVoidType: most visitors return nothing
 export type RecordVisitor = (record: RecordView) => boolean | void
 
 export interface WalkOptions {
   /**
-   * Turns on three extra checks. The value and the headers must add up to the record's size, no key may exceed the size
-   * limit, and the Java client must be able to decompress the records. With this option, the visiting callback cannot
-   * ask for the value and the headers by setting `sink`.
+   * Turns on three extra checks. (1) The value and the headers must fill the rest of the record's declared size
+   * exactly. (2) A key must not exceed the size limit for keys. (3) The Java client must be able to decompress the
+   * records. With this option, the callback that visits a record cannot ask for its value and headers by setting
+   * `sink`.
    */
   verify?: boolean
 }

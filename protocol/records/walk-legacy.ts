@@ -95,7 +95,7 @@ class MessageWalk implements ByteSink {
     this.#crc = crc32(bytes, start, end, this.#crc)
   }
 
-  /** Checks the header of the next message. Returns the length of its key, 0 for none. */
+  /** Checks the header of the next message. Returns the length of that message's key, or 0 if it has no key. */
   #checkedKeyLength(keyAt: number): number {
     const { buffer, at } = this.#input.cursor
     const { magic } = this.#entry

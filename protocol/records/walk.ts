@@ -76,8 +76,8 @@ class BatchWalk {
   }
 
   /**
-   * Visits the records that lie completely in the cursor's buffer. This is the fast path for nearly all records, so it
-   * is not a generator.
+   * Visits the records that lie completely within the current buffer of uncompressed data. This is the fast path for
+   * nearly all records, so it is not a generator.
    */
   #wholeRecords(): void {
     const { cursor } = this.#input

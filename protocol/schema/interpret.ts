@@ -146,7 +146,9 @@ function structWriter(struct: StructType, version: number, flexible: boolean): W
   }
 }
 
-/** Wraps a write function so that its errors name the field. The compiled codecs omit this to be faster. */
+/**
+ * Wraps a write function so that its errors name the field. The generated encoders leave out this step, to be faster.
+ */
 const within =
   (name: string, write: Write): Write =>
   (writer, value) => {

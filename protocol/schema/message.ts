@@ -99,7 +99,8 @@ export class Message<F extends Fields> {
     return { name: this.name, struct: this.struct, version, flexible: version >= this.flexible }
   }
 
-  // Creates the decoder for a version at its first use, since a broker needs only a few dozen of about 1,000 codecs.
+  // Creates the decoder for a version when it is first needed, because a broker uses only a few dozen of the roughly
+  // 1,000 possible encoders and decoders.
 
   #makeDecoder(version: number): Decoder<ValueOf<F>> {
     if (!this.has(version)) throw new DecodeError(`${this.name} has no version ${version}`)

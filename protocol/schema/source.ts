@@ -61,7 +61,7 @@ export abstract class Source {
     return name
   }
 
-  /** Returns the expression for a field's default. */
+  /** Returns the source code of an expression that evaluates to the field's default. */
   protected default(spec: FieldSpec): string {
     if (spec.defaultValue !== undefined) return literal(spec.defaultValue)
     switch (spec.type.kind) {

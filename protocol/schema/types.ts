@@ -27,7 +27,7 @@ export type Type = { readonly kind: Scalar } | { readonly kind: 'array'; readonl
 
 export type NamedField = readonly [name: string, spec: FieldSpec]
 
-/** Definition of a field as the codecs use it. Version bounds are inclusive. */
+/** The definition of a field, in the form that encoders and decoders use. Version bounds are inclusive. */
 export interface FieldSpec {
   readonly type: Type
   readonly since: number
@@ -162,11 +162,11 @@ export const exactInt53 = field<Int64>({ kind: 'exactInt53' })
 export const float64 = field<number>({ kind: 'float64' })
 export const boolean = field<boolean>({ kind: 'boolean' })
 export const string = field<string>({ kind: 'string' })
-/** A byte string. It is decoded as a slice of the frame, not as a copy. */
+/** The field type for a byte string. Decoding returns a slice of the input buffer, not a copy. */
 export const bytes = field<Buffer, Uint8Array>({ kind: 'bytes' })
 /**
- * The field type for record batches or message sets, which stay encoded. Reading returns a slice of the frame, and
- * writing does not copy the bytes.
+ * The field type for record batches or message sets, which stay encoded. Reading returns a slice of the input buffer,
+ * and writing does not copy the bytes.
  */
 export const records = field<Buffer, BytesInput>({ kind: 'records' })
 export const uuid = field<string>({ kind: 'uuid' })

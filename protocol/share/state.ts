@@ -83,7 +83,10 @@ export interface StateResult extends Progress {
   readonly leaderEpoch: number
 }
 
-/** The interface of the share coordinator, local or remote. Errors are returned as results; no promise rejects. */
+/**
+ * The operations of a share coordinator, which may be on this broker or on another one. Their promises never reject,
+ * because errors are returned as results.
+ */
 export type ShareStates = {
   readonly [Name in keyof StateRequests]: (key: ShareKey, request: StateRequests[Name]) => Promise<StateResult>
 }

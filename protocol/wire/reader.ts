@@ -17,7 +17,10 @@ const INT64 = new DataView(new ArrayBuffer(8))
 
 export interface ElementLimits {
   readonly elements: number
-  /** The most array elements that may be read without yielding to other work, counted from `Reader.pieceStart`. */
+  /**
+   * The most array elements that the decoder may read between two pauses for other work. `Reader.pieceStart` marks
+   * where the count begins.
+   */
   readonly pieceElements: number
   /** The maximum product of the number of array elements and the length of the longest string. */
   readonly elementTextBytes: number

@@ -109,7 +109,10 @@ export class Writer {
     this.#put32(INT64.getInt32(4))
   }
 
-  /** Writes an int64. It also accepts 2^63, to which Reader.int53 rounds Long.MAX_VALUE. */
+  /**
+   * Writes an int64. The value 2^63 is accepted although it is out of range, because `Reader.int53` rounds Java's
+   * Long.MAX_VALUE up to it.
+   */
   int53(value: Int64): void {
     if (typeof value === 'bigint') this.int64(value)
     else if (Number.isSafeInteger(value)) {
@@ -211,7 +214,7 @@ export class Writer {
     else this.compactBytes(value)
   }
 
-  /** Writes the length before the elements of an array; -1 for null. */
+  /** Writes the length that precedes the elements of an array. The length of a null array is -1. */
   arrayLength(length: number): void {
     this.#put32(length)
   }

@@ -84,7 +84,7 @@ export const fetch = (services: Services) =>
     }),
   })
 
-/** Empty records are sent as an empty buffer, since clients fail to parse null. */
+/** A partition without records gets an empty buffer in the response, because clients fail to parse null there. */
 const EMPTY = Buffer.alloc(0)
 
 /**

@@ -2,7 +2,7 @@
  * Metadata: v0-13
  *
  * Behavior
- * - Returns brokers and partitions from this node's metadata image, with the addresses of the request's listener.
+ * - Returns the brokers and partitions that this node knows, with each broker's address for the request's listener.
  * - Requires DESCRIBE on each topic; a request for all topics returns only those the client may describe. Creating a
  *   topic requires CREATE on the cluster or on the topic.
  * - Creates a missing topic that the request names, if `auto.create.topics.enable` and the request allow it, and
@@ -53,7 +53,7 @@ export const metadata = (services: Services) =>
         mayCreate && name !== null && topicId === ZERO_UUID ? name : [],
       )
       const outcomes = await createMissingTopics(services, names, maySee, context)
-      // Nothing is awaited from here on, so that the topics and the brokers come from the same metadata image.
+      // Nothing is awaited from here on, so that the topics and the brokers come from the same version of the metadata.
       const topics = all
         ? [...services.image().topics.byName.values()]
             .filter(({ name }) => maySee(name))
@@ -134,7 +134,7 @@ function describe(services: Services, topic: TopicImage, context: RequestContext
   }
 }
 
-/** Returns a partition's metadata. If the client cannot reach the leader, the result has an error and leader id -1. */
+/** Describes a partition. The result has an error and leader id -1 if no live leader has the request's listener. */
 function describePartition(
   services: Services,
   partition: PartitionImage,

@@ -56,7 +56,7 @@ export const findCoordinator = (services: Services) =>
     },
   })
 
-/** Returns the authorization error; undefined if the client is authorized. */
+/** Returns undefined if the client may look up the coordinator of `key`, and otherwise the authorization error. */
 function refusalOf(services: Services, keyType: number, key: string, context: RequestContext): ErrorCode | undefined {
   const mayDescribe = (type: 'GROUP' | 'TRANSACTIONAL_ID') => rightTo(services, context, 'DESCRIBE', type)(key)
   if (keyType === KEY_TYPE.GROUP && !mayDescribe('GROUP')) return ErrorCode.GROUP_AUTHORIZATION_FAILED
@@ -94,8 +94,8 @@ async function leaderOf(
   const partition = services.image().topics.byName.get(topic)?.partitions.get(coordinator.partitionFor(key))
   const endpoint = partition && brokerEndpoint(services.image(), partition.leader, connection)
   if (!partition || !endpoint) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  // If the topic has just been created, waits until the coordinator has started, because the client will use it at
-  // once.
+  // If the coordinator's internal topic has just been created, wait until the coordinator has started, because the
+  // client will send it a request at once.
   if (partition.leader === services.nodeId && !coordinator.leadership.isElected(partition.index))
     await services.settled()
   return {

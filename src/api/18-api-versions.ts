@@ -61,7 +61,7 @@ export const apiVersions = (services: Services, dispatcher: HandlerDispatcher) =
         ),
         supportedFeatures: services.supportedFeatures.filter(({ minVersion }) => apiVersion >= 4 || minVersion > 0),
         finalizedFeaturesEpoch: BigInt(offset),
-        // kraft.version is added separately, because it is stored by the Raft quorum and not in the metadata image.
+        // kraft.version is added separately, because the Raft quorum stores it apart from the other feature levels.
         finalizedFeatures: [...features.levels, [FEATURE.KRAFT_VERSION, services.kraftVersion()] as const].flatMap(
           ([name, level]) => (level > 0 ? [{ name, maxVersionLevel: level, minVersionLevel: level }] : []),
         ),

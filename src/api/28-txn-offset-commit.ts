@@ -5,8 +5,8 @@
  * - Requires WRITE on the transactional id, and READ on the group and on each topic.
  * - Commits offsets as part of a transaction. Consumers see the offsets only after the transaction has been committed
  *   (KIP-98).
- * - Before the first commit, the group coordinator asks the transaction's coordinator whether the partition of
- *   `__consumer_offsets` belongs to the transaction (KIP-890).
+ * - Before it writes the first offsets of a transaction, the group coordinator asks the transaction's coordinator
+ *   whether the group's partition of `__consumer_offsets` belongs to the transaction (KIP-890).
  *
  * Version notes
  * - v0 and v1 get COORDINATOR_NOT_AVAILABLE in place of COORDINATOR_LOAD_IN_PROGRESS, which their clients do not expect.

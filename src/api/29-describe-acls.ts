@@ -2,7 +2,7 @@
  * DescribeAcls: v0-3
  *
  * Behavior
- * - Returns the ACLs in this node's metadata image that match a filter, grouped by resource (KIP-140).
+ * - Returns the ACLs that match a filter, grouped by resource. It reads this node's copy of the metadata (KIP-140).
  * - Returns SECURITY_DISABLED if authorizer.class.name is not set, because ACLs would have no effect.
  *
  * Version notes

@@ -37,7 +37,7 @@ export const alterReplicaLogDirs = (services: Services) =>
     refuse: (request, errorCode) => answer(wantedBy(request), () => errorCode),
   })
 
-/** Returns the requested moves. If the request names a replica more than once, the last directory counts. */
+/** Returns the requested moves. If the request lists a replica under several directories, the final entry wins. */
 function wantedBy({ dirs }: AlterReplicaLogDirsRequest): WantedDirectory[] {
   const wanted = new Map<string, WantedDirectory>()
   for (const { path: dir, topics } of dirs) {

@@ -4,7 +4,7 @@
  * Behavior
  * - The controller sets and removes quotas of users, client ids and IP addresses. Each entity succeeds or fails
  *   separately. An entity whose name is null holds the default quota for its type (KIP-546).
- * - Each node enforces a quota as soon as its metadata image has it (src/quota).
+ * - Each node enforces a quota as soon as it has read the quota from the metadata log (src/quota).
  *
  * Version notes
  * - v1 uses the flexible encoding.

@@ -84,8 +84,8 @@ function controllersOf({ image, quorum }: Services) {
     throw new ProtocolError(ErrorCode.UNSUPPORTED_VERSION)
   return {
     nodes: [...cluster.controllers.values()].map(({ id, endpoints }) => ({ id, endpoints, rack: null, fenced: false })),
-    // The quorum leader's id is returned only once it has registered, because until then the response has no address
-    // for it.
+    // The id of the quorum leader is returned only after that controller has registered. Until then, the response has
+    // no address for that controller.
     controllerId: cluster.controllers.has(quorum.leader.id) ? quorum.leader.id : -1,
   }
 }

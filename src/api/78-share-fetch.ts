@@ -6,7 +6,7 @@
  *   up to max_wait_ms for records. Also takes acknowledgements, as ShareAcknowledge does (KIP-932).
  * - A request with epoch 0 opens a share session, which remembers the partitions. A request with epoch -1 closes the
  *   session. When a session ends or loses its connection, the broker releases the records that the member has acquired.
- * - A session that exceeds a limit for its partitions is closed, with SHARE_SESSION_LIMIT_REACHED (docs/limits.md).
+ * - A session that has too many partitions is closed, with SHARE_SESSION_LIMIT_REACHED (docs/limits.md).
  * - Requires READ on the group and on each topic.
  * - A consumer above its quota gets a throttle time instead of records. Unlike in Apache Kafka, the withheld records
  *   are not locked, and do not count as delivered.

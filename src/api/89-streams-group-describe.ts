@@ -46,8 +46,8 @@ export const streamsGroupDescribe = (services: Services) =>
   })
 
 /**
- * Returns the response with each empty assignor name replaced by null, which this API requires for a group with an
- * error.
+ * Returns the response with each empty assignor name replaced by null. This API requires a null name for a group that
+ * has an error.
  */
 const withoutAssignors = ({ groups, ...response }: Response): Response => ({
   ...response,

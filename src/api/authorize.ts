@@ -22,8 +22,8 @@ const REFUSED = {
 type Guarded = keyof typeof REFUSED
 
 /**
- * A permission check that allows every resource name. `split` recognizes this function and does not call it for each
- * item.
+ * A permission check that allows every resource name. When `split` is given this check, it allows all items of a
+ * request without checking each one.
  */
 export const EVERYTHING: Right = () => true
 

@@ -70,7 +70,8 @@ export class Dispatcher {
 
   /**
    * Builds the function that answers requests, by wrapping the handlers in the middleware that this node needs, such as
-   * quotas and fault injection. The innermost wrapper is applied first.
+   * quotas and fault injection. The code adds the wrappers from the inside out, so a request passes through them in the
+   * opposite order.
    */
   #stages(): Respond {
     const { faults, requests, clock, logger } = this.#services

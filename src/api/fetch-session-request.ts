@@ -18,7 +18,8 @@ export function sessionRequest(
   for (const { topic: name, topicId, partitions: asked } of request.topics) {
     const topic = byTopicId ? nameOf(topicId) : name
     for (const one of asked) {
-      // The fields are copied one by one, since a spread is slower and this runs for each partition of each fetch.
+      // The fields are copied one by one, because the spread operator is slower, and this code runs for each partition
+      // of each fetch.
       partitions.push({
         topic,
         topicId,

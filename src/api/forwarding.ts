@@ -142,7 +142,10 @@ export function encodeResponse(handler: Handler, apiVersion: number, correlation
  */
 const MAX_OBSERVED_BYTES = 64 * 1024
 
-/** Decodes a response of the controller that is passed on to a client. Returns null if it is large or invalid. */
+/**
+ * Decodes a controller's response that the broker relays to a client. Returns null if the response is invalid, or
+ * larger than MAX_OBSERVED_BYTES.
+ */
 export function smallResponse(handler: Handler, apiVersion: number, chunks: readonly Chunk[]): unknown {
   if (bytesOf(chunks) > MAX_OBSERVED_BYTES) return null
   try {

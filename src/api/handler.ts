@@ -72,7 +72,10 @@ interface TypedHandler<Request, Response> {
   readonly requiredClusterAccess: ClusterAccess
   /** True if the connection's next request can start before this one has its response. Responses keep their order. */
   readonly pipelined?: boolean
-  /** True if the request buffer is reused after the response, except for parts retained with hold() (base/slabs.ts). */
+  /**
+   * True if the buffer that holds the request is reused once the request has been answered. A handler that needs some
+   * of its bytes for longer must retain them with `hold` (base/slabs.ts).
+   */
   readonly reusesRequestBuffer?: boolean
   /** The kinds of listeners that serve this API. The default is broker listeners only. */
   readonly listeners?: readonly ListenerKind[]

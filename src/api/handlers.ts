@@ -96,7 +96,7 @@ import { fetchMetadata } from './metadata-fetch.ts'
 import type { ReleaseLimits } from './release-limits.ts'
 import type { Services } from './services.ts'
 
-/** The members of the dispatcher that handlers use. */
+/** The properties and methods of the request dispatcher that the API handlers use. */
 export interface HandlerDispatcher {
   readonly kind: ListenerKind
   readonly served: readonly ServedApi[]

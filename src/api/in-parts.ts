@@ -120,8 +120,8 @@ class DividedResponse {
     let response: Struct = {}
     try {
       for (let start = 0; start < asked.length; start += size) {
-        // Stops if the connection has closed. The entries built so far are discarded, because they would look like a
-        // complete response.
+        // If the connection has closed, stop by throwing an error. Returning the entries built so far would make them
+        // look like a complete response.
         if (context.connection.isOpen === false) throw new CloseConnection('the connection is closing')
         const elements = asked.slice(start, start + size)
         const key = size === 1 ? JSON.stringify(elements) : undefined

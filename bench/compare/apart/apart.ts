@@ -80,8 +80,8 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
   try {
     const runs = await Promise.all(clusters.map(async (cluster) => ({ cluster, steps: await clients(cluster) })))
     const measure = ({ cluster, steps }: (typeof runs)[number]) => runFor(seconds, cluster, steps)
-    // The first round is discarded. It warms up the brokers, and includes the wait for coordinators that are still
-    // loading.
+    // The first round is discarded. It warms up the brokers, and it includes the time that coordinators need to load
+    // their state.
     return (await inTurns(runs, 1 + rounds, measure)).slice(1)
   } finally {
     for (const cluster of clusters) cluster.close()
@@ -89,8 +89,8 @@ async function measureRow(both: readonly Contender[], clients: Clients, { rounds
 }
 
 /**
- * Runs each client's operation (its "step") in a loop for `seconds`. A client's rate is measured up to the end of its
- * last operation.
+ * Makes each client repeat its operation for `seconds`. `steps` has one function for each client, which performs the
+ * operation once. A client's rate is measured up to the end of its last operation.
  */
 async function runFor(seconds: number, cluster: Cluster, steps: readonly Step[]): Promise<Figures> {
   cluster.failures = 0

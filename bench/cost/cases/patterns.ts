@@ -6,7 +6,10 @@ import { type CostCase, tally } from '../case.ts'
 
 /** Cases in which consumer groups subscribe to regular expressions that are expensive to compile, run or store. */
 
-/** Time to wait for the coordinator, which matches topics against a pattern after it has answered the heartbeat. */
+/**
+ * How long to wait for the coordinator to match the topic names against a pattern. The coordinator does this only after
+ * it has answered the member's heartbeat.
+ */
 const SEARCH_MS = 1000
 
 export const cases: Record<string, CostCase> = {

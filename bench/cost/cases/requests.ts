@@ -63,7 +63,8 @@ async function compactManyHeaders(address: string): Promise<string> {
   await errorOfRequest(address, API_KEY.CREATE_TOPICS, 7, { topics }, () => 0)
   const large = buildBatch({ codec: Codec.GZIP, records: [{ ...record, headers }, record] })
   const outcome = await produce(address, 9, topic.name, [large])
-  // A later record rolls the segment, so that the cleaner may compact it.
+  // A record with a later timestamp makes the broker start a new segment, so that the log cleaner may compact the
+  // previous one.
   await produce(address, 9, topic.name, [buildBatch({ records: [{ ...record, timestamp: Date.now() + 60_000 }] })])
   await sleep(COMPACTION_MS)
   return outcome

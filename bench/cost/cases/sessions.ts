@@ -22,8 +22,8 @@ export const cases: Record<string, CostCase> = {
 }
 
 /**
- * Returns a load that opens `count` share sessions on one connection, each for a different share group, and then closes
- * the connection.
+ * Returns a function that opens `count` share sessions on one connection, each for a different share group, and then
+ * closes the connection.
  */
 function shareSessions(count: number, partitionCount: number, firstPartition: number): Load {
   return async ({ address }) => {

@@ -1,5 +1,5 @@
-// Starts the image with Testcontainers' Kafka module, and runs a client against it. If the folder SECRETS is given, the
-// client uses the module's listener for SASL_SSL. Usage: main.js IMAGE CLIENT [SECRETS]
+// Starts the Docker image IMAGE with Testcontainers' Kafka module, and runs a client against it. If the folder SECRETS
+// is given, the client uses the module's listener for SASL_SSL. Usage: main.js IMAGE CLIENT [SECRETS]
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { KafkaContainer } from '@testcontainers/kafka'

@@ -134,7 +134,10 @@ export class ActiveFault implements Fault {
   readonly #isFor = (topic: string, partition: number | undefined): boolean =>
     (this.#options.topic ?? topic) === topic && (this.#options.partition ?? partition) === partition
 
-  /** Decides whether the fault affects a request that matches its filters. If so, counts a hit and returns true. */
+  /**
+   * Decides whether the fault affects a request that matches its filters. If so, counts the request as affected and
+   * returns true.
+   */
   strike(): boolean {
     const { probability = 1, times = Number.POSITIVE_INFINITY } = this.#options
     if (this.#nextRandom() >= probability) return false

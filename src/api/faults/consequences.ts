@@ -21,7 +21,10 @@ const FENCING_ERRORS: readonly ErrorCode[] = [ErrorCode.PRODUCER_FENCED, ErrorCo
  */
 const ENDED_ERRORS: readonly ErrorCode[] = [ErrorCode.INVALID_TXN_STATE, ErrorCode.INVALID_PRODUCER_ID_MAPPING]
 
-/** Returns `code`, or the older error code that replaces it in this version of the API. */
+/**
+ * Returns `code` unchanged, except that PRODUCER_FENCED becomes INVALID_PRODUCER_EPOCH if the request's API version is
+ * too old to support PRODUCER_FENCED.
+ */
 export function errorInVersion({ key }: Handler, code: ErrorCode, context: RequestContext): ErrorCode {
   const since = FENCED_SINCE.get(key)
   return since === undefined ? code : withFencing(code, context, since)

@@ -2,7 +2,10 @@ import type { CheckedName } from './checked-name.ts'
 import type { ApiName, ErrorName } from './names.ts'
 
 export interface HitOptions {
-  /** The time after which `Fault.hit` stops waiting and rejects. By default it waits without a limit. */
+  /**
+   * How long `Fault.hit` waits for the fault to affect enough requests before it rejects. By default it waits without a
+   * limit.
+   */
   readonly timeoutMs?: number
 }
 
@@ -19,7 +22,10 @@ export interface FaultOptions {
   readonly times?: number
   /** The probability, from 0 to 1, that the fault affects a matching request. The default is 1. */
   readonly probability?: number
-  /** Seed of the random numbers for `probability`. The same seed affects the same requests in each run. Default: 1. */
+  /**
+   * The seed of the random numbers for `probability`, by default 1. With the same seed, the fault affects the same
+   * requests each time the test runs.
+   */
   readonly seed?: number
   /** If true, the broker still handles the request, and only its response is lost or replaced. */
   readonly handled?: boolean
@@ -56,7 +62,7 @@ export interface Faults {
   disconnect<Api extends string>(api: CheckedName<Api, ApiName>, options?: FaultOptions): Fault
   /** Returns the faults that are in effect. */
   list(): readonly Fault[]
-  /** Returns a fault that is or was in effect. @throws RangeError */
+  /** Returns the fault with this id, even if the fault has ended. Throws a RangeError if the id is unknown. */
   find(id: number): Fault
   /** Removes all faults. */
   clear(): void

@@ -27,7 +27,7 @@ export interface FaultPorts {
 }
 
 export interface FaultListeners {
-  /** Called when `clear` removes a fault that no request has hit. */
+  /** Called when `clear` removes a fault that has not affected any request. */
   onUnused(fault: Fault): void
   /** Limits how long `Fault.hit` waits, and logs a message if the wait is long. */
   readonly wait: Wait
@@ -89,7 +89,7 @@ export class InjectedFaults implements Faults {
     for (const fault of unused) this.#listeners.onUnused(fault)
   }
 
-  /** Returns whether a fault with this error code was added since the last `clear`. It may have ended meanwhile. */
+  /** Returns whether a fault with this error code was added since the last `clear`, even if that fault has ended. */
   hasInjected(code: number): boolean {
     // PRODUCER_FENCED and INVALID_PRODUCER_EPOCH are treated as the same error. Injecting one really fences the
     // producer, so its later requests may get either code.
@@ -152,7 +152,7 @@ async function pass(faults: readonly ActiveFault[], run: Run, request: unknown, 
   return mergeResponses(refused, answered)
 }
 
-/** NONE cannot be injected: a request that was not handled must not look successful. */
+/** The error code NONE cannot be injected, because a request that was not handled must not look successful. */
 const { NONE: _, ...ERRORS } = ErrorCode
 
 const API_KEYS: Readonly<Record<string, number>> = Object.fromEntries(API_TABLE.map(({ name, key }) => [name, key]))

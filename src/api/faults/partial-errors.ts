@@ -49,8 +49,8 @@ const isSessionError = oneOf(
 )
 
 /**
- * How each API reports errors for single items. An API that is not listed has only one error field, which
- * `Handler.refuse` fills.
+ * Says how each API reports an error for individual partitions or members. An API that is not listed has only one error
+ * field, which `Handler.refuse` fills.
  */
 const PARTIAL_ERRORS: ReadonlyMap<number, PartialErrors> = new Map([
   entry(ProduceRequest, ProduceResponse, always, ({ topicData }, errorCode) => ({

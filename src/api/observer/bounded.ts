@@ -1,7 +1,10 @@
 /** Longest client id, group id or reason that is kept. The protocol allows 32767 bytes. */
 export const MAX_TEXT = 300
 
-/** Cuts a long text to MAX_TEXT. The result is a copy, since a slice would keep the whole text in memory. */
+/**
+ * Truncates a text that is longer than MAX_TEXT. The result is a copy, because a slice would keep the whole text in
+ * memory.
+ */
 export const shortened = (text: string): string =>
   text.length <= MAX_TEXT ? text : Buffer.from(`${text.slice(0, MAX_TEXT - 3)}...`).toString()
 

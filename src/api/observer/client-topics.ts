@@ -20,7 +20,8 @@ const LEAST_SECONDS = 1e9
 interface Use {
   lastMs: number
   /**
-   * The client's last record timestamp that seems to be in seconds instead of milliseconds, and when it was written.
+   * The client's most recent record timestamp that seems to be in seconds instead of milliseconds, and the time at
+   * which the client wrote that record.
    */
   inSeconds: { readonly timestamp: number; readonly atMs: number } | undefined
 }

@@ -18,8 +18,8 @@ const MAX_CLIENTS = 1000
 const MAX_FAILURES = 20
 const MAX_UNKNOWN_TOPICS = 10
 /**
- * The threshold for diagnosing a client that cannot connect to its leader or coordinator: it looks up the address
- * `requests` times within `withinMs`. Health checks stay below this rate.
+ * A client is suspected of being unable to connect to a leader or coordinator if it looks up the address `requests`
+ * times within `withinMs`. Health checks stay below this rate.
  */
 const SEARCH = { requests: 4, withinMs: 5000 }
 

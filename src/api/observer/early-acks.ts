@@ -5,7 +5,7 @@ import { BoundedMap } from './bounded.ts'
 import type { ObserverOptions } from './observer.ts'
 
 /**
- * Describes a run of records, between the offsets `from` and `to`, that a leader has acknowledged to a producer with
+ * Describes consecutive records, between the offsets `from` and `to`, that a leader has acknowledged to a producer with
  * acks=1.
  */
 interface EarlyAck {
@@ -18,8 +18,8 @@ interface EarlyAck {
 
 const MAX_PARTITIONS = 10_000
 /**
- * The maximum number of offset ranges that are tracked for a partition. At the limit, further records extend the last
- * range, even if another client wrote them.
+ * The maximum number of offset ranges that are tracked for a partition. At this limit, further records are added to the
+ * newest range, even if a different client wrote them.
  */
 const MAX_ENTRIES = 32
 

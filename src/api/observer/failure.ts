@@ -61,7 +61,10 @@ export function subjectOf(request: unknown, response: unknown, code: number, nam
   }
 }
 
-/** Returns whether a response lists a topic. The response to a Produce request with acks=0 is null. */
+/**
+ * Returns whether a response lists the topic `wanted`. `response` may be null, because a Produce request with acks=0
+ * has no response.
+ */
 export function hasTopic(response: unknown, wanted: string, nameOf: NameOf): boolean {
   const { topics, responses } = (response ?? {}) as { topics?: Fields[]; responses?: Fields[] }
   return (topics ?? responses ?? []).some((fields) => topicOf(fields, nameOf) === wanted)

@@ -47,7 +47,10 @@ export class GroupHistories {
   /** Maps a connection to the group that its client has left, in order to detect a rejoin on the same connection. */
   readonly #left = new WeakMap<ClientConnection, GroupHistory>()
 
-  /** Notes a heartbeat, and returns the group's history; undefined if the group id is too long to keep. */
+  /**
+   * Records that a member has sent a heartbeat, and returns the group's history. Returns undefined if the group id is
+   * too long to be tracked.
+   */
   active(groupId: string, nowMs: number): GroupHistory | undefined {
     const known = this.#groups.get(groupId)
     if (known !== undefined) {
@@ -66,8 +69,8 @@ export class GroupHistories {
     const group = this.active(groupId, nowMs)
     if (group === undefined) return
     this.#groups.set(groupId, group)
-    // The pause since the last activity matters only for a join, because the group may have been empty before it. Any
-    // other event proves that the group has had a member until now.
+    // The time since the group's previous activity matters only for a join, because the group may have been empty
+    // before the join. Any other event proves that the group has had a member until now.
     if (event === 'join') noteJoin(group, pauseMs, nowMs)
     group.changedMs = nowMs
     pushBounded(group.events, { atMs: nowMs, event, reason: shortened(reason) }, MAX_EVENTS)
@@ -141,9 +144,9 @@ export class GroupHistories {
 }
 
 /**
- * Updates a group's history for a join. After more than a minute of inactivity, the group counts as newly active and
- * `activeSinceMs` is reset. A group in a crash loop is exempt from one such reset, because the pause may be a restart
- * back-off or a jump of the test clock.
+ * Updates a group's history when a member joins. After more than a minute of inactivity, the group counts as newly
+ * active and `activeSinceMs` is reset. If the group's members have been crashing and rejoining repeatedly, the first
+ * such pause does not reset it, because the pause may be a restart back-off or a jump of the test clock.
  */
 function noteJoin(group: GroupHistory, pauseMs: number, nowMs: number): void {
   if (pauseMs > MINUTE_MS) {
